@@ -126,12 +126,14 @@ spec:
         # host and path of Prefix paths -> backend
         {{ render_glob "map-path-prefix-*" }}
 
+  # Without Content-Length (bytes of the page, its line end included) each of these answers would end the client's connection.
   files:
     404.http:
       template: |
         HTTP/1.1 404 Not Found
         Content-Type: text/html; charset=utf-8
         Cache-Control: no-cache
+        Content-Length: 99
 
         <!doctype html><title>404</title><h1>404 Not Found</h1><p>No route matches this host and path.</p>
     503.http:
@@ -139,6 +141,7 @@ spec:
         HTTP/1.1 503 Service Unavailable
         Content-Type: text/html; charset=utf-8
         Cache-Control: no-cache
+        Content-Length: 109
 
         <!doctype html><title>503</title><h1>503 Service Unavailable</h1><p>No endpoint of the service is ready.</p>
 

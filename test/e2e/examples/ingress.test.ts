@@ -202,6 +202,8 @@ for (const [index, version] of VERSIONS.entries()) {
         assert.is(answer.status, status, `${host}${path}: ${answer.status} ${answer.body}`);
         if (typeof body === "string") assert.is(answer.body, body, `${host}${path}`);
         else assert.match(answer.body, body, `${host}${path}`);
+        if (status !== 200)
+          assert.is(answer.headers["content-length"], `${answer.body.length}`, "a page without it ends the connection");
       }
       const told = await ask(address, "example.tld:8080", "/foo");
       assert.is(told.headers["x-host-seen"], "example.tld:8080");
