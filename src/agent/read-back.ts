@@ -92,12 +92,13 @@ async function backendDifference(
   holding: Holding,
   { backends }: Expected,
 ): Promise<Difference | undefined> {
-  if (backends.size === 0) return undefined;
-  const shown = new Set((await session.command("show backend")).text.split("\n"));
   for (const [name, isWanted] of backends) {
     // One that is to go may wait for its removal.
-    if (shown.has(name) === isWanted || (!isWanted && holding.model.pendingBackends.has(name))) continue;
-    return { object: "backend", text: `backend ${name} is ${isWanted ? "not there" : "there"}` };
+    if (!isWanted && holding.model.pendingBackends.has(name)) continue;
+    // Asked for by its name: `show backend` lists all that there are.
+    const isThere = (await readServers(session, name)) !== undefined;
+    if (isThere !== isWanted)
+      return { object: "backend", text: `backend ${name} is ${isThere ? "there" : "not there"}` };
   }
   return undefined;
 }

@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { sha256 } from "../../../src/agent/blocks.ts";
+import { Holding } from "../../../src/agent/holding.ts";
+import { agentPaths } from "../../../src/agent/options.ts";
+import { differsFrom } from "../../../src/agent/read-back.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { missingHaproxy, testHaproxy, type HaproxyVersion } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -285,6 +288,32 @@ check34("what a worker took is not asked of the one that was loaded after it", a
   const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
   assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");
   assert.is(ops, applied);
+});
+
+check34("a backend is read back by its name, and the others are not listed for it", async () => {
+  const { pod } = await start("3.4", "127.107.19.1");
+  const holding = new Holding({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
+  await holding.attach();
+  try {
+    const session = holding.session!;
+    const command = session.command.bind(session);
+    const asked: string[] = [];
+    session.command = (line) => {
+      asked.push(line);
+      return command(line);
+    };
+    const after = async (kind: "backend_add" | "backend_del", backend: string): Promise<string | undefined> =>
+      (await differsFrom(holding, [{ kind, backend }]))?.text;
+    assert.is(await after("backend_add", "one"), undefined);
+    assert.equal(asked, ["show servers state one"]);
+    assert.is(await after("backend_add", "on"), "backend on is not there");
+    assert.is(await after("backend_del", "two"), undefined);
+    assert.is(await after("backend_del", "one"), "backend one is there");
+    holding.model.pendingBackends.add("one");
+    assert.is(await after("backend_del", "one"), undefined, "it waits for its last requests");
+  } finally {
+    holding.close();
+  }
 });
 
 test.run();
