@@ -55,6 +55,8 @@ export class Tree {
   #read: Set<string | undefined> | undefined;
   #counter = 0;
   #staged = 0;
+  /** What stays of a file passes through here. Fresh memory for each piece costs more than the copy, and has V8 collect its whole heap. */
+  readonly #copied = Buffer.allocUnsafe(COPY_BYTES);
 
   constructor(options: TreeOptions) {
     this.baseDir = options.baseDir;
@@ -158,7 +160,7 @@ export class Tree {
     this.#folded = { ...this.#folded, files };
   }
 
-  /** Writes the model as a new set and turns `current` to it. The journal's records up to `model.seq` are then spare. */
+  /** Writes the model as a new set and turns `current` to it. The journal's records up to `model.seq` are then spare. One at a time. */
   async fold(model: Model): Promise<FoldedSet> {
     const snapshot = snapshotOf(model);
     this.#counter += 1;
@@ -326,7 +328,7 @@ export class Tree {
         if (source === undefined) throw new AgentTreeError(`the content of ${file.path} is lost`);
         const start = offsetIn(offsets, block, file);
         let size = 0;
-        for (; i < file.blocks.length && size < COPY_BYTES; i++) {
+        for (; i < file.blocks.length; i++) {
           const next = file.blocks[i]!;
           if (next.bytes !== undefined || offsets.get(next.digest) !== start + size) break;
           size += next.size;
@@ -336,10 +338,12 @@ export class Tree {
           size = block.size;
           i += 1;
         }
-        const buffer = Buffer.allocUnsafe(size);
-        const { bytesRead } = await source.read(buffer, 0, size, start);
-        if (bytesRead !== size) throw new AgentTreeError(`${file.path} is shorter than it was`);
-        await writeAll(out, buffer);
+        for (let at = 0; at < size;) {
+          const { bytesRead } = await source.read(this.#copied, 0, Math.min(COPY_BYTES, size - at), start + at);
+          if (bytesRead === 0) throw new AgentTreeError(`${file.path} is shorter than it was`);
+          await writeAll(out, this.#copied.subarray(0, bytesRead));
+          at += bytesRead;
+        }
       }
     } finally {
       await source?.close();

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import {
   cpSync,
   mkdirSync,
@@ -7,6 +8,7 @@ import {
   realpathSync,
   renameSync,
   rmSync,
+  truncateSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -19,7 +21,7 @@ import { bootstrapModel } from "../../../src/agent/bootstrap.ts";
 import { Holding } from "../../../src/agent/holding.ts";
 import type { EntryRecord } from "../../../src/agent/journal.ts";
 import type { HeldFile } from "../../../src/agent/model.ts";
-import { blockOf } from "../../../src/plan/chunks.ts";
+import { blockOf, totalSize } from "../../../src/plan/chunks.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-holding-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
@@ -238,6 +240,26 @@ test("a file's content can be read at any moment of a fold", async () => {
     for (const content of await Promise.all(reads)) assert.is(content.toString(), "one\ntwo\nthree\n");
     holding.close();
   }
+});
+
+test("a fold takes megabytes that stay from the former file, and refuses one that has become shorter", async () => {
+  const base = await twoSets();
+  const holding = holdingAt(base);
+  await holding.recover();
+  const [path, file] = ["maps/b.map", join(base, "current", "maps", "b.map")];
+  const pieces = [700_001, 300_000, 1_200_003].map((size) => randomBytes(size));
+  const stay = pieces.map(blockOf);
+  const foldWith = (text: string): Promise<void> => {
+    const blocks = stay.toSpliced(2, 0, blockOf(Buffer.from(text)));
+    const held = { ...textFile(path, text), blocks, digest: rootDigest(blocks), size: totalSize(blocks) };
+    return holding.replace({ ...holding.model, files: new Map(holding.model.files).set(path, held) });
+  };
+  await foldWith("first");
+  await foldWith("the second");
+  assert.ok(readFileSync(file).equals(Buffer.concat(pieces.toSpliced(2, 0, Buffer.from("the second")))));
+  truncateSync(file, 2_000_000);
+  assert.match(await foldWith("third").then(() => "folded", String), "maps/b.map is shorter than it was");
+  holding.close();
 });
 
 test.run();
