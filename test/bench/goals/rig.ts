@@ -355,8 +355,8 @@ export class Rig {
     appendFileSync(file, `${JSON.stringify({ ...about, agent: state.last_apply?.timing, life })}\n`);
   }
 
-  /** The pod has what the controller wants it to have, judged and stored. */
-  async settled(limitMs = 60_000): Promise<void> {
+  /** The pod has what the controller wants it to have, judged and stored. After a storm the gate alone may rest for a minute. */
+  async settled(limitMs = 120_000): Promise<void> {
     await until(
       "the controller is at rest",
       async () => {
