@@ -5,7 +5,7 @@
 import { rmSync } from "node:fs";
 import { AgentRequestError } from "../errors.ts";
 import type { ReloadEnd } from "../../machines/agentReload.ts";
-import { LIMITS, type AppliedMode, type Manifest, type OwnReload } from "./api.ts";
+import type { AppliedMode, Manifest, OwnReload } from "./api.ts";
 import * as changes from "./changes.ts";
 import { admit } from "./fence.ts";
 import type { Holding } from "./holding.ts";
@@ -270,7 +270,9 @@ export class Desk {
   async #keepPlan(ticket: Ticket): Promise<void> {
     const blob = ticket.planBlob;
     if (blob === undefined || ticket.manifest.plan_id !== this.#holding.model.planId) return;
-    await this.#options.plans.store(ticket.manifest.plan_id, "bytes" in blob ? blob.bytes : await readFile(blob.path));
+    await this.#options.plans.store(ticket.manifest.plan_id, [
+      "bytes" in blob ? blob.bytes : await readFile(blob.path),
+    ]);
   }
 
   #finish(ticket: Ticket, mode: AppliedMode, error?: { stage: string; message: string }, scheduledAt?: number): void {
@@ -294,18 +296,21 @@ export class Desk {
   }
 }
 
-/** `PUT /v1/plan`: only for the plan that the pod holds. */
+/** `PUT /v1/plan`: only for the plan that the pod holds when the blob begins and when it ends. */
 export async function storePlan(
   holding: Holding,
   plans: PlanStore,
   plan: { readonly id: string; readonly proof: string },
-  blob: Buffer,
+  blob: AsyncIterable<Uint8Array>,
 ): Promise<Answer> {
-  if (plan.id === "" || blob.length > LIMITS.planBlobBytes) throw new AgentRequestError("plan_id is missing");
-  const { model } = holding;
-  const proof = proofOf(model, model.planId);
-  if (plan.id !== model.planId || (plan.proof !== "" && plan.proof !== proof))
-    return { status: 409, body: { applied_plan_id: model.planId, applied_plan_proof: proof } };
-  await plans.store(plan.id, blob);
-  return { status: 200, body: { plan_id: plan.id, proof } };
+  const proof = (): string => proofOf(holding.model, holding.model.planId);
+  const isHeld = (): boolean => plan.id === holding.model.planId && (plan.proof === "" || plan.proof === proof());
+  if (plan.id === "" || !isHeld()) {
+    // Nothing of it is written, but a body that is too large or too slow is told so, whatever its plan.
+    for await (const _ of blob);
+    if (plan.id === "") throw new AgentRequestError("plan_id is missing");
+  } else if (await plans.store(plan.id, blob, isHeld)) {
+    return { status: 200, body: { plan_id: plan.id, proof: proof() } };
+  }
+  return { status: 409, body: { applied_plan_id: holding.model.planId, applied_plan_proof: proof() } };
 }

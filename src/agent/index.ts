@@ -105,7 +105,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       const why = linkState(paths.baseDir, paths.stateFile);
       if (why !== undefined) log.warn({ stateFile: paths.stateFile, why }, "no link to the state of the set in force");
     }
-    const plans = new PlanStore(holding.tree.planPath);
+    const plans = new PlanStore(holding.tree);
     await plans.load();
     const starts = new StartDesk(holding);
     let ready = false;

@@ -1,18 +1,22 @@
 /** The controller's own plan, kept for it as an opaque blob: a new leader reads there what the pod holds. */
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { renameSync } from "node:fs";
+import { readFile, rm, writeFile } from "node:fs/promises";
+import { discard } from "./links.ts";
+import type { Tree } from "./tree.ts";
+
+type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /** The file holds the plan's id, a line feed, and the blob. */
 export class PlanStore {
-  readonly #path: string;
+  readonly #tree: Tree;
   #planId: string | undefined;
-  #stored = 0;
 
-  constructor(path: string) {
-    this.#path = path;
+  constructor(tree: Tree) {
+    this.#tree = tree;
   }
 
   async load(): Promise<void> {
-    const bytes = await readFile(this.#path).catch(() => undefined);
+    const bytes = await readFile(this.#tree.planPath).catch(() => undefined);
     const end = bytes?.indexOf(0x0a) ?? -1;
     this.#planId = bytes === undefined || end < 0 ? undefined : bytes.toString("utf8", 0, end);
   }
@@ -22,25 +26,34 @@ export class PlanStore {
     return planId !== "" && this.#planId === planId;
   }
 
-  async store(planId: string, blob: Uint8Array): Promise<void> {
-    this.#stored += 1;
-    // Two that come at once do not mix, and a link that somebody laid there is not followed.
-    const next = `${this.#path}.${this.#stored}.new`;
+  /**
+   * Writes a blob as it comes. The former one stays where `isWanted` says no once all of it is there (false), or where it cannot be
+   * read to its end or written (throws what was thrown).
+   */
+  async store(planId: string, blob: Pieces, isWanted: () => boolean = () => true): Promise<boolean> {
+    // Two that come at once do not mix, what a kill leaves is cleared, and a link that somebody laid there is not followed.
+    const next = this.#tree.stagingPath();
     await rm(next, { force: true });
     try {
-      await writeFile(next, [Buffer.from(`${planId}\n`), blob], { mode: 0o600, flag: "wx" });
-      await rename(next, this.#path);
-    } catch (error) {
-      await rm(next, { force: true }).catch(() => undefined);
-      throw error;
+      await writeFile(next, headed(planId, blob), { mode: 0o600, flag: "wx" });
+      if (!isWanted()) return false;
+      renameSync(next, this.#tree.planPath);
+      this.#planId = planId;
+      return true;
+    } finally {
+      discard(next);
     }
-    this.#planId = planId;
   }
 
   async read(planId: string): Promise<Buffer | undefined> {
     if (!this.holds(planId)) return undefined;
-    const bytes = await readFile(this.#path).catch(() => undefined);
+    const bytes = await readFile(this.#tree.planPath).catch(() => undefined);
     const end = bytes?.indexOf(0x0a) ?? -1;
     return bytes === undefined || bytes.toString("utf8", 0, end) !== planId ? undefined : bytes.subarray(end + 1);
   }
+}
+
+async function* headed(planId: string, blob: Pieces): AsyncIterable<Uint8Array> {
+  yield Buffer.from(`${planId}\n`);
+  yield* blob;
 }

@@ -19,7 +19,10 @@ export interface ServerHandlers {
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
   readonly apply: (body: ApplyBody) => Promise<Answer>;
-  readonly storePlan: (plan: { readonly id: string; readonly proof: string }, blob: Buffer) => Promise<Answer>;
+  readonly storePlan: (
+    plan: { readonly id: string; readonly proof: string },
+    blob: AsyncIterable<Uint8Array>,
+  ) => Promise<Answer>;
   /** An apply is answered, whoever refused it. */
   readonly onApplied: (answer: Answer) => void;
 }
@@ -148,9 +151,7 @@ async function route(
       return handlers.apply(body);
     }
     case "PUT /v1/plan": {
-      const { came, over } = watch();
-      const blob = await readAll(request, LIMITS.planBlobBytes, came);
-      over();
+      const blob = piecesOf(request, LIMITS.planBlobBytes, watch());
       const { searchParams: given } = url;
       return handlers.storePlan({ id: given.get("plan_id") ?? "", proof: given.get("proof") ?? "" }, blob);
     }
@@ -159,14 +160,14 @@ async function route(
   }
 }
 
-async function readAll(request: IncomingMessage, limit: number, came: () => void): Promise<Buffer> {
-  const chunks: Buffer[] = [];
+/** A body as it comes. @throws AgentRequestError where it is larger than `limit` bytes, or too slow. */
+async function* piecesOf(request: IncomingMessage, limit: number, { came, over }: BodyTime): AsyncIterable<Buffer> {
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     came();
     size += chunk.length;
     if (size > limit) throw new AgentRequestError(`the body is larger than ${limit} bytes`, 413);
-    chunks.push(chunk);
+    yield chunk;
   }
-  return Buffer.concat(chunks);
+  over();
 }

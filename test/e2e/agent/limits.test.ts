@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import { once } from "node:events";
-import { createServer, request, type ServerResponse } from "node:http";
+import { type ClientRequest, createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
 import { request as requestTls } from "node:https";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
@@ -11,6 +11,7 @@ import { inspect } from "node:util";
 import { pino } from "pino";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { LIMITS } from "../../../src/agent/api.ts";
 import { createAgentClient } from "../../../src/agent/client.ts";
 import { runAgent } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/agent-connect.ts";
@@ -285,19 +286,21 @@ check34(
       trickle(pod, "/v1/apply", Buffer.from("--b"), 200, 10_000),
       trickle(pod, "/v1/apply", Buffer.from("--b"), 0, 10_000),
       trickle(pod, "/v1/plan?plan_id=slow", Buffer.from("p"), 200, 10_000),
+      trickle(pod, "/v1/plan", Buffer.from("p"), 0, 10_000),
     ];
     await until("parts are staged", () => fs.readdirSync(staging).length === 2);
     const quick = await controller.change(filesOf({ one: { s1: 9002 } }), [
       { kind: "server_set_addr", backend: "one", server: "s1", address: upstream, port: 9002 },
     ]);
     assert.is(quick.mode, "runtime", "another apply does not wait for them");
-    const [idle, endless, small, silent, plan] = await Promise.all(slow);
+    const [idle, endless, small, silent, plan, nameless] = await Promise.all(slow);
     for (const [answer, why] of [
       [idle, "nothing for 1.5 s"],
       [endless, "more than 4 s in all"],
       [small, "more than 4 s in all"],
       [silent, "nothing for 1.5 s"],
       [plan, "more than 4 s in all"],
+      [nameless, "nothing for 1.5 s"],
     ] as const) {
       assert.is(answer!.status, 408, `${why}: ${answer!.text}`);
       assert.match(answer!.text, why);
@@ -309,6 +312,38 @@ check34(
     assert.is((await pod.client.state()).applied_plan_id, controller.planId);
   },
 );
+
+check34("a plan's blob goes to the disk as it comes; cut short, too large or overtaken, it replaces none", async () => {
+  const { pod, controller } = await start();
+  await controller.load(one);
+  const staged = (): number => fs.readdirSync(join(pod.baseDir, ".haptic/staging")).length;
+  const kept = async (): Promise<string> =>
+    Buffer.from((await pod.client.state()).applied_plan ?? "", "base64").toString();
+  const begin = async (): Promise<ClientRequest> => {
+    const url = `https://${pod.address}:5555/v1/plan?plan_id=${controller.planId}`;
+    const outgoing = requestTls(url, { ...credentials, method: "PUT", servername: SERVER_NAME, agent: false });
+    outgoing.on("error", () => undefined).write("half of ");
+    await until("its beginning is on the disk", () => staged() === 1);
+    return outgoing;
+  };
+  const statusAfter = async (outgoing: ClientRequest, rest: string | Buffer): Promise<number | undefined> => {
+    const [response] = (await once(outgoing.end(rest), "response")) as [IncomingMessage];
+    return response.resume().statusCode;
+  };
+  assert.is(await statusAfter(await begin(), "it"), 200);
+  assert.is(await kept(), "half of it");
+
+  (await begin()).destroy();
+  await until("nothing of it is left", () => staged() === 0);
+  assert.is(await statusAfter(await begin(), Buffer.alloc(LIMITS.planBlobBytes)), 413);
+  assert.equal([await kept(), staged()], ["half of it", 0]);
+
+  const overtaken = await begin();
+  await controller.load(filesOf({ one: { s1: 9002 } }));
+  await pod.client.putPlan(controller.planId, Buffer.from("the newer one"));
+  assert.is(await statusAfter(overtaken, "the older one"), 409);
+  assert.equal([await kept(), staged()], ["the newer one", 0]);
+});
 
 const basic = { username: "admin", password: "pass: wörd" };
 

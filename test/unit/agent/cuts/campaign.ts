@@ -127,7 +127,7 @@ class Campaign {
       workerSocket: join(this.#base, "worker.sock"),
       now: () => this.#clock(),
     });
-    this.#plans = new PlanStore(this.#holding.tree.planPath);
+    this.#plans = new PlanStore(this.#holding.tree);
     await this.#plans.load();
     return this.#holding.recover();
   }
@@ -227,7 +227,7 @@ class Campaign {
       // As the chart does: the entry stands, so it goes forward, by a reload.
       await changes.oweReload(holding, entry, outcome.set, "the operations cannot be noted as done");
     }
-    if (this.#random() < 0.2) await this.#plans.store(next.planId, Buffer.from(`plan ${next.planId}`));
+    if (this.#random() < 0.2) await this.#plans.store(next.planId, [Buffer.from(`plan ${next.planId}`)]);
   }
 
   /** `refused` = HAProxy does not take it, and the former set comes back. */

@@ -7,6 +7,7 @@ import fs, { type MakeDirectoryOptions, type RmOptions } from "node:fs";
 import promises, { type FileHandle } from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { whole } from "../../../support/random.ts";
 
 export type ErrorCode = "ENOSPC" | "EIO" | "EROFS";
@@ -114,8 +115,8 @@ export class Disk {
     };
     const async = {
       rename: async (from: string, to: string) => this.#atomic("rename", () => original.renameSync(from, to)),
-      writeFile: async (path: string, data: string | Uint8Array, options: { mode: number }) => {
-        const bytes = Buffer.from(data as Uint8Array);
+      writeFile: async (path: string, data: string | AsyncIterable<Uint8Array>, options: { mode: number }) => {
+        const bytes = typeof data === "string" ? Buffer.from(data) : await buffer(data);
         const half = (): void => original.writeFileSync(path, bytes.subarray(0, this.#part(bytes.length)), options);
         this.#before("write", half);
         original.writeFileSync(path, bytes, options);
