@@ -127,6 +127,7 @@ spec:
         {{ render_glob "map-path-prefix-*" }}
 
   # Without Content-Length (bytes of the page, its line end included) each of these answers would end the client's connection.
+  # Change it with the page: HAProxy refuses a wrong one, and names the right one.
   files:
     404.http:
       template: |
