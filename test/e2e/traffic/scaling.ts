@@ -12,7 +12,11 @@ import { missingHaproxy } from "../../support/parts.ts";
 
 const HOST = "app.example";
 const NAME = "app";
-const BULK = { rate: 2_200, seconds: 48 } as const;
+/**
+ * A removed pod answers for 100 ms more, and clients, backends and API server share the processors with the product. The load leaves half
+ * of two slow ones free: where none is, HAProxy alone takes those 100 ms over six commands.
+ */
+const LOAD = { host: HOST, pauseMs: 150, bulk: { rate: 900, seconds: 110 } } as const;
 
 export function scalingProof(base: Test, network: Network, api: ApiChoice): void {
   const missing = network.missing ?? api.missing ?? missingHaproxy("3.4");
@@ -40,7 +44,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
     let hosts = 0;
     let rounds = 0;
     const noted = (what: string): void => void steps.push(`${Date.now()} ${what}`);
-    const report = await underLoad(cluster, { host: HOST, pauseMs: 20, bulk: BULK }, async (load) => {
+    const report = await underLoad(cluster, LOAD, async (load) => {
       let running = true;
       void load.bulkDone.then(() => (running = false));
       while (running) {
