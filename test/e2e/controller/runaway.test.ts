@@ -201,7 +201,8 @@ test("an object that makes its snippet run away harms itself only, and is named"
 });
 
 test("an object that makes the main template run away leaves the last good render in force, and is found by its place", async () => {
-  const line = `{%- for _, item := range resources.ingresses.List() -%}{%- for i := 0; i < ${WORK}; i++ -%}{%- end -%}{%- end -%}`;
+  // Read once: fifty million turns that each read the annotation take a slow processor a minute.
+  const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
   await applyConfig({ haproxyConfig: { template: `${text}${line}\n` } });
   await accepted();
