@@ -283,7 +283,8 @@ export class Desk {
       result.runtime_inventory = inventoryView(options.baseDir, inventory);
       this.#toldInventory = inventory.generation;
     }
-    const own = this.ownReloads.tell();
+    // It is told once, so not to a promotion: nothing is published of its answer.
+    const own = mode === "noop" ? undefined : this.ownReloads.tell();
     if (own !== undefined) result.own_reload = own;
     this.#holding.lastApply = result;
     ticket.answer({ status: 200, body: result });

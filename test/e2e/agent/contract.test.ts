@@ -8,6 +8,7 @@ import { sha256 } from "../../../src/agent/blocks.ts";
 import { Holding } from "../../../src/agent/holding.ts";
 import { agentPaths } from "../../../src/agent/options.ts";
 import { differsFrom } from "../../../src/agent/read-back.ts";
+import { podStateOf, promotion } from "../../../src/controller/manifest.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { missingHaproxy, testHaproxy, type HaproxyVersion } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -250,8 +251,11 @@ check34("what HAProxy does not hold although it took the operations is found, an
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
   // Log, state and the next answer name the entry; its values are nobody's affair.
   const reason = "the worker was read back: map maps/host.map: two.example has another value";
-  const { own_reload: own } = await pod.client.state();
+  const state = await pod.client.state();
+  const own = state.own_reload;
   assert.equal([own?.reason, own?.ok, own?.plan_id], [reason, true, controller.planId]);
+  const promoted = await pod.client.apply(promotion(controller.planId, podStateOf(state), state.applied_token));
+  assert.is(promoted.kind === "result" && promoted.result.mode, "noop", "a promotion comes between");
   hosts["three.example"] = "one";
   const next = await controller.change(files(), [entry("three.example")]);
   assert.equal([next.mode, next.own_reload], ["runtime", own]);

@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { get } from "../agent/harness.ts";
-import { addHost, startStage, startUpstreams, until } from "./harness.ts";
+import { addHost, setEndpoints, startStage, startUpstreams, until } from "./harness.ts";
 
 const PREFIX = "127.92.12";
 const check = needing(test, missingHaproxy("3.4"));
@@ -35,8 +35,9 @@ check("a reload that nobody asked for is published with what differed, counted, 
     addHost(stage.api, "shop", "shop.example", [upstream], 9080);
     await until("the agent has healed it", () => serves("shop.example"), 30_000);
     await until("it reloaded", async () => (await pod!.client.state({ plan: false })).own_reload !== undefined, 30_000);
-    addHost(stage.api, "third", "third.example", [upstream], 9080);
-    await until("the next change is in force", () => serves("third.example"), 30_000);
+    // One object: a host's three may come by two applies, and only the reasons of the last one are published.
+    setEndpoints(stage.api, "web", [], 9080);
+    await until("the next change is in force", async () => !(await serves("web.example")), 30_000);
     const reason = /the worker was read back: map maps\/path-prefix.map: shop.example\/ has another value/;
     const told = (): readonly string[] =>
       (stage.api.objects.list("haproxy-haptic.org/v1alpha1", "HAProxyCfg") as unknown as Cfg[]).flatMap(
