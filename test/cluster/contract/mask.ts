@@ -24,9 +24,20 @@ const rules: readonly (readonly [RegExp, string])[] = [
   [/^[IWE]\d{4} [\d:.]+ +\d+ /gm, "<log> "],
 ];
 
+/** Managers stand in the order of their seconds, and a server writes a new definition's status in the same second or in the next. */
+function sortManagersOfDefinition(text: string): string {
+  if (!/^kind: CustomResourceDefinition$/m.test(text)) return text;
+  return text.replace(/(?<=^ {2}managedFields:\n)(?: {2}[- ] .*\n)+/m, (entries) =>
+    entries
+      .split(/^(?= {2}- )/m)
+      .toSorted()
+      .join(""),
+  );
+}
+
 /** The text with uids, versions, times, ages, addresses masked; runs of blanks count as one (columns shift with them). */
 export function mask(text: string): string {
-  let masked = text;
+  let masked = sortManagersOfDefinition(text);
   for (const [pattern, replacement] of rules) masked = masked.replaceAll(pattern, replacement);
   return masked.replaceAll(/[ \t]+$/gm, "").replaceAll(/(\S) {2,}/g, "$1  ");
 }

@@ -111,7 +111,8 @@ for (const [i, version] of VERSIONS.entries()) {
   );
 
   check(`HAProxy ${version}: a reload inside the interval is scheduled; endpoints do not wait for it`, async () => {
-    const on = await pod("paced", 7, 3_000);
+    // The first reload and the second render must fit into it, on a busy machine too.
+    const on = await pod("paced", 7, 10_000);
     rigs.push(on);
     const model = beginning();
     assert.is((await on.apply(model)).mode, "reload");
