@@ -62,7 +62,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     const before = await reloads();
     const report = await underLoad(cluster, { host: HOST }, async (load) => {
       await change();
-      await until("the load was one", () => load.requests() > 200);
+      await until("the load was one", () => load.answers() > 200);
     });
     assert.is(report.failed, 0, report.failures.join("\n"));
     assert.equal(await reloads(), before, "no reload");

@@ -2,11 +2,11 @@
  * The bulk of the load: h2load and wrk, which cost little, at a rate that leaves room for what is measured. Their counts
  * come as a LaneReport, like those of our own client, which asks the same questions beside them and judges each answer.
  */
-import { fork, spawn } from "node:child_process";
-import { once } from "node:events";
+import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
+import { type LanePlan, startLane } from "../../../src/devcluster/load/index.ts";
 
 export interface BulkPlan {
   readonly name: string;
@@ -34,6 +34,8 @@ export interface BulkReport {
 }
 
 const BODY = "x".repeat(512);
+/** Requests in flight on one h2 connection. */
+const STREAMS = 4;
 
 function hasLoadTools(): boolean {
   const folders = (process.env["PATH"] ?? "").split(delimiter);
@@ -42,8 +44,7 @@ function hasLoadTools(): boolean {
 
 function outputOf(command: string, args: readonly string[]): Promise<string> {
   return new Promise((done, failed) => {
-    // Users are elsewhere: their work does not take the time of what serves them.
-    const child = spawn("nice", ["-n", "10", command, ...args], { stdio: ["ignore", "pipe", "pipe"] });
+    const child = spawn(command, args, { stdio: ["ignore", "pipe", "pipe"] });
     let text = "";
     for (const stream of [child.stdout, child.stderr]) stream.setEncoding("utf8").on("data", (part) => (text += part));
     child.on("error", failed);
@@ -62,7 +63,7 @@ async function h2load(plan: BulkPlan, folder: string): Promise<BulkReport> {
     `--requests=${wanted}`,
     `--clients=${clients}`,
     `--rps=${rate / clients}`,
-    ...(protocol === "h1" ? ["--h1"] : ["--max-concurrent-streams=4"]),
+    ...(protocol === "h1" ? ["--h1"] : [`--max-concurrent-streams=${STREAMS}`]),
     ...(method === "POST" ? [`--data=${body}`] : []),
     `--connect-to=${address}:${port}`,
     `${protocol === "h2" ? "https" : "http"}://${host}:${port}/${plan.name}`,
@@ -110,31 +111,35 @@ async function wrk(plan: BulkPlan, folder: string): Promise<BulkReport> {
   return { name: plan.name, requests, failed, repeated: 0, failures: failed > 0 ? [what] : [] };
 }
 
+/** The same load from our own client. */
+function lanePlan(plan: BulkPlan): LanePlan {
+  const { name, host, address, port, protocol, method, clients, rate, seconds } = plan;
+  const workers = protocol === "h2" ? clients * STREAMS : clients;
+  return {
+    name,
+    target: { address, port, ...(protocol === "h2" && { tls: { servername: host } }) },
+    protocol: protocol === "h2" ? "h2" : "http/1.1",
+    connection: protocol === "h1-one-shot" ? "one-shot" : "keep-alive",
+    method,
+    host,
+    path: `/${name}`,
+    ...(method === "POST" && { body: Buffer.from(BODY) }),
+    workers,
+    pauseMs: (1_000 * workers) / rate,
+    limit: Math.round(rate * seconds),
+  };
+}
+
 /** Starts all at once; where the tools are not there, our own client does the same. Debian has them as wrk and nghttp2-client. */
 export async function runBulk(plans: readonly BulkPlan[]): Promise<readonly BulkReport[]> {
-  if (!hasLoadTools()) return ownClient(plans);
   const folder = mkdtempSync(join(tmpdir(), "haptic-bulk-"));
-  const own = plans.filter(({ repeats }) => repeats);
-  const tools = plans.filter(({ repeats }) => !repeats);
+  const run = (plan: BulkPlan): Promise<BulkReport> => {
+    if (plan.repeats || !hasLoadTools()) return startLane(lanePlan(plan)).done;
+    return (plan.protocol === "h1-one-shot" ? wrk : h2load)(plan, folder);
+  };
   try {
-    const reports = await Promise.all([
-      own.length === 0 ? [] : ownClient(own),
-      ...tools.map((plan) => (plan.protocol === "h1-one-shot" ? wrk : h2load)(plan, folder)),
-    ]);
-    return reports.flat();
+    return await Promise.all(plans.map(run));
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
-}
-
-async function ownClient(plans: readonly BulkPlan[]): Promise<readonly BulkReport[]> {
-  const child = fork(join(import.meta.dirname, "bulk-process.ts"), { execArgv: [], stdio: "inherit" });
-  child.send(plans);
-  const gone = once(child, "exit").then(() => {
-    throw new Error("the load's process ended early");
-  });
-  const [reports] = (await Promise.race([once(child, "message"), gone])) as [readonly BulkReport[]];
-  gone.catch(() => undefined);
-  child.kill("SIGKILL");
-  return reports;
 }

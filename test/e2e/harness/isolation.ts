@@ -11,7 +11,6 @@ import { setPriority } from "node:os";
 import { resolve } from "node:path";
 import { missingRoot } from "../../support/skip.ts";
 
-const NICENESS = -10;
 const NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"] as const;
 const INSIDE = "HAPTIC_TEST_ISOLATED";
 const runner = resolve(import.meta.dirname, "../../run.ts");
@@ -29,17 +28,24 @@ export interface Network {
   readonly missing: string | undefined;
 }
 
-/**
- * What is measured here are times of a tenth of a second: neighbours on the machine shall not decide them. Linux shares
- * time between sessions first (autogroups) and only then by niceness within each; children of the same session follow.
- */
-export function favour(pid: number): void {
+/** Linux shares time between sessions first (autogroups) and only then by niceness within each; children of the same session follow. */
+function setNiceness(pid: number, niceness: number): void {
   try {
-    setPriority(pid, NICENESS);
-    writeFileSync(`/proc/${pid}/autogroup`, String(NICENESS));
+    setPriority(pid, niceness);
+    writeFileSync(`/proc/${pid}/autogroup`, String(niceness));
   } catch {
     // It has ended already, or the kernel has no autogroups.
   }
+}
+
+/** What is measured here are times of a tenth of a second: neighbours on the machine shall not decide them. */
+export function favour(pid: number): void {
+  setNiceness(pid, -10);
+}
+
+/** Users are elsewhere: their work does not take the time of what serves them. The process needs a session of its own (`detached`). */
+export function disfavour(pid: number): void {
+  setNiceness(pid, 10);
 }
 
 /** Why a namespace with addresses of its own cannot be had here though we are root (a container, a chroot), or undefined. */

@@ -1,6 +1,9 @@
 /** The load of a traffic proof on all pods: every kind of request, from our own client and, in bulk, from h2load and wrk. */
-import { type Lane, type LanePlan, startLane } from "../../../src/devcluster/load/index.ts";
-import { type BulkPlan, type BulkReport, runBulk } from "./bulk.ts";
+import type { LanePlan } from "../../../src/devcluster/load/index.ts";
+import type { PodSpec } from "../../../src/devcluster/pods.ts";
+import type { BulkPlan, BulkReport } from "./bulk.ts";
+import type { ClientsPlan } from "./clients-process.ts";
+import { type Clients, startClients } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
 
 const HTTP_PORT = 8080;
@@ -20,6 +23,11 @@ export interface LoadPlan {
     /** While HAProxy reloads: h2load neither repeats a refused stream nor goes on after `Connection: close`. */
     readonly repeats?: boolean;
   };
+  /**
+   * The clients get only the time that the cluster leaves. For proofs that remove a pod under load, whose 100 ms would else be spent on
+   * clients; their files run alone.
+   */
+  readonly giveWay?: boolean;
   /** Load of another kind on a pod. */
   readonly more?: (pod: string, address: string) => MoreLoad;
 }
@@ -36,15 +44,6 @@ export interface LoadReport {
   readonly repeated: number;
   readonly failures: readonly string[];
   readonly parts: readonly string[];
-}
-
-export interface Load {
-  /** The bulk has ended (at once without one). */
-  readonly bulkDone: Promise<unknown>;
-  /** Of our own client. */
-  requests(): number;
-  /** Ends our own client, waits for the bulk. */
-  end(): Promise<LoadReport>;
 }
 
 type Kind = Pick<LanePlan, "protocol" | "connection" | "method" | "workers"> & { readonly tls: boolean };
@@ -74,46 +73,43 @@ const BULK: readonly (Pick<BulkPlan, "protocol" | "method" | "clients"> & { read
 export async function underLoad(
   cluster: Cluster,
   plan: LoadPlan,
-  happens: (load: Load) => Promise<void>,
+  happens: (load: Omit<Clients, "end">) => Promise<void>,
 ): Promise<LoadReport> {
-  const load = startLoad(cluster, plan);
+  const pods = cluster.pods.filter((_, index) => plan.pods?.includes(index) ?? true).map(({ pod }) => pod.spec);
+  const clients = await startClients(clientsPlan(plan, pods, cluster.authority.certificate), plan.giveWay ?? false);
+  const others = pods.flatMap(({ name, address }) => plan.more?.(name, address) ?? []);
+  const end = async (): Promise<LoadReport> =>
+    summary([...(await clients.end()), ...(await Promise.all(others.map((other) => other.stop())))]);
   try {
-    await happens(load);
+    await happens(clients);
   } catch (error) {
-    const { failures } = await load.end();
+    const { failures } = await end();
     throw new Error(`${error instanceof Error ? error.stack : String(error)}\n${failures.join("\n")}`, {
       cause: error,
     });
   }
-  return load.end();
+  return end();
 }
 
-function startLoad(cluster: Cluster, plan: LoadPlan): Load {
-  const lanes: Lane[] = [];
+function clientsPlan({ host, pauseMs = 10, bulk }: LoadPlan, pods: readonly PodSpec[], ca: string): ClientsPlan {
+  const lanes: LanePlan[] = [];
   const bulks: BulkPlan[] = [];
-  const others: MoreLoad[] = [];
-  const { host, pauseMs = 10, bulk, more } = plan;
-  const pods = cluster.pods.filter((_, index) => plan.pods?.includes(index) ?? true);
-  for (const { pod } of pods) {
-    const { name, address } = pod.spec;
+  for (const { name, address } of pods) {
     for (const { tls, ...kind } of KINDS) {
-      lanes.push(
-        startLane({
-          ...kind,
-          name: `${name} ${kind.protocol} ${tls ? "tls " : ""}${kind.connection} ${kind.method}`,
-          target: {
-            address,
-            port: tls ? HTTPS_PORT : HTTP_PORT,
-            ...(tls && { tls: { servername: host, ca: cluster.authority.certificate } }),
-          },
-          host,
-          path: "/lane",
-          ...(kind.method === "POST" && { body: BODY }),
-          pauseMs,
-        }),
-      );
+      lanes.push({
+        ...kind,
+        name: `${name} ${kind.protocol} ${tls ? "tls " : ""}${kind.connection} ${kind.method}`,
+        target: {
+          address,
+          port: tls ? HTTPS_PORT : HTTP_PORT,
+          ...(tls && { tls: { servername: host, ca } }),
+        },
+        host,
+        path: "/lane",
+        ...(kind.method === "POST" && { body: BODY }),
+        pauseMs,
+      });
     }
-    if (more !== undefined) others.push(more(name, address));
     if (bulk === undefined) continue;
     for (const { share, protocol, method, clients } of BULK) {
       bulks.push({
@@ -130,16 +126,7 @@ function startLoad(cluster: Cluster, plan: LoadPlan): Load {
       });
     }
   }
-  const bulkDone = bulks.length === 0 ? Promise.resolve([]) : runBulk(bulks);
-  return {
-    bulkDone,
-    requests: () => lanes.reduce((sum, lane) => sum + lane.report().requests, 0),
-    async end() {
-      const bulkReports = await bulkDone;
-      const laneReports = await Promise.all([...lanes, ...others].map((lane) => lane.stop()));
-      return summary([...laneReports, ...bulkReports]);
-    },
-  };
+  return { lanes, bulks };
 }
 
 function summary(all: readonly BulkReport[]): LoadReport {

@@ -27,7 +27,7 @@ export async function rollingUpdate(stage: Stage, plan: RollingPlan): Promise<st
   let replaced = 0;
   const report = await underLoad(
     cluster,
-    { host: HOST, pauseMs: 20, bulk: { rate: plan.rate, seconds: plan.seconds } },
+    { host: HOST, pauseMs: 20, giveWay: true, bulk: { rate: plan.rate, seconds: plan.seconds } },
     async (load) => {
       let running = true;
       void load.bulkDone.then(() => (running = false));

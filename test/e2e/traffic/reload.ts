@@ -55,7 +55,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
         );
         pids.push(await cluster.workerPids());
       }
-      await until("enough requests", () => load.requests() >= REQUESTS, 60_000);
+      await until("enough requests", () => load.answers() >= REQUESTS, 60_000);
     });
     const story = [...report.failures, ...report.parts, cluster.tail()].join("\n");
     assert.is(report.failed, 0, story);
@@ -71,7 +71,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
   test(`${version}: under load a backend scales from 1 to 5 to 2 and moves, in the same worker, and no request fails`, async () => {
     const { reloads } = await cluster.counters();
     const pids = await cluster.workerPids();
-    const report = await underLoad(cluster, { host: HOST, pauseMs: 8 }, async () => {
+    const report = await underLoad(cluster, { host: HOST, pauseMs: 8, giveWay: true }, async () => {
       await sleep(500);
       const [one] = cluster.endpointsOf(NAME);
       await cluster.setEndpoints(NAME, [one!, ...(await cluster.newEndpoints(NAME, 4))]);
@@ -91,7 +91,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
   test(`${version}: while a reload waits for its interval, endpoints of what is served move at once`, async () => {
     const seen = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
     const scheduled = async (): Promise<number> => (await cluster.counters()).appliesByMode["scheduled"] ?? 0;
-    const report = await underLoad(cluster, { host: HOST, pauseMs: 8 }, async () => {
+    const report = await underLoad(cluster, { host: HOST, pauseMs: 8, giveWay: true }, async () => {
       await cluster.apply(...(await hostObjects(cluster, "loads", "loads.example")));
       await served(cluster, "loads.example", { limitMs: 15_000 });
       const before = await scheduled();

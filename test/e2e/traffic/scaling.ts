@@ -16,7 +16,12 @@ const NAME = "app";
  * A removed pod answers for 100 ms more, and clients, backends and API server share the processors with the product. The load leaves half
  * of two slow ones free: where none is, HAProxy alone takes those 100 ms over six commands.
  */
-const LOAD = { host: HOST, pauseMs: 150, bulk: { rate: 900, seconds: 110 } } as const;
+const LOAD = {
+  host: HOST,
+  pauseMs: 150,
+  giveWay: true,
+  bulk: { rate: 900, seconds: 110 },
+} as const;
 
 export function scalingProof(base: Test, network: Network, api: ApiChoice): void {
   const missing = network.missing ?? api.missing ?? missingHaproxy("3.4");
