@@ -25,6 +25,13 @@ export interface Proof {
 }
 
 const LEAST_REQUESTS = 1_000;
+/** So many come before the first change: by then the clients have their connections. */
+const FIRST_REQUESTS = 200;
+/**
+ * Between a client's requests. Clients, backends and API share one process, and the processors with what is measured: clients that hardly
+ * rest fill two slow ones, and a change then waits for them.
+ */
+const PAUSE_MS = 25;
 const LIMIT_MS = { endpoint: 200, host: 300 } as const;
 const STEP_LIMIT_MS = 10_000;
 const HTTP_PORT = 8080;
@@ -120,8 +127,12 @@ async function within<T>(what: string, look: () => T | undefined | Promise<T | u
     const seen = await look();
     if (seen !== undefined) return seen;
     if (performance.now() > end) throw new DevClusterError(`not within ${STEP_LIMIT_MS / 1_000} s: ${what}`);
-    await sleep(2);
+    await sleep(10);
   }
+}
+
+async function requestsMade(lanes: readonly Lane[], count: number): Promise<void> {
+  await within(`${count} requests`, () => sumOf(lanes.map((lane) => lane.report())).requests >= count || undefined);
 }
 
 /** Runs the proof on a cluster that is live. Never rejects for what the proof is about: that is in `problems`. */
@@ -142,12 +153,11 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
     });
     const seen = new FirstAnswers();
     for (const { spec } of session.pods) lanes.push(...startTraffic(spec.name, spec.address, scenario, seen));
+    await requestsMade(lanes, FIRST_REQUESTS);
     inForceMs.endpoint = await scaleUp(cluster, scenario, seen);
     scale(cluster, scenario, 1);
     inForceMs.host = await addHost(cluster, scenario, reports);
-    await within(`${LEAST_REQUESTS} requests`, () =>
-      sumOf(lanes.map((lane) => lane.report())).requests >= LEAST_REQUESTS ? true : undefined,
-    );
+    await requestsMade(lanes, LEAST_REQUESTS);
     reloads = (await countersOf(session)).reloads - before;
   } catch (error) {
     problems.push(error instanceof Error ? error.message : String(error));
@@ -190,7 +200,13 @@ class FirstAnswers {
 }
 
 function startTraffic(pod: string, address: string, { host, tls }: Scenario, seen: FirstAnswers): Lane[] {
-  const common = { host, path: "/", workers: 2, pauseMs: 2, onAnswer: (answer: Answer) => seen.note(pod, answer) };
+  const common = {
+    host,
+    path: "/",
+    workers: 2,
+    pauseMs: PAUSE_MS,
+    onAnswer: (answer: Answer) => seen.note(pod, answer),
+  };
   const http = { address, port: HTTP_PORT };
   const kept = { ...common, target: http, protocol: "http/1.1", connection: "keep-alive", method: "GET" } as const;
   const shot = { ...common, target: http, protocol: "http/1.1", connection: "one-shot", method: "POST" } as const;
@@ -286,7 +302,7 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
       host: NEW_HOST,
       path: "/",
       workers: 1,
-      pauseMs: 1,
+      pauseMs: 5,
       // Not found until it is there.
       expect: [200, 404],
       onAnswer: ({ status, endedAt }) => {
