@@ -225,6 +225,12 @@ function print(result: FileResult): void {
   for (const complaint of complaints) process.stdout.write(`  ${file} ${complaint}\n`);
 }
 
+/** Of each test that failed its name and the first line of its message. */
+function printFailures({ file, output, complaints }: FileResult): void {
+  const tests = [...output.matchAll(/^ +FAIL +(.+)\n *(.{0,200})/gm)].map(([, name, why]) => `${name}: ${why}`);
+  process.stdout.write(`failed, ${file}:\n${[...tests, ...complaints].map((line) => `  ${line}\n`).join("")}`);
+}
+
 function printRows(rows: readonly Row[]): void {
   const ratios = ["ratio", "ratioP99"] as const;
   const figures = ["p50", "p95", "p99", "max", "floor", "ratio", "floorP99", "ratioP99"] as const;
@@ -293,6 +299,8 @@ async function main(argv: readonly string[]): Promise<void> {
   for (const [reason, skipped] of reasons) {
     process.stdout.write(`skipped, ${reason}:\n${skipped.map(({ file, name }) => `  ${file}: ${name}\n`).join("")}`);
   }
+  // Once more at the end: one failure's output may be longer than what is kept of a log.
+  for (const result of results.filter(({ failed }) => failed > 0)) printFailures(result);
   const sum = (key: "passed" | "failed" | "skipped"): number =>
     results.reduce((total, result) => total + result[key], 0);
   if (files.length === 0) process.stdout.write(`no test file in ${words.join(", ")}\n`);
