@@ -228,7 +228,10 @@ function print(result: FileResult): void {
 /** Of each test that failed its name and the first line of its message. */
 function printFailures({ file, output, complaints }: FileResult): void {
   const tests = [...output.matchAll(/^ +FAIL +(.+)\n *(.{0,200})/gm)].map(([, name, why]) => `${name}: ${why}`);
-  process.stdout.write(`failed, ${file}:\n${[...tests, ...complaints].map((line) => `  ${line}\n`).join("")}`);
+  const hooks = output.match(/a \S+ hook failed: .{0,200}/g) ?? [];
+  process.stdout.write(
+    `failed, ${file}:\n${[...tests, ...hooks, ...complaints].map((line) => `  ${line}\n`).join("")}`,
+  );
 }
 
 function printRows(rows: readonly Row[]): void {

@@ -129,7 +129,7 @@ export interface ApplyResult {
   limit?: string;
   /** Why the reload that the set waits for was owed before the set came. */
   reload_owed?: string;
-  /** The last reload that no apply asked for, where no answer told of it yet. */
+  /** The last reload that no apply asked for, where no answer told of it yet; never in a `noop`. */
   own_reload?: OwnReload;
   haproxy?: HaproxyIdentity;
   /** Only when what the worker has loaded is another than the answer before said. */

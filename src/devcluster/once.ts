@@ -16,7 +16,7 @@ export interface Proof {
   readonly requests: number;
   readonly failed: number;
   readonly reloads: number;
-  /** From the stored object to the first answer that shows it, by the slowest pod. */
+  /** From the stored object to the first answer that shows it, by the slowest pod; a pause of the clients is part of it. */
   readonly inForceMs: { readonly endpoint: number; readonly host: number };
   /** From the start of the process to live traffic. */
   readonly startMs: number;

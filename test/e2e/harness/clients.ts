@@ -6,6 +6,8 @@ import type { ClientsNews, ClientsPlan } from "./clients-process.ts";
 import { disfavour, favour } from "./isolation.ts";
 
 export interface Clients {
+  /** From when the times of failures count, as `Date.now()`. */
+  readonly began: number;
   /** The bulk has ended (at once without one). */
   readonly bulkDone: Promise<unknown>;
   /** What the lanes have got so far. */
@@ -32,9 +34,11 @@ export async function startClients(plan: ClientsPlan, giveWay: boolean): Promise
   child.on("answers", (count: number) => (answers = count));
   const bulkDone = heard("bulkDone");
   const reports = Promise.all([heard("lanesDone"), bulkDone]);
+  // An early end is thrown where it is awaited.
+  reports.catch(() => undefined);
   child.send(plan);
-  await Promise.race([heard("answers"), reports]);
   return {
+    began: await heard("began"),
     bulkDone,
     answers: () => answers,
     async end() {

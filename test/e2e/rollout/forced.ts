@@ -22,7 +22,6 @@ export async function forcedReloads(stage: Stage, plan: ForcedPlan): Promise<str
   const h3: H3Report[] = [];
   const before = await stage.reloads();
   const pids = await cluster.workerPids();
-  const began = performance.now();
   let took = 0;
   const report = await underLoad(
     cluster,
@@ -38,6 +37,7 @@ export async function forcedReloads(stage: Stage, plan: ForcedPlan): Promise<str
       }),
     },
     async (load) => {
+      const began = performance.now();
       for (let reload = 1; reload <= plan.reloads; reload++) {
         // Spread over the bulk's time.
         const due = began + (reload * plan.seconds * 1_000) / (plan.reloads + 1);

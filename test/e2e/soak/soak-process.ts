@@ -163,7 +163,10 @@ async function soak(): Promise<boolean> {
 
   began = performance.now();
   const machine = watchMachine();
-  const load = await underLoad(cluster, { host: hostOf(names[0]!), pauseMs: 40 }, async () => {
+  const watchedFrom = Date.now();
+  let loadAfterMs = 0;
+  const load = await underLoad(cluster, { host: hostOf(names[0]!), pauseMs: 40, giveWay: true }, async (clients) => {
+    loadAfterMs = clients.began - watchedFrom;
     churn.start(names.slice(0, LOADED));
     const end = began + wanted.minutes * 60_000;
     const step = Math.min(SAMPLE_SECONDS * 1_000, (wanted.minutes * 60_000) / 12);
@@ -191,7 +194,10 @@ async function soak(): Promise<boolean> {
   const heap = trends(samples, warmUp, (memory) => memory.heapUsed);
   const told = [...complaints(cluster.lines.slice(linesBefore))].toSorted((a, b) => b[1] - a[1]);
   const stalls = [...turns].map(([process, longest]) => ({ process, longest }));
-  const failures = blame(load.failures, machine.pauses);
+  const failures = blame(
+    load.failures,
+    machine.pauses.map(({ at, ms }) => ({ at: at - loadAfterMs, ms })),
+  );
   const total = reloads.reduce((sum, one) => sum + one, 0);
 
   const say = (text: string): void => void process.stdout.write(`${text}\n`);

@@ -83,6 +83,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
     });
     await sleep(500);
     assert.is(report.failed, 0, [...report.failures, ...report.parts, cluster.tail()].join("\n"));
+    assert.ok(report.requests > 300, `only ${report.requests} requests`);
     assert.equal((await cluster.backends.report()).late, []);
     assert.equal(await cluster.workerPids(), pids);
     assert.is((await cluster.counters()).reloads, reloads);
@@ -107,6 +108,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await served(cluster, HOST, { by: moved!.pod });
     });
     assert.is(report.failed, 0, [...report.failures, ...report.parts, cluster.tail()].join("\n"));
+    assert.ok(report.requests > 300, `only ${report.requests} requests`);
     assert.equal(await cluster.faults(), []);
   });
 }
