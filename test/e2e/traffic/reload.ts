@@ -7,6 +7,7 @@ import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import { apiServers } from "../harness/planes.ts";
+import { Site } from "../harness/site.ts";
 import { needing } from "../../support/skip.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 
@@ -82,8 +83,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await sleep(1_500);
     });
     await sleep(500);
-    assert.is(report.failed, 0, [...report.failures, ...report.parts, cluster.tail()].join("\n"));
-    assert.ok(report.requests > 300, `only ${report.requests} requests`);
+    new Site(cluster).unharmed(report);
     assert.equal((await cluster.backends.report()).late, []);
     assert.equal(await cluster.workerPids(), pids);
     assert.is((await cluster.counters()).reloads, reloads);
@@ -107,8 +107,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await cluster.settled();
       await served(cluster, HOST, { by: moved!.pod });
     });
-    assert.is(report.failed, 0, [...report.failures, ...report.parts, cluster.tail()].join("\n"));
-    assert.ok(report.requests > 300, `only ${report.requests} requests`);
+    new Site(cluster).unharmed(report);
     assert.equal(await cluster.faults(), []);
   });
 }
