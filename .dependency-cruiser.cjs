@@ -86,7 +86,7 @@ module.exports = {
       name: "product-does-not-import-tests",
       severity: "error",
       from: { path: "^(src|machines)/" },
-      to: { path: "^(test|\\.ci)/" },
+      to: { path: "^(test|tools)/" },
     },
     {
       name: "no-development-package-in-the-product",

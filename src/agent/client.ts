@@ -3,10 +3,10 @@ import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
 import { AgentClientError } from "../errors.ts";
 import type { AgentState, ApplyResult, Conflict, Manifest, Missing } from "./api.ts";
-import { CredentialDirectory, type Credentials } from "./credentials.ts";
-import type { BasicCredentials } from "./basic.ts";
+import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
+import type { BasicCredentials } from "./auth/basic-auth.ts";
 
-export { type BasicCredentials, checkBasic } from "./basic.ts";
+export { type BasicCredentials, checkBasic } from "./auth/basic-auth.ts";
 
 export type ClientTls =
   | {

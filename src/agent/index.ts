@@ -3,33 +3,33 @@ import { mkdirSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { pino, type Logger } from "pino";
 import manifest from "../../package.json" with { type: "json" };
-import type { BodyTimes } from "./body-time.ts";
-import { Desk, storePlan } from "./desk.ts";
-import { serveDrain, type DrainOptions } from "./drain.ts";
-import { Holding } from "./holding.ts";
-import type { AgentIdentity } from "./identity.ts";
-import { parseListen } from "./listen.ts";
-import { LocalLock } from "./local.ts";
-import { checkManifest } from "./manifest.ts";
-import { Memory } from "./memory.ts";
+import type { BodyTimes } from "./http/body-timeout.ts";
+import { Desk, storePlan } from "./apply/handler.ts";
+import { serveDrain, type DrainOptions } from "./lifecycle/drain.ts";
+import { Holding } from "./state/state-store.ts";
+import type { AgentIdentity } from "./auth/authenticate.ts";
+import { parseListen } from "./http/listen-address.ts";
+import { LocalLock } from "./http/control-socket.ts";
+import { checkManifest } from "./manifest/validate.ts";
+import { Memory } from "./gc.ts";
 import { agentPaths, type PathFlags } from "./options.ts";
-import { PlanStore } from "./plan-store.ts";
-import type { Prepared, PrepareOptions } from "./prepare.ts";
-import { Pacer, pacingDefaults, readOldWorkers, type PacingRules } from "./pacing.ts";
-import { createAgentServer, EarlyAnswer } from "./server.ts";
-import { linkState } from "./state-link.ts";
-import { StartDesk } from "./start-desk.ts";
-import { stateOf, type Answer } from "./ticket.ts";
+import { PlanStore } from "./state/plan-store.ts";
+import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
+import { Pacer, pacingDefaults, readOldWorkers, type PacingRules } from "./reload/rate-limit.ts";
+import { createAgentServer, EarlyAnswer } from "./http/server.ts";
+import { linkState } from "./state/state-link.ts";
+import { StartDesk } from "./lifecycle/prepare-handler.ts";
+import { stateOf, type Answer } from "./apply/context.ts";
 import { wireAgent } from "./wiring.ts";
-import { Witness } from "./witness.ts";
+import { Witness } from "./telemetry/monitor.ts";
 import type { ApplyResult } from "./api.ts";
 
-export { type AgentIdentity, chosenBasic } from "./identity.ts";
+export { type AgentIdentity, chosenBasic } from "./auth/authenticate.ts";
 export { agentPaths, type AgentPaths, type PathFlags } from "./options.ts";
-export type { Prepared, PrepareOptions } from "./prepare.ts";
+export type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 export { agentOpsBeside } from "./capabilities.ts";
-export { askAgent } from "./local.ts";
-export { drain, type Drained } from "./drain.ts";
+export { askAgent } from "./http/control-socket.ts";
+export { drain, type Drained } from "./lifecycle/drain.ts";
 
 export type AgentOptions = AgentSettings & AgentIdentity;
 
@@ -59,7 +59,7 @@ export interface AgentSettings extends PathFlags {
 
 /** What the start wrapper does before HAProxy; loaded there only, as an agent has no use for it. */
 export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
-  return (await import("./prepare.ts")).prepareStart(options);
+  return (await import("./lifecycle/prepare.ts")).prepareStart(options);
 }
 
 export type DrainTiming = Omit<DrainOptions, "workerSocket">;
@@ -238,7 +238,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       metricsListen === ""
         ? undefined
         : await (
-            await import("./exposition.ts")
+            await import("./telemetry/metrics-endpoint.ts")
           ).exposeMetrics({
             listen: metricsListen,
             holding,

@@ -1,7 +1,7 @@
 /** Where an agent's things lie. Relative paths in flags are relative to the base directory. */
 import { join, resolve } from "node:path";
 import { UsageError } from "../errors.ts";
-import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./paths.ts";
+import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths.ts";
 
 export interface AgentPaths {
   /** Absolute. */

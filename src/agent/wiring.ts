@@ -1,15 +1,15 @@
 /** Gives the agent's charts their actors and actions. */
 import { createActor, fromPromise, type ActorRefFrom } from "xstate";
-import { agentApplyMachine } from "../../machines/agentApply.ts";
-import { agentReloadMachine } from "../../machines/agentReload.ts";
-import { agentRemovalsMachine } from "../../machines/agentRemovals.ts";
-import { agentMachine, type FoldEnd } from "../../machines/agent.ts";
-import type { Desk } from "./desk.ts";
-import type { Holding } from "./holding.ts";
-import { readBack } from "./read-back.ts";
-import { reconcile } from "./reconcile.ts";
-import { removePending } from "./removals.ts";
-import type { StartDesk } from "./start-desk.ts";
+import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
+import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
+import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
+import { agentMachine, type FoldEnd } from "../../machines/agent/agent.ts";
+import type { Desk } from "./apply/handler.ts";
+import type { Holding } from "./state/state-store.ts";
+import { readBack } from "./worker/verify.ts";
+import { reconcile } from "./worker/reconcile.ts";
+import { removePending } from "./worker/removals.ts";
+import type { StartDesk } from "./lifecycle/prepare-handler.ts";
 
 export interface AgentDeps {
   readonly holding: Holding;

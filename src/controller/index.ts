@@ -9,22 +9,22 @@ import type { KubeClient } from "../kube/types.ts";
 import { LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
 import type { LogLevel, MetricsServer, StandingFault } from "../observe/index.ts";
 import { createRenderServiceInSlices } from "../render/index.ts";
-import { connectAgents } from "./agent-connect.ts";
-import { followCredentials } from "./agent-credentials.ts";
-import type { Bus } from "./bus.ts";
-import { createController } from "./core.ts";
-import type { ControllerCore } from "./core.ts";
+import { connectAgents } from "./agents/connection.ts";
+import { followCredentials } from "./agents/credentials.ts";
+import type { Bus } from "./runtime/bus.ts";
+import { createController } from "./compose.ts";
+import type { ControllerCore } from "./compose.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
-import { readResourceSchemas } from "./resource-schemas.ts";
+import { readResourceSchemas } from "./config/resource-schemas.ts";
 
-export type { Bus, BusMetrics } from "./bus.ts";
+export type { Bus, BusMetrics } from "./runtime/bus.ts";
 export type { BusEvent, BusEventOf, BusEventType } from "./events.ts";
-export { createController, type ControllerCore } from "./core.ts";
+export { createController, type ControllerCore } from "./compose.ts";
 export type { ControllerPorts, Log } from "./ports.ts";
-export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./manifest.ts";
-export { agentReload } from "./reload-ledger.ts";
-export { readResourceSchemas } from "./resource-schemas.ts";
-export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./agent-port.ts";
+export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/apply-request.ts";
+export { agentReload } from "./deploy/reload-reasons.ts";
+export { readResourceSchemas } from "./config/resource-schemas.ts";
+export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./agents/port.ts";
 
 export interface ControllerOptions {
   readonly kube: KubeClient;

@@ -2,9 +2,9 @@
 import type { LeaseTimes } from "../config/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
-import type { AgentConnect } from "./agent-port.ts";
-import type { CompileConfig } from "./iteration.ts";
-import type { CheckFiles } from "./verdicts.ts";
+import type { AgentConnect } from "./agents/port.ts";
+import type { CompileConfig } from "./config/iteration.ts";
+import type { CheckFiles } from "./gate/plan-checker.ts";
 
 /** The part of pino's interface that is used: constant messages, variables as keys. */
 export interface Log {

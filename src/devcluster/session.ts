@@ -1,6 +1,6 @@
 /**
  * The parts of one `haptic dev` while it lives, and what it knows of them: folder, addresses, certificates, API, pods.
- * When each comes and goes is in machines/devCluster.ts; wiring.ts ties the two together.
+ * When each comes and goes is in machines/dev/devCluster.ts; wiring.ts ties the two together.
  */
 import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,14 +9,14 @@ import { parseAllDocuments } from "yaml";
 import { DevClusterError } from "../errors.ts";
 import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../kube/index.ts";
-import { type AddressBlock, takeAddresses } from "./addresses.ts";
+import { type AddressBlock, takeAddresses } from "./host/addresses.ts";
 import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.ts";
-import { createAuthority, writeIdentity } from "./certificates.ts";
-import { DevPod } from "./pods.ts";
-import { controllerNames, DevController } from "./controllers.ts";
-import { ProcessKeeper } from "./processes.ts";
-import { displayName, isPublished } from "./told-objects.ts";
-import { Workloads } from "./workloads.ts";
+import { createAuthority, writeIdentity } from "./host/certificates.ts";
+import { DevPod } from "./workloads/haproxy-pods.ts";
+import { controllerNames, DevController } from "./workloads/controller-processes.ts";
+import { ProcessKeeper } from "./host/process-supervisor.ts";
+import { displayName, isPublished } from "./console/object-names.ts";
+import { Workloads } from "./workloads/deployments.ts";
 
 export interface DevOptions {
   /** Folder of YAML that is applied and followed. */

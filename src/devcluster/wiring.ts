@@ -1,12 +1,12 @@
 /** Gives the charts of `haptic dev` their actors: when something is done the charts say, how is in the session. */
 import { defer, distinctUntilChanged, repeat, tap, timer } from "rxjs";
 import { fromCallback, fromPromise } from "xstate";
-import { devClusterMachine, type DevClusterEvent } from "../../machines/devCluster.ts";
-import { type ContainerRef, devContainerMachine, type DevContainerEvent } from "../../machines/devContainer.ts";
-import { type ContainerStates, devPodMachine } from "../../machines/devPod.ts";
-import { devWorkloadsMachine, type DevWorkloadsEvent } from "../../machines/devWorkloads.ts";
-import { namedController } from "./controllers.ts";
-import type { ContainerName } from "./pods.ts";
+import { devClusterMachine, type DevClusterEvent } from "../../machines/dev/devCluster.ts";
+import { type ContainerRef, devContainerMachine, type DevContainerEvent } from "../../machines/dev/devContainer.ts";
+import { type ContainerStates, devPodMachine } from "../../machines/dev/devPod.ts";
+import { devWorkloadsMachine, type DevWorkloadsEvent } from "../../machines/dev/devWorkloads.ts";
+import { namedController } from "./workloads/controller-processes.ts";
+import type { ContainerName } from "./workloads/haproxy-pods.ts";
 import type { DevSession } from "./session.ts";
 
 /** Pauses between two probes, milliseconds: short until a container is ready, then as a kubelet might. */

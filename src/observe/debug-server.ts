@@ -5,11 +5,11 @@
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import type { PastEvent } from "./history.ts";
-import type { LiveServer } from "./live-server.ts";
-import { LOG_LEVELS, readLogLevel } from "./log-level.ts";
-import type { LogLevel } from "./log-level.ts";
-import { serveInspection } from "./stately.ts";
+import type { PastEvent } from "./tracing/event-history.ts";
+import type { LiveServer } from "./live/server.ts";
+import { LOG_LEVELS, readLogLevel } from "./logging/log-level.ts";
+import type { LogLevel } from "./logging/log-level.ts";
+import { serveInspection } from "./live/inspector.ts";
 
 export interface DebugServerOptions {
   /** Default 127.0.0.1. */

@@ -1,19 +1,23 @@
 /** Every event that travels on the bus: the union of what the components' charts declare. */
-import type { ConfigLoaderEmitted } from "../../machines/configLoader.ts";
-import type { ControllerEmitted } from "../../machines/controller.ts";
-import type { CoordinatorEmitted } from "../../machines/coordinator.ts";
-import type { DeployerEmitted } from "../../machines/deployer.ts";
-import type { DiscoveryEmitted, DiscoveryEvent } from "../../machines/discovery.ts";
-import type { DriftMonitorEmitted } from "../../machines/driftMonitor.ts";
-import type { EventRecorderEmitted } from "../../machines/eventRecorder.ts";
-import type { ControllerStopping, ElectionConfigured, LeaderElectionEmitted } from "../../machines/leaderElection.ts";
-import type { PublisherEmitted } from "../../machines/publisher.ts";
-import type { ReconcilerEmitted } from "../../machines/reconciler.ts";
-import type { RenderGateEmitted } from "../../machines/renderGate.ts";
-import type { SchedulerEmitted } from "../../machines/scheduler.ts";
-import type { StatusWriterEmitted } from "../../machines/statusWriter.ts";
-import type { WarmerEmitted } from "../../machines/warmer.ts";
-import type { WatcherEmitted } from "../../machines/watcher.ts";
+import type { ConfigLoaderEmitted } from "../../machines/controller/configLoader.ts";
+import type { ControllerEmitted } from "../../machines/controller/controller.ts";
+import type { CoordinatorEmitted } from "../../machines/controller/leader/coordinator.ts";
+import type { DeployerEmitted } from "../../machines/controller/leader/deployer.ts";
+import type { DiscoveryEmitted, DiscoveryEvent } from "../../machines/controller/discovery.ts";
+import type { DriftMonitorEmitted } from "../../machines/controller/leader/driftMonitor.ts";
+import type { EventRecorderEmitted } from "../../machines/controller/leader/eventRecorder.ts";
+import type {
+  ControllerStopping,
+  ElectionConfigured,
+  LeaderElectionEmitted,
+} from "../../machines/controller/leaderElection.ts";
+import type { PublisherEmitted } from "../../machines/controller/leader/publisher.ts";
+import type { ReconcilerEmitted } from "../../machines/controller/reconciler.ts";
+import type { RenderGateEmitted } from "../../machines/controller/leader/renderGate.ts";
+import type { SchedulerEmitted } from "../../machines/controller/leader/scheduler.ts";
+import type { StatusWriterEmitted } from "../../machines/controller/leader/statusWriter.ts";
+import type { WarmerEmitted } from "../../machines/controller/warmer.ts";
+import type { WatcherEmitted } from "../../machines/controller/watcher.ts";
 
 export type ObservedEvent =
   | ConfigLoaderEmitted

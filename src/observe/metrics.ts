@@ -4,7 +4,7 @@
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { ObservedEvent } from "./events.ts";
-import type { ApplyNote, RenderLife } from "./lives.ts";
+import type { ApplyNote, RenderLife } from "./tracing/render-traces.ts";
 
 /** What is read when the metrics are asked for. */
 export interface MetricSources {

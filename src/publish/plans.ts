@@ -1,6 +1,6 @@
 /** What HAProxy said of the renders of this term: the newest accepted plan, a refusal, whether it is pinned. No I/O. */
-import type { CoordinatorEmitted } from "../../machines/coordinator.ts";
-import type { RenderGateEmitted } from "../../machines/renderGate.ts";
+import type { CoordinatorEmitted } from "../../machines/controller/leader/coordinator.ts";
+import type { RenderGateEmitted } from "../../machines/controller/leader/renderGate.ts";
 import type { GateNews } from "./status.ts";
 
 export type PlanNews =

@@ -1,6 +1,6 @@
 /** What each HAProxy pod took and runs, as `deployedToPods` says it. Kept from what is heard; no I/O. */
-import type { DeployerEmitted } from "../../machines/deployer.ts";
-import type { DiscoveryEmitted, DiscoveryEvent } from "../../machines/discovery.ts";
+import type { DeployerEmitted } from "../../machines/controller/leader/deployer.ts";
+import type { DiscoveryEmitted, DiscoveryEvent } from "../../machines/controller/discovery.ts";
 import type { DeployedToPod } from "../config/index.ts";
 
 export type PodNews =

@@ -12,18 +12,18 @@ import {
   Provenance,
   type TemplateProblem,
 } from "../templating/index.ts";
-import { Assembly } from "./assembly.ts";
-import { Graph, type IncrementalSource } from "./graph.ts";
-import { Host, type RunHost } from "./host.ts";
-import { OutputSink, type Tokens } from "./output.ts";
-import { mountedIn, type Outline, outlineOf, type OutlineOptions, processings } from "./outline.ts";
-import { ConfigurationSource } from "./places.ts";
-import { ReadIndex } from "./reads.ts";
-import { SharedValues } from "./shared.ts";
-import { Notices } from "./notices.ts";
-import { publishingGroups } from "./resource-types.ts";
-import { type SliceOptions, Slices, StarvedError, systemMilliseconds } from "./slices.ts";
-import type { ViewHolder } from "./stores-host.ts";
+import { Assembly } from "./assembly/assembler.ts";
+import { Graph, type IncrementalSource } from "./graph/graph.ts";
+import { Host, type RunHost } from "./globals/host.ts";
+import { OutputSink, type Tokens } from "./assembly/segments.ts";
+import { mountedIn, type Outline, outlineOf, type OutlineOptions, processings } from "./compile/entry-points.ts";
+import { ConfigurationSource } from "./compile/source-locations.ts";
+import { ReadIndex } from "./graph/dependency-index.ts";
+import { SharedValues } from "./globals/shared.ts";
+import { Notices } from "./effects/effect-index.ts";
+import { publishingGroups } from "./compile/resource-types.ts";
+import { type SliceOptions, Slices, StarvedError, systemMilliseconds } from "./graph/time-slicer.ts";
+import type { ViewHolder } from "./globals/resources.ts";
 import type {
   RenderContext,
   RenderOutcome,
@@ -32,7 +32,7 @@ import type {
   RenderService,
   TemplateEvent,
 } from "./types.ts";
-import { byOrder, type Instance, type Root, type RunResult } from "./unit.ts";
+import { byOrder, type Instance, type Root, type RunResult } from "./graph/nodes.ts";
 
 export interface RenderServiceOptions extends OutlineOptions {
   /** The instant of a render in milliseconds since 1970 (default Date.now), for templates that ask. */

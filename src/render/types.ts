@@ -2,7 +2,7 @@
 import type { AliasView, KubeObject, StoreSnapshot } from "../stores/types.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow } from "../templating/index.ts";
-import type { HttpAuth } from "./http.ts";
+import type { HttpAuth } from "./globals/http.ts";
 import type { TemplateProblem } from "../templating/types.ts";
 
 /** Everything a render reads besides the stores. Equal inputs give equal bytes. */

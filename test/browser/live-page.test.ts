@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { test as base } from "uvu";
 import { WebSocket } from "ws";
 import * as assert from "uvu/assert";
-import { type DevCluster, startDevCluster } from "../../src/devcluster/dev.ts";
+import { type DevCluster, startDevCluster } from "../../src/devcluster/cluster.ts";
 import { testHaproxy } from "../support/parts.ts";
 import { needing } from "../support/skip.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";

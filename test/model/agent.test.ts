@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentMachine } from "../../machines/agent.ts";
+import { agentMachine } from "../../machines/agent/agent.ts";
 import { modelTests } from "./harness.ts";
 import { recordedActions, stateAfter } from "./recorded.ts";
 

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentApplyMachine } from "../../machines/agentApply.ts";
+import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
 import { modelTests } from "./harness.ts";
 import { recordedActions } from "./recorded.ts";
 

@@ -1,4 +1,4 @@
-import { agentDrainMachine } from "../../machines/agentDrain.ts";
+import { agentDrainMachine } from "../../machines/agent/agentDrain.ts";
 import { modelTests } from "./harness.ts";
 
 const reading = (worker: string, accepted: number) => ({

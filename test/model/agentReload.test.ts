@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentReloadMachine } from "../../machines/agentReload.ts";
+import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
 import { modelTests } from "./harness.ts";
 import { recordedActions } from "./recorded.ts";
 

@@ -1,4 +1,4 @@
-import { configLoaderMachine } from "../../machines/configLoader.ts";
+import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
 import { modelTests } from "./harness.ts";
 
 modelTests({

@@ -1,4 +1,4 @@
-import { controllerMachine } from "../../machines/controller.ts";
+import { controllerMachine } from "../../machines/controller/controller.ts";
 import { modelTests } from "./harness.ts";
 
 const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "defect" });

@@ -1,4 +1,4 @@
-import { coordinatorMachine } from "../../machines/coordinator.ts";
+import { coordinatorMachine } from "../../machines/controller/leader/coordinator.ts";
 import { modelTests } from "./harness.ts";
 
 const trigger = (reason: string, coalescible: boolean) => ({ type: "RECONCILE.TRIGGERED", reason, coalescible });

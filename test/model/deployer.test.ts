@@ -1,4 +1,4 @@
-import { deployerMachine } from "../../machines/deployer.ts";
+import { deployerMachine } from "../../machines/controller/leader/deployer.ts";
 import { modelTests } from "./harness.ts";
 
 const pod = (id: string) => ({ id, namespace: "d", name: id, address: `${id}:5555`, version: "3.4.7" });

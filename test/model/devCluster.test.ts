@@ -1,10 +1,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type ActorRefFrom, createActor, fromCallback, fromPromise, SimulatedClock } from "xstate";
-import { type DevClusterEvent, devClusterMachine } from "../../machines/devCluster.ts";
-import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/devContainer.ts";
-import { type ContainerStates, devPodMachine } from "../../machines/devPod.ts";
-import { devWorkloadsMachine } from "../../machines/devWorkloads.ts";
+import { type DevClusterEvent, devClusterMachine } from "../../machines/dev/devCluster.ts";
+import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/dev/devContainer.ts";
+import { type ContainerStates, devPodMachine } from "../../machines/dev/devPod.ts";
+import { devWorkloadsMachine } from "../../machines/dev/devWorkloads.ts";
 import { modelTests } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));

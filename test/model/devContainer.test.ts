@@ -6,7 +6,7 @@ import {
   type ContainerRef,
   type DevContainerEvent,
   devContainerMachine,
-} from "../../machines/devContainer.ts";
+} from "../../machines/dev/devContainer.ts";
 import { modelTests } from "./harness.ts";
 
 /** A container whose process, probe and end are in the test's hands. */

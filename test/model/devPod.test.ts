@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, createMachine, fromCallback, fromPromise, SimulatedClock } from "xstate";
-import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/devContainer.ts";
-import { type ContainerStates, devPodMachine, type PodChanged } from "../../machines/devPod.ts";
+import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/dev/devContainer.ts";
+import { type ContainerStates, devPodMachine, type PodChanged } from "../../machines/dev/devPod.ts";
 import { modelTests } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromCallback, fromPromise, SimulatedClock } from "xstate";
-import { type DevWorkloadsEvent, devWorkloadsMachine } from "../../machines/devWorkloads.ts";
+import { type DevWorkloadsEvent, devWorkloadsMachine } from "../../machines/dev/devWorkloads.ts";
 import { modelTests } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));

@@ -1,4 +1,4 @@
-import { discoveryMachine } from "../../machines/discovery.ts";
+import { discoveryMachine } from "../../machines/controller/discovery.ts";
 import { modelTests } from "./harness.ts";
 
 const pod = (id: string, address = `${id}:5555`) => ({ id, namespace: "d", name: id, address });

@@ -1,4 +1,4 @@
-import { driftMonitorMachine } from "../../machines/driftMonitor.ts";
+import { driftMonitorMachine } from "../../machines/controller/leader/driftMonitor.ts";
 import { modelTests } from "./harness.ts";
 
 const accepted = (driftIntervalMs: number) => ({

@@ -1,4 +1,4 @@
-import { eventRecorderMachine, eventRecorderReads } from "../../machines/eventRecorder.ts";
+import { eventRecorderMachine, eventRecorderReads } from "../../machines/controller/leader/eventRecorder.ts";
 import { modelTests } from "./harness.ts";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,4 @@
-import { leaderElectionMachine } from "../../machines/leaderElection.ts";
+import { leaderElectionMachine } from "../../machines/controller/leaderElection.ts";
 import { modelTests } from "./harness.ts";
 
 const settings = {

@@ -1,8 +1,8 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, setup, SimulatedClock } from "xstate";
-import { podApplyMachine } from "../../machines/podApply.ts";
-import type { ApplyReply, KnownState, PodApplyReport, SendRequest } from "../../machines/podApply.ts";
+import { podApplyMachine } from "../../machines/controller/leader/podApply.ts";
+import type { ApplyReply, KnownState, PodApplyReport, SendRequest } from "../../machines/controller/leader/podApply.ts";
 import { modelTests } from "./harness.ts";
 
 const known = (applied: string, more: Partial<KnownState> = {}): KnownState => ({

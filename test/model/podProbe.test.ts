@@ -1,4 +1,4 @@
-import { podProbeMachine } from "../../machines/podProbe.ts";
+import { podProbeMachine } from "../../machines/controller/podProbe.ts";
 import { modelTests } from "./harness.ts";
 
 modelTests({

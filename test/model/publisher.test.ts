@@ -1,8 +1,8 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";
-import { publisherMachine, publisherReads } from "../../machines/publisher.ts";
-import type { PublicationReport, PublisherInput } from "../../machines/publisher.ts";
+import { publisherMachine, publisherReads } from "../../machines/controller/leader/publisher.ts";
+import type { PublicationReport, PublisherInput } from "../../machines/controller/leader/publisher.ts";
 import { modelTests } from "./harness.ts";
 
 const report: PublicationReport = { planId: "p1", writes: 2, tookMs: 5, trouble: null };

@@ -1,4 +1,4 @@
-import { reconcilerMachine } from "../../machines/reconciler.ts";
+import { reconcilerMachine } from "../../machines/controller/reconciler.ts";
 import { modelTests } from "./harness.ts";
 
 modelTests({

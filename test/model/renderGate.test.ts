@@ -1,4 +1,4 @@
-import { renderGateMachine } from "../../machines/renderGate.ts";
+import { renderGateMachine } from "../../machines/controller/leader/renderGate.ts";
 import { modelTests } from "./harness.ts";
 
 /** What is remembered: `good` passed, `bad` and `worse` were refused; of other plans nothing. */

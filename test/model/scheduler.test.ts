@@ -1,4 +1,4 @@
-import { schedulerMachine } from "../../machines/scheduler.ts";
+import { schedulerMachine } from "../../machines/controller/leader/scheduler.ts";
 import { modelTests } from "./harness.ts";
 
 const pod = { id: "a", namespace: "d", name: "a", address: "127.0.0.1:1", version: "3.4.7" };

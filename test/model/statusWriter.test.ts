@@ -1,4 +1,4 @@
-import { statusWriterMachine, statusWriterReads } from "../../machines/statusWriter.ts";
+import { statusWriterMachine, statusWriterReads } from "../../machines/controller/leader/statusWriter.ts";
 import { modelTests } from "./harness.ts";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";

@@ -1,4 +1,4 @@
-import { warmerMachine } from "../../machines/warmer.ts";
+import { warmerMachine } from "../../machines/controller/warmer.ts";
 import { modelTests } from "./harness.ts";
 
 modelTests({

@@ -1,4 +1,4 @@
-import { watcherMachine } from "../../machines/watcher.ts";
+import { watcherMachine } from "../../machines/controller/watcher.ts";
 import { modelTests } from "./harness.ts";
 
 const events = [

@@ -1,6 +1,6 @@
 /**
  * The bounded property suite as a process of its own: exit 0 when engine and oracle agree on all programs and the bounds
- * hold, 1 with the reason when not. `.ci/mutate-templating.ts` runs it on changed copies of the engine.
+ * hold, 1 with the reason when not. `tools/mutation/templating.ts` runs it on changed copies of the engine.
  */
 import { parseArgs } from "node:util";
 import { agreement, type Tally } from "./agreement.ts";

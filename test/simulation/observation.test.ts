@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { edges } from "../../src/observe/page/map-data.js";
+import { edges } from "../../src/observe/live/page/map-data.js";
 import { messageOf } from "../../src/observe/index.ts";
 import type { RenderLife } from "../../src/observe/index.ts";
 import { startWorld } from "./world.ts";

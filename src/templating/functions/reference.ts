@@ -21,7 +21,7 @@ export interface FunctionPageFamily {
 
 const HEAD = `# Template functions
 
-Made from the declarations in \`src/templating/functions/\` and \`src/render/reference.ts\`; each example is run by the tests.
+Made from the declarations in \`src/templating/functions/\` and \`src/render/globals/reference.ts\`; each example is run by the tests.
 
 - A pipe gives the value on its left as the first argument: \`x | f(y)\` is \`f(x, y)\`. The parentheses are needed.
 - \`...T\` takes any number of arguments; \`f(list...)\` gives the items of a list.

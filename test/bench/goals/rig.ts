@@ -22,8 +22,8 @@ import { promisify } from "node:util";
 import { parse, stringify } from "yaml";
 import { nodeFlags, withMallocSettings } from "../../../bin/node-flags.mjs";
 import { askAgent } from "../../../src/agent/index.ts";
-import { createAuthority, writeIdentity } from "../../../src/devcluster/certificates.ts";
-import { ProcessKeeper, type RunningProcess } from "../../../src/devcluster/processes.ts";
+import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { ProcessKeeper, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
 import type { ApiOrder, ApiReport, ApiSettings } from "./api-process.ts";
 import { monotonic } from "./clock.ts";
 import type { FloorAgentSettings } from "./floor-agent-process.ts";
@@ -121,7 +121,7 @@ export class Rig {
   /** Bundles the sources, unless BENCH_BUNDLE names a bundle. */
   static async bundle(): Promise<void> {
     if (process.env["BENCH_BUNDLE"] !== undefined) return;
-    await run(process.execPath, [join(root, ".ci/bundle.ts")], { cwd: root });
+    await run(process.execPath, [join(root, "tools/bundle.ts")], { cwd: root });
   }
 
   tail(): string {

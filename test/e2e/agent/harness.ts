@@ -9,7 +9,7 @@ import { pino } from "pino";
 import type { Manifest, ManifestFile, Token } from "../../../src/agent/api.ts";
 import { createAgentClient, type AgentClient, type BasicCredentials } from "../../../src/agent/client.ts";
 import { agentPaths, prepareStart, runAgent, type AgentOptions, type RunningAgent } from "../../../src/agent/index.ts";
-import { createAuthority, writeIdentity, type Authority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority, writeIdentity, type Authority } from "../../../src/devcluster/host/certificates.ts";
 import { RuntimeSession } from "../../../src/haproxy/runtime.ts";
 import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/chunks.ts";
 import type { Op } from "../../../src/plan/ops.ts";

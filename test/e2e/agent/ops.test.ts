@@ -2,7 +2,7 @@
 import { connect } from "node:tls";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";

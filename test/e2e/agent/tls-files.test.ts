@@ -6,7 +6,7 @@ import { X509CertificateGenerator, PemConverter } from "@peculiar/x509";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyResult } from "../../../src/agent/api.ts";
-import { createAuthority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { missingHaproxy, testHaproxy, type HaproxyVersion } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { podStateOf, fullDelivery } from "../../../src/controller/manifest.ts";
+import { podStateOf, fullDelivery } from "../../../src/controller/deploy/apply-request.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { loadFiles } from "../../../src/config/index.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import type { Proof } from "../../../src/devcluster/once.ts";
+import type { Proof } from "../../../src/devcluster/smoke/smoke-test.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 

@@ -2,9 +2,9 @@
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { type DevCluster, startDevCluster } from "../../../src/devcluster/dev.ts";
-import { type Lane, startLane } from "../../../src/devcluster/load/index.ts";
-import type { ContainerName } from "../../../src/devcluster/pods.ts";
+import { type DevCluster, startDevCluster } from "../../../src/devcluster/cluster.ts";
+import { type Lane, startLane } from "../../../src/devcluster/smoke/load/index.ts";
+import type { ContainerName } from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 

@@ -1,7 +1,7 @@
 /** The controllers of an election: the cluster's own, and a second one beside it. Each can be asked, frozen, killed and stopped. */
 import { join } from "node:path";
-import type { RunningProcess } from "../../../src/devcluster/processes.ts";
-import { hapticCommand } from "../../../src/devcluster/program.ts";
+import type { RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
+import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { type Cluster, CONFIG, until } from "../harness/cluster.ts";
 import { favour } from "../harness/isolation.ts";

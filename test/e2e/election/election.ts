@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAgentClient } from "../../../src/agent/client.ts";
-import { podStateOf, promotion } from "../../../src/controller/manifest.ts";
+import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { Cluster, until } from "../harness/cluster.ts";

@@ -4,7 +4,7 @@
  * minute and counts whoever still comes.
  */
 import { createServer } from "node:net";
-import { type SampleBackend, startSample } from "../../../src/devcluster/samples.ts";
+import { type SampleBackend, startSample } from "../../../src/devcluster/workloads/echo-backend.ts";
 
 export type BackendOrder =
   | { readonly id: number; readonly do: "start"; readonly address: string; readonly name: string }

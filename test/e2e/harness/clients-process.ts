@@ -1,7 +1,7 @@
 /** The clients' own process. Its first message says what they ask; at the second they end, as soon as the bulk has. */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type LanePlan, startLane } from "../../../src/devcluster/load/index.ts";
+import { type LanePlan, startLane } from "../../../src/devcluster/smoke/load/index.ts";
 import { type BulkPlan, type BulkReport, runBulk } from "./bulk.ts";
 
 export interface ClientsPlan {

@@ -1,6 +1,6 @@
 /** The load of a traffic proof on all pods: every kind of request, from our own client and, in bulk, from h2load and wrk. */
-import type { LanePlan } from "../../../src/devcluster/load/index.ts";
-import type { PodSpec } from "../../../src/devcluster/pods.ts";
+import type { LanePlan } from "../../../src/devcluster/smoke/load/index.ts";
+import type { PodSpec } from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import type { BulkPlan, BulkReport } from "./bulk.ts";
 import type { ClientsPlan } from "./clients-process.ts";
 import { type Clients, startClients } from "./clients.ts";

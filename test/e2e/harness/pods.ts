@@ -1,6 +1,11 @@
 /** HAProxy pods whose containers are started again when they end, as a kubelet does, and whose Pod objects tell so. */
-import type { ContainerPhase } from "../../../machines/devContainer.ts";
-import { type ContainerName, DevPod, type PodDeps, type PodSpec } from "../../../src/devcluster/pods.ts";
+import type { ContainerPhase } from "../../../machines/dev/devContainer.ts";
+import {
+  type ContainerName,
+  DevPod,
+  type PodDeps,
+  type PodSpec,
+} from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import { favour } from "./isolation.ts";
 
 const CONTAINERS: readonly ContainerName[] = ["agent", "haproxy"];

@@ -2,7 +2,7 @@
 import { createServer } from "node:https";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { createAuthority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
 import { userKubeconfig } from "../../cluster/kube/real-plane.ts";
 

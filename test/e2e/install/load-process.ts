@@ -4,7 +4,7 @@
  *
  *     load-process.ts ADDRESS HOST PAUSE_MS
  */
-import { type LanePlan, startLane } from "../../../src/devcluster/load/index.ts";
+import { type LanePlan, startLane } from "../../../src/devcluster/smoke/load/index.ts";
 
 const [address = "", host = "", pause = "0"] = process.argv.slice(2);
 

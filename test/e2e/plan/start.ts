@@ -1,5 +1,5 @@
 /** The model that the proofs begin with, and what it is made of. */
-import { createAuthority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import type { Model, ModelProfile, ModelServer } from "./model.ts";
 
 export interface Targets {

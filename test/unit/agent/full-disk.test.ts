@@ -6,11 +6,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { bootstrapModel, ensureSet } from "../../../src/agent/bootstrap.ts";
-import { Holding } from "../../../src/agent/holding.ts";
-import { Journal, type JournalRecord } from "../../../src/agent/journal.ts";
-import { foldForStart } from "../../../src/agent/start-files.ts";
-import { Tree } from "../../../src/agent/tree.ts";
+import { bootstrapModel, ensureSet } from "../../../src/agent/lifecycle/bootstrap.ts";
+import { Holding } from "../../../src/agent/state/state-store.ts";
+import { Journal, type JournalRecord } from "../../../src/agent/state/journal.ts";
+import { foldForStart } from "../../../src/agent/lifecycle/prepare-files.ts";
+import { Tree } from "../../../src/agent/state/file-tree.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-full-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));

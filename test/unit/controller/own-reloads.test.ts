@@ -2,11 +2,11 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { AgentState, ApplyResult, OwnReload } from "../../../src/agent/api.ts";
-import type { AgentPort } from "../../../src/controller/agent-port.ts";
-import { PlanShelf } from "../../../src/controller/plan-shelf.ts";
-import { type ApplyRecord, PodSessions } from "../../../src/controller/pod-sessions.ts";
-import { agentReasons } from "../../../src/controller/reload-ledger.ts";
-import { Records } from "../../../src/controller/records.ts";
+import type { AgentPort } from "../../../src/controller/agents/port.ts";
+import { PlanShelf } from "../../../src/controller/reconcile/plan-cache.ts";
+import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
+import { agentReasons } from "../../../src/controller/deploy/reload-reasons.ts";
+import { Records } from "../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../src/observe/index.ts";
 import { FakeAgent } from "../../simulation/world.ts";
 

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import type { ApplyRecord } from "../../../src/controller/pod-sessions.ts";
-import { Records } from "../../../src/controller/records.ts";
+import type { ApplyRecord } from "../../../src/controller/deploy/pod-sessions.ts";
+import { Records } from "../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../src/observe/index.ts";
 
 const subject = { apiVersion: "v1", kind: "Config", namespace: "n", name: "c", uid: "u" };

@@ -7,7 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { TLSSocket } from "node:tls";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createAuthority } from "../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { KubeError } from "../../../src/errors.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 

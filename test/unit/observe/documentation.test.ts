@@ -2,10 +2,10 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { edges, nodes } from "../../../src/observe/page/map-data.js";
-import { AgentMetrics } from "../../../src/agent/metrics.ts";
+import { edges, nodes } from "../../../src/observe/live/page/map-data.js";
+import { AgentMetrics } from "../../../src/agent/telemetry/metrics.ts";
 import { ControllerMetrics } from "../../../src/observe/index.ts";
-import { loadMachines } from "../../../.ci/machines.ts";
+import { loadMachines } from "../../../tools/machines/load.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 

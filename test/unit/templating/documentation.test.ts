@@ -9,7 +9,7 @@ import { compile, render, type Setup } from "./engine.ts";
 const page = (name: string): URL => new URL(`../../../docs/${name}`, import.meta.url);
 
 test("docs/functions.md says what the functions say", () => {
-  // Written anew by node .ci/functions-page.ts.
+  // Written anew by node tools/generate/functions-page.ts.
   assert.is(readFileSync(page("functions.md"), "utf8"), functionsPage(providedFamilies, valueMethods));
 });
 

@@ -7,12 +7,12 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Manifest, Token } from "../../../../src/agent/api.ts";
-import * as changes from "../../../../src/agent/changes.ts";
-import { Holding } from "../../../../src/agent/holding.ts";
-import { PlanStore } from "../../../../src/agent/plan-store.ts";
-import { returnToLastGood } from "../../../../src/agent/start-files.ts";
-import { reconcile } from "../../../../src/agent/reconcile.ts";
-import type { Part } from "../../../../src/agent/staging.ts";
+import * as changes from "../../../../src/agent/apply/steps.ts";
+import { Holding } from "../../../../src/agent/state/state-store.ts";
+import { PlanStore } from "../../../../src/agent/state/plan-store.ts";
+import { returnToLastGood } from "../../../../src/agent/lifecycle/prepare-files.ts";
+import { reconcile } from "../../../../src/agent/worker/reconcile.ts";
+import type { Part } from "../../../../src/agent/apply/staging.ts";
 import { blockOf } from "../../../../src/plan/chunks.ts";
 import type { FileKind } from "../../../../src/plan/types.ts";
 import { generator, whole } from "../../../support/random.ts";

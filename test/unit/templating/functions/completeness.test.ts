@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { GLOBALS, hostTypes } from "../../../../src/render/declarations.ts";
+import { GLOBALS, hostTypes } from "../../../../src/render/globals/declarations.ts";
 import { families } from "../../../../src/templating/index.ts";
 import { problems } from "../engine.ts";
 

@@ -6,7 +6,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../../../src/devcluster/api/index.ts";
-import { createAuthority } from "../../../../../src/devcluster/certificates.ts";
+import { createAuthority } from "../../../../../src/devcluster/host/certificates.ts";
 import { call } from "../http/client.ts";
 
 const HOST = "127.61.4.1";

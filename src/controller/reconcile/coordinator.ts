@@ -1,0 +1,54 @@
+/** Gives `coordinator` its one actor: a render of the serving configuration. */
+import { fromPromise } from "xstate";
+import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
+import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
+import { ControllerError } from "../../errors.ts";
+import type { Bus } from "../runtime/bus.ts";
+import type { ConfigNotes } from "../config/warnings.ts";
+import { onBus } from "../runtime/component.ts";
+import type { ActorRegistry } from "../runtime/component.ts";
+import type { Iterations } from "../config/iteration-manager.ts";
+import type { PlanShelf } from "./plan-cache.ts";
+import type { Observation } from "../telemetry/observer.ts";
+import type { Log } from "../ports.ts";
+import type { Records } from "../status/fault-reporter.ts";
+import type { Term } from "../leader/term.ts";
+
+export interface CoordinatorDeps {
+  readonly iterations: Iterations;
+  readonly term: Term;
+  readonly shelf: PlanShelf;
+  readonly records: Records;
+  readonly notes: Pick<ConfigNotes, "noteCalls">;
+  readonly observation: Pick<Observation, "renderBegan" | "renderMeasured">;
+  readonly log: Log;
+}
+
+export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
+  const { iterations, term, shelf, records, notes, observation, log } = deps;
+  const { serving, count } = iterations;
+  observation.renderBegan();
+  if (serving === undefined) throw new ControllerError("no configuration serves");
+  const { result, problems, isolated } = await serving.render(signal);
+  records.noteObjects(isolated, result?.events ?? []);
+  if (result === undefined) {
+    return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
+  }
+  notes.noteCalls(result.notCarriedOut ?? []);
+  const { plan, cacheState, stats } = result;
+  const seq = term.nextRender();
+  shelf.put(plan);
+  observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
+  log.debug({ plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
+  return { kind: "rendered", planId: plan.id, seq, iteration: count };
+}
+
+export const wireCoordinator = (deps: CoordinatorDeps, bus: Bus, registry: ActorRegistry) =>
+  onBus(
+    coordinatorMachine.provide({
+      actors: { render: fromPromise<RenderReply, RenderRequest>(({ signal }) => renderServing(deps, signal)) },
+    }),
+    coordinatorReads,
+    bus,
+    registry,
+  );

@@ -1,2 +1,0 @@
-export { startLane, sumOf } from "./lane.ts";
-export type { Answer, Lane, LanePlan, LaneReport, Target } from "./lane.ts";

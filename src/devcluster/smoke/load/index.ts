@@ -1,0 +1,2 @@
+export { startLane, sumOf } from "./generator.ts";
+export type { Answer, Lane, LanePlan, LaneReport, Target } from "./generator.ts";
