@@ -31,10 +31,10 @@ module.exports = {
   forbidden: [
     {
       name: "no-cycles",
-      comment: "Charts may name each other's events: a cycle of types alone is none.",
+      comment: "Type-only cycles count too: move the shared types to a module of their own.",
       severity: "error",
       from: {},
-      to: { circular: true, viaOnly: { dependencyTypesNot: ["type-only"] } },
+      to: { circular: true },
     },
     ...upward,
     {

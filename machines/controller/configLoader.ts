@@ -9,6 +9,7 @@
  * An invalid configuration changes nothing either. Only changes of a spec are told (own status writes come back as events).
  */
 import { emit, fromCallback, fromPromise, setup } from "xstate";
+import type { ConfigLoaderEmitted } from "./events.ts";
 
 export type AssembleReply =
   | { readonly kind: "assembled"; readonly version: string; readonly generation: number }
@@ -16,12 +17,6 @@ export type AssembleReply =
   | { readonly kind: "invalid"; readonly generation: number; readonly message: string };
 
 export type ConfigLoaderEvent = { readonly type: "SOURCE.CHANGED" } | { readonly type: "SOURCE.GONE" };
-
-export type ConfigLoaderEmitted =
-  | { readonly type: "CONFIG.LOADED"; readonly version: string; readonly generation: number }
-  | { readonly type: "CONFIG.HELD"; readonly generation: number; readonly message: string }
-  | { readonly type: "CONFIG.INVALID"; readonly generation: number; readonly message: string }
-  | { readonly type: "CONFIG.MISSING" };
 
 export const configLoaderMachine = setup({
   types: {

@@ -3,8 +3,7 @@
  *
  * process: configLoader, discovery, leaderElection (and the watchers, shared by reference count).
  * iteration (one accepted configuration): reconciler.
- * term (this replica leads): coordinator, scheduler, deployer, renderGate, driftMonitor, statusWriter, eventRecorder,
- * publisher.
+ * term (this replica leads): coordinator, scheduler, deployer, renderGate, driftMonitor, and the term components of features.
  * between terms (it follows): warmer, which renders for the graph's sake only.
  *
  * Reads: CONFIG.LOADED, RESOURCES.CHANGED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED, CONTROLLER.STOPPING.
@@ -13,28 +12,29 @@
  * A new configuration is tried beside the serving one (compile, sync its watches, render, `haproxy -c`) and takes over only when it
  * passed. A refusal that depends on watched objects (a template that fails on one) is tried again after they changed.
  */
-import { assign, emit, fromPromise, raise, setup } from "xstate";
+import { assign, emit, fromCallback, fromPromise, raise, setup } from "xstate";
+import type {
+  ConfigLoaderEmitted,
+  ControllerEmitted,
+  ControllerStopping,
+  LeaderElectionEmitted,
+  PodRef,
+  PodsChanged,
+  PodsSettled,
+  RefusalReason,
+  WatcherEmitted,
+} from "./events.ts";
 import { configLoaderMachine } from "./configLoader.ts";
-import type { ConfigLoaderEmitted } from "./configLoader.ts";
 import { coordinatorMachine } from "./leader/coordinator.ts";
 import { deployerMachine } from "./leader/deployer.ts";
 import { discoveryMachine } from "./discovery.ts";
-import type { PodRef, PodsChanged, PodsSettled } from "./discovery.ts";
 import { driftMonitorMachine } from "./leader/driftMonitor.ts";
-import { eventRecorderMachine } from "./leader/eventRecorder.ts";
 import { leaderElectionMachine } from "./leaderElection.ts";
-import type { ControllerStopping, LeaderElectionEmitted } from "./leaderElection.ts";
-import { publisherMachine } from "./leader/publisher.ts";
-import type { PublisherInput } from "./leader/publisher.ts";
 import { reconcilerMachine } from "./reconciler.ts";
 import { renderGateMachine } from "./leader/renderGate.ts";
 import type { CheckVerdict } from "./leader/renderGate.ts";
 import { schedulerMachine } from "./leader/scheduler.ts";
-import { statusWriterMachine } from "./leader/statusWriter.ts";
 import { warmerMachine } from "./warmer.ts";
-import type { WatcherEmitted } from "./watcher.ts";
-
-export type RefusalReason = "ConfigInvalid" | "HAProxyValidationFailed";
 
 export type TrialReply =
   | {
@@ -50,25 +50,6 @@ export type TrialReply =
       /** Other objects might turn the verdict. */
       readonly dependsOnInputs: boolean;
     };
-
-export type ControllerEmitted =
-  | {
-      readonly type: "ITERATION.ACCEPTED";
-      readonly iteration: number;
-      readonly version: string;
-      readonly generation: number;
-      readonly planId: string;
-      readonly driftIntervalMs: number;
-    }
-  | {
-      readonly type: "ITERATION.REFUSED";
-      readonly version: string;
-      readonly generation: number;
-      readonly reason: RefusalReason;
-      readonly message: string;
-    }
-  /** The term is over and the Lease given back: the process may end. */
-  | { readonly type: "CONTROLLER.STOPPED" };
 
 export type ControllerEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.LOADED" }>
@@ -95,9 +76,6 @@ export interface ControllerInput {
   readonly jitter: (ms: number) => number;
   readonly verdictOf: (planId: string) => CheckVerdict | undefined;
   readonly isRisky: (planId: string) => boolean;
-  readonly statusDiffers: () => boolean;
-  readonly hasEvents: () => boolean;
-  readonly publishing: PublisherInput;
 }
 
 interface ControllerContext extends ControllerInput {
@@ -115,6 +93,8 @@ interface ControllerContext extends ControllerInput {
 const failure =
   (component: string) =>
   ({ event }: { event: { error: unknown } }) => ({ component, message: String(event.error) });
+
+const featureComponents = fromCallback(() => {});
 
 export const controllerMachine = setup({
   types: {
@@ -136,9 +116,9 @@ export const controllerMachine = setup({
     deployer: deployerMachine,
     renderGate: renderGateMachine,
     driftMonitor: driftMonitorMachine,
-    statusWriter: statusWriterMachine,
-    eventRecorder: eventRecorderMachine,
-    publisher: publisherMachine,
+    /** The components that features register, by lifetime; each runs under a `supervisor`. */
+    processFeatures: featureComponents,
+    termFeatures: featureComponents,
     warmer: warmerMachine,
   },
   actions: {
@@ -197,6 +177,19 @@ export const controllerMachine = setup({
     "PODS.SETTLED": { actions: "noteSettled" },
   },
   states: {
+    features: {
+      initial: "running",
+      states: {
+        running: {
+          invoke: {
+            id: "processFeatures",
+            src: "processFeatures",
+            onError: { target: "failed", actions: { type: "reportComponent", params: failure("processFeatures") } },
+          },
+        },
+        failed: { after: { componentRestart: "running" } },
+      },
+    },
     configLoading: {
       initial: "running",
       states: {
@@ -381,22 +374,9 @@ export const controllerMachine = setup({
               onError: { target: "failed", actions: { type: "reportComponent", params: failure("driftMonitor") } },
             },
             {
-              id: "statusWriter",
-              src: "statusWriter",
-              input: ({ context }) => ({ differs: context.statusDiffers, backoffMs: context.backoffMs }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("statusWriter") } },
-            },
-            {
-              id: "eventRecorder",
-              src: "eventRecorder",
-              input: ({ context }) => ({ hasWork: context.hasEvents, backoffMs: context.backoffMs }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("eventRecorder") } },
-            },
-            {
-              id: "publisher",
-              src: "publisher",
-              input: ({ context }) => context.publishing,
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("publisher") } },
+              id: "termFeatures",
+              src: "termFeatures",
+              onError: { target: "failed", actions: { type: "reportComponent", params: failure("termFeatures") } },
             },
           ],
         },

@@ -8,34 +8,11 @@
  * was admitted or has failed to answer once), POD.UNREACHABLE.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
+import type { DiscoveryEmitted, PodCandidate, PodRef, PodsListed } from "./events.ts";
 import { podProbeMachine } from "./podProbe.ts";
 import type { PodProbeReport } from "./podProbe.ts";
 
-/** A pod that may carry an agent: it has an address, is not going, and its agent's container runs. */
-export interface PodCandidate {
-  /** Another one when the pod's uid or its agent's container changes. */
-  readonly id: string;
-  readonly namespace: string;
-  readonly name: string;
-  readonly address: string;
-}
-
-export interface PodRef extends PodCandidate {
-  /** HAProxy's version as the agent tells it, e.g. `3.4.7`; "" = HAProxy is not up. */
-  readonly version: string;
-}
-
-export type PodsChanged = { readonly type: "PODS.CHANGED"; readonly pods: readonly PodRef[] };
-export type PodsSettled = { readonly type: "PODS.SETTLED" };
-export type DiscoveryEmitted =
-  | PodsChanged
-  | PodsSettled
-  | { readonly type: "POD.UNREACHABLE"; readonly pod: string; readonly name: string; readonly message: string };
-
-export type DiscoveryEvent =
-  | { readonly type: "PODS.LISTED"; readonly candidates: readonly PodCandidate[] }
-  | PodProbeReport
-  | ChildFailed;
+export type DiscoveryEvent = PodsListed | PodProbeReport | ChildFailed;
 
 /** XState's own event when a child ended with an error. */
 interface ChildFailed {

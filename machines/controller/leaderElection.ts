@@ -11,16 +11,15 @@
  * back for one `leaseDuration`: a replica with a warm graph shall lead.
  */
 import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "xstate";
-import type { ControllerEmitted } from "./controller.ts";
-import type { DeployerEmitted } from "./leader/deployer.ts";
-
-export interface ElectionSettings {
-  readonly enabled: boolean;
-  readonly leaseName: string;
-  readonly leaseDurationMs: number;
-  readonly renewDeadlineMs: number;
-  readonly retryPeriodMs: number;
-}
+import type {
+  ControllerEmitted,
+  ControllerStopping,
+  DeployerEmitted,
+  ElectionConfigured,
+  ElectionSettings,
+  EndReason,
+  LeaderElectionEmitted,
+} from "./events.ts";
 
 /** A Lease as it was seen. */
 export interface LeaseView {
@@ -56,29 +55,6 @@ export interface RenewReply {
   readonly kind: "renewed" | "lost";
   readonly lease: LeaseView;
   readonly tookMs: number;
-}
-
-export type EndReason = "deposed" | "lost" | "not renewed in time" | "released";
-
-export type LeaderElectionEmitted =
-  | { readonly type: "LEASE.OBSERVED"; readonly holder: string; readonly epoch: number }
-  | { readonly type: "LEASE.UNREACHABLE"; readonly message: string }
-  | { readonly type: "LEASE.REACHED" }
-  | { readonly type: "TERM.BEGAN"; readonly epoch: number }
-  | { readonly type: "TERM.ENDED"; readonly epoch: number; readonly reason: EndReason }
-  /** Agents refuse this leader's work once more: somebody else works on the same pods. */
-  | { readonly type: "TERM.CONTESTED"; readonly epoch: number; readonly times: number }
-  | { readonly type: "TERM.UNDISPUTED" };
-
-export interface ElectionConfigured {
-  readonly type: "ELECTION.CONFIGURED";
-  readonly settings: ElectionSettings;
-  /** The configuration has its verdict already: there is nothing to get warm for. */
-  readonly judged: boolean;
-}
-
-export interface ControllerStopping {
-  readonly type: "CONTROLLER.STOPPING";
 }
 
 export type LeaderElectionEvent =

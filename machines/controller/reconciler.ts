@@ -9,25 +9,14 @@
  * its business, nor are those of HAProxy's own pods (discovery tells what matters of them).
  */
 import { emit, setup } from "xstate";
-import type { WatcherEmitted } from "./watcher.ts";
-import type { PodsChanged } from "./discovery.ts";
-import type { DriftMonitorEmitted } from "./leader/driftMonitor.ts";
-import type { LeaderElectionEmitted } from "./leaderElection.ts";
-
-export type TriggerReason =
-  | "configuration"
-  | "resource_change"
-  | "resync"
-  | "pods_changed"
-  | "became_leader"
-  | "drift_prevention";
-
-/** Coalescible triggers may be merged into a newer one; the reason of any other must not be lost. */
-export type ReconcilerEmitted = {
-  readonly type: "RECONCILE.TRIGGERED";
-  readonly reason: TriggerReason;
-  readonly coalescible: boolean;
-};
+import type {
+  DriftMonitorEmitted,
+  LeaderElectionEmitted,
+  PodsChanged,
+  ReconcilerEmitted,
+  TriggerReason,
+  WatcherEmitted,
+} from "./events.ts";
 
 export type ReconcilerEvent =
   | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" | "WATCH.SYNCED" }>

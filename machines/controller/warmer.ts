@@ -9,18 +9,13 @@
  * any moment, also before it has told the pods what they run.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { ControllerEmitted } from "./controller.ts";
-import type { ReconcilerEmitted } from "./reconciler.ts";
+import type { ControllerEmitted, ReconcilerEmitted, WarmerEmitted } from "./events.ts";
 
 export interface WarmReply {
   /** "" = the templates failed on something. */
   readonly planId: string;
   readonly message: string;
 }
-
-export type WarmerEmitted =
-  | { readonly type: "GRAPH.WARMED"; readonly planId: string }
-  | { readonly type: "GRAPH.FAILED"; readonly message: string };
 
 export type WarmerEvent = ReconcilerEmitted | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" }>;
 

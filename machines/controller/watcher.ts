@@ -10,6 +10,7 @@
  * until its tally was taken, so a storm of objects costs one XState event a window, not one an object.
  */
 import { assign, emit, fromCallback, setup, stateIn } from "xstate";
+import type { WatcherEmitted } from "./events.ts";
 
 /** What the stream counted since it was last asked. Asking resets the count and lets it say STREAM.DIRTY again. */
 export interface Tally {
@@ -31,25 +32,6 @@ export type WatcherEvent =
   | { readonly type: "STREAM.DIRTY" }
   | { readonly type: "STREAM.FAULTED"; readonly message: string; readonly refused: boolean }
   | { readonly type: "STREAM.RECOVERED" };
-
-export type WatcherEmitted =
-  | { readonly type: "WATCH.SYNCED"; readonly watch: string; readonly alias: string }
-  | {
-      readonly type: "RESOURCES.CHANGED";
-      readonly watch: string;
-      readonly alias: string;
-      readonly count: number;
-      readonly revision: number;
-    }
-  | {
-      readonly type: "WATCH.FAULTED";
-      readonly watch: string;
-      readonly alias: string;
-      readonly message: string;
-      /** The API server says no, and will until somebody grants or mends something. */
-      readonly refused: boolean;
-    }
-  | { readonly type: "WATCH.RECOVERED"; readonly watch: string; readonly alias: string };
 
 export const watcherMachine = setup({
   types: {

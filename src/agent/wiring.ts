@@ -4,17 +4,17 @@ import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
 import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
 import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
 import { agentMachine, type FoldEnd } from "../../machines/agent/agent.ts";
-import type { Desk } from "./apply/handler.ts";
-import type { Holding } from "./state/state-store.ts";
+import type { ApplyHandler } from "./apply/handler.ts";
+import type { StateStore } from "./state/state-store.ts";
 import { readBack } from "./worker/verify.ts";
 import { reconcile } from "./worker/reconcile.ts";
 import { removePending } from "./worker/removals.ts";
-import type { StartDesk } from "./lifecycle/prepare-handler.ts";
+import type { PrepareHandler } from "./lifecycle/prepare-handler.ts";
 
 export interface AgentDeps {
-  readonly holding: Holding;
-  readonly desk: Desk;
-  readonly starts: StartDesk;
+  readonly holding: StateStore;
+  readonly desk: ApplyHandler;
+  readonly starts: PrepareHandler;
   readonly reloadIntervalMs: number;
   readonly onReady: () => void;
   /** `what` failed; the charts go on. */

@@ -1,7 +1,7 @@
 /** `haptic dev` as a thing that other code can hold: the command line, `--once`, and tests that want a whole cluster. */
 import { createActor, waitFor } from "xstate";
 import { DevClusterError, HapticError } from "../errors.ts";
-import { Narrator, type Outlet } from "./console/reporter.ts";
+import { ConsoleReporter, type Outlet } from "./console/reporter.ts";
 import { controllerNames } from "./workloads/controller-processes.ts";
 import { withPlaces } from "./console/error-locations.ts";
 import { type DevOptions, DevSession } from "./session.ts";
@@ -14,7 +14,7 @@ const SETTLED_MS = 10_000;
 
 export interface DevCluster {
   readonly session: DevSession;
-  readonly narrator: Narrator;
+  readonly narrator: ConsoleReporter;
   /** Resolves with live traffic; rejects with a DevClusterError when a step failed or took too long. */
   readonly live: Promise<void>;
   /** Resolves when everything has ended and is cleared away. */
@@ -33,7 +33,7 @@ const CONTROLLER_PAUSE_MS = 10_000;
 
 export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = false): DevCluster {
   const placed = (message: string): string => withPlaces(message, options.manifests);
-  const narrator = new Narrator({
+  const narrator = new ConsoleReporter({
     pods: options.pods,
     controllers: options.controllers,
     outlet,

@@ -4,7 +4,7 @@ export {
   startLane,
   sumOf,
   type Answer,
-  type Lane,
+  type LoadGenerator,
   type LanePlan,
   type LaneReport,
   type Target,

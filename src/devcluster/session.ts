@@ -14,7 +14,7 @@ import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.
 import { createAuthority, writeIdentity } from "./host/certificates.ts";
 import { DevPod } from "./workloads/haproxy-pods.ts";
 import { controllerNames, DevController } from "./workloads/controller-processes.ts";
-import { ProcessKeeper } from "./host/process-supervisor.ts";
+import { ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
@@ -78,7 +78,7 @@ export class DevSession {
   readonly options: DevOptions;
   readonly #listener: DevListener;
   #folder: string | undefined;
-  #keeper: ProcessKeeper | undefined;
+  #keeper: ProcessSupervisor | undefined;
   #addresses: AddressBlock | undefined;
   #haproxy: LocatedHaproxy | undefined;
   #api: EmbeddedApi | undefined;
@@ -140,7 +140,7 @@ export class DevSession {
     this.#haproxy = await locateHaproxy({ wanted: haproxy, environment, say: (line) => this.#listener.say(line) });
     if (this.#clearing) return;
     this.#folder = newFolder();
-    this.#keeper = new ProcessKeeper(this.#folder, this.options.keep);
+    this.#keeper = new ProcessSupervisor(this.#folder, this.options.keep);
     this.#addresses = await takeAddresses();
   }
 

@@ -8,7 +8,7 @@ export interface Fault {
   readonly message: string;
 }
 
-export interface StandingFault extends Fault {
+export interface ActiveFault extends Fault {
   /** RFC 3339; of the first time that this object had a fault of this reason, without a pause. */
   readonly since: string;
 }
@@ -16,10 +16,10 @@ export interface StandingFault extends Fault {
 /** Each source (the renders, a watch, a pod …) states all its faults at once; what it does not name again is mended. */
 export class FaultRegistry {
   readonly #now: () => Date;
-  readonly #bySource = new Map<string, readonly StandingFault[]>();
-  readonly #onChange: (fault: StandingFault, state: "began" | "ended") => void;
+  readonly #bySource = new Map<string, readonly ActiveFault[]>();
+  readonly #onChange: (fault: ActiveFault, state: "began" | "ended") => void;
 
-  constructor(now: () => Date, onChange: (fault: StandingFault, state: "began" | "ended") => void) {
+  constructor(now: () => Date, onChange: (fault: ActiveFault, state: "began" | "ended") => void) {
     this.#now = now;
     this.#onChange = onChange;
   }
@@ -45,7 +45,7 @@ export class FaultRegistry {
   }
 
   /** Oldest first. */
-  list(): readonly StandingFault[] {
+  list(): readonly ActiveFault[] {
     return [...this.#bySource.values()].flat().sort((a, b) => (a.since < b.since ? -1 : a.since > b.since ? 1 : 0));
   }
 }

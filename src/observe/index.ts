@@ -1,14 +1,13 @@
 /** What is seen of the controller: faults, events and what belongs together, metrics, log lines, the live page, the debug server. */
-export { ActorBoard, type ActorSource, type ActorView } from "./live/actor-states.ts";
+export { ActorStates, type ActorSource, type ActorView } from "./live/actor-states.ts";
 export { Commentator } from "./logging/commentator.ts";
 export { Correlator } from "./tracing/correlation.ts";
 export { type DebugServer, type DebugServerOptions, startDebugServer } from "./debug-server.ts";
-export type { ObservedEvent } from "./events.ts";
-export { type Fault, FaultRegistry, type StandingFault } from "./faults.ts";
+export { type Fault, FaultRegistry, type ActiveFault } from "./faults.ts";
 export { EventHistory, type PastEvent } from "./tracing/event-history.ts";
 export { choose, LiveFeed, type Page, toldEvent } from "./live/feed.ts";
 export { LiveServer } from "./live/server.ts";
-export { type ApplyNote, type RenderFigures, type RenderLife, RenderLives } from "./tracing/render-traces.ts";
+export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } from "./tracing/render-traces.ts";
 export { isLogLevel, LOG_LEVELS, type LogLevel, readLogLevel } from "./logging/log-level.ts";
 export { ControllerMetrics, type MetricSources } from "./metrics.ts";
 export { type MetricsServer, startMetricsServer } from "../metrics-server.ts";

@@ -3,8 +3,8 @@
  * Label values are names of pods, aliases, kinds of events and our own words: their number is bounded by the cluster's.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
-import type { ObservedEvent } from "./events.ts";
-import type { ApplyNote, RenderLife } from "./tracing/render-traces.ts";
+import type { BusEvent } from "../../machines/controller/events.ts";
+import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
 
 /** What is read when the metrics are asked for. */
 export interface MetricSources {
@@ -255,7 +255,7 @@ export class ControllerMetrics {
   }
 
   /** Hears the bus. */
-  note(event: ObservedEvent): void {
+  note(event: BusEvent): void {
     const counters = this.#counters;
     let ofType = this.#eventsByType.get(event.type);
     if (ofType === undefined) {
@@ -360,7 +360,7 @@ export class ControllerMetrics {
   }
 
   /** A render's life is over. */
-  ended(life: RenderLife): void {
+  ended(life: RenderTrace): void {
     const counters = this.#counters;
     counters.reconciliations.inc();
     counters.queueSeconds.observe(life.renderBeganMs / 1_000);

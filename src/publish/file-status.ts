@@ -6,13 +6,13 @@ import type { PlanFile, RenderPlan } from "../plan/index.ts";
 export type FileStatus = HAProxyMapFileStatus;
 
 /** A file that is published, and what its object says of pods. */
-export interface ToldFile {
+export interface ReportedFile {
   readonly path: string;
   readonly checksum: string;
   readonly status: FileStatus | undefined;
 }
 
-export interface FileNews {
+export interface FileUpdate {
   /** As the HAProxyCfg tells them, by name. */
   readonly pods: readonly DeployedToPod[];
   /** The plan that is published. */
@@ -53,7 +53,7 @@ const keyOf = (pods: readonly FileOnPod[], ready: Ready | undefined): string =>
   ]);
 
 /** What an object says already, in the words in which it would be told. */
-export function toldBy({ checksum, status }: ToldFile): string {
+export function toldBy({ checksum, status }: ReportedFile): string {
   if (status?.observedGeneration !== GENERATION) return "";
   const pods = (status.deployedToPods ?? [])
     .map((entry) => (entry.checksum === checksum ? { ...entry, checksum: OWN } : entry))
@@ -75,14 +75,14 @@ function readyOf(having: number, running: number, pods: number): Ready {
 
 /** Compares files of the published set with what pods have; made anew for each look. */
 class FilesOnPods {
-  readonly #news: FileNews;
+  readonly #news: FileUpdate;
   readonly #published: RenderPlan | undefined;
   /** Of each plan that a pod has or runs. */
   readonly #others: ReadonlyMap<string, RenderPlan | undefined>;
   /** What is told of files that the same plans have. */
   readonly #alike = new Map<string, Told>();
 
-  constructor(news: FileNews) {
+  constructor(news: FileUpdate) {
     this.#news = news;
     this.#published = news.plan(news.planId);
     const ids = new Set(
@@ -92,7 +92,7 @@ class FilesOnPods {
   }
 
   /** The status that the file's object lacks; undefined = it says all of it. */
-  lacking(file: ToldFile, told: string, now: string): FileStatus | undefined {
+  lacking(file: ReportedFile, told: string, now: string): FileStatus | undefined {
     if (this.#published !== undefined) {
       // Another content of this path: it is about to be deleted.
       const own = this.#published.files.get(file.path);
@@ -116,7 +116,7 @@ class FilesOnPods {
     };
   }
 
-  #toldOf(file: ToldFile): Told {
+  #toldOf(file: ReportedFile): Told {
     const own = this.#published?.files.get(file.path);
     const had = new Map<string, string>();
     for (const [id, plan] of this.#others) had.set(id, this.#inPlan(id, plan, own, file.path));
@@ -140,7 +140,7 @@ class FilesOnPods {
     return there.digest === own.digest && there.size === own.size ? OWN : (this.#news.checksum(there) ?? "");
   }
 
-  #make(file: ToldFile, had: ReadonlyMap<string, string>): Told {
+  #make(file: ReportedFile, had: ReadonlyMap<string, string>): Told {
     const former = new Map((file.status?.deployedToPods ?? []).map((entry) => [entry.podName, entry]));
     let having = 0;
     let running = 0;
@@ -173,8 +173,8 @@ class FilesOnPods {
 
 /** Statuses of files whose objects say something else, by the object's key. `key` of a file is what `toldBy` gives of it. */
 export function lackingStatuses(
-  files: Iterable<readonly [string, { readonly told: (ToldFile & { readonly key: string }) | undefined }]>,
-  news: FileNews,
+  files: Iterable<readonly [string, { readonly told: (ReportedFile & { readonly key: string }) | undefined }]>,
+  news: FileUpdate,
   now: string,
 ): ReadonlyMap<string, FileStatus> {
   const onPods = new FilesOnPods(news);

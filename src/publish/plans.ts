@@ -1,9 +1,8 @@
 /** What HAProxy said of the renders of this term: the newest accepted plan, a refusal, whether it is pinned. No I/O. */
-import type { CoordinatorEmitted } from "../../machines/controller/leader/coordinator.ts";
-import type { RenderGateEmitted } from "../../machines/controller/leader/renderGate.ts";
-import type { GateNews } from "./status.ts";
+import type { CoordinatorEmitted, RenderGateEmitted } from "../../machines/controller/events.ts";
+import type { GateUpdate } from "./status.ts";
 
-export type PlanNews =
+export type PlanUpdate =
   | Extract<CoordinatorEmitted, { type: "PLAN.RENDERED" }>
   | Extract<RenderGateEmitted, { type: `PLAN.${string}` | `GATE.${string}` }>;
 
@@ -29,7 +28,7 @@ export function remember<V>(map: Map<string, V>, key: string, value: V): void {
   }
 }
 
-export class PlanBook {
+export class PlanTracker {
   readonly #now: () => number;
   readonly #wallTime: () => string;
   readonly #renderedAt = new Map<string, string>();
@@ -53,7 +52,7 @@ export class PlanBook {
     this.#isPinned = undefined;
   }
 
-  note(event: PlanNews): void {
+  note(event: PlanUpdate): void {
     switch (event.type) {
       case "PLAN.RENDERED":
         // Of a plan that it refused last the gate says nothing again.
@@ -94,7 +93,7 @@ export class PlanBook {
     return this.#judging !== "";
   }
 
-  get gate(): GateNews {
+  get gate(): GateUpdate {
     return { refusal: this.#refusal, isPinned: this.#isPinned };
   }
 

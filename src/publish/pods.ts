@@ -1,9 +1,9 @@
 /** What each HAProxy pod took and runs, as `deployedToPods` says it. Kept from what is heard; no I/O. */
-import type { DeployerEmitted } from "../../machines/controller/leader/deployer.ts";
-import type { DiscoveryEmitted, DiscoveryEvent } from "../../machines/controller/discovery.ts";
+import type { DeployerEmitted, DiscoveryEmitted } from "../../machines/controller/events.ts";
+import type { DiscoveryEvent } from "../../machines/controller/discovery.ts";
 import type { DeployedToPod } from "../config/index.ts";
 
-export type PodNews =
+export type PodUpdate =
   | Extract<DeployerEmitted, { type: `POD.${string}` }>
   | Extract<DiscoveryEmitted, { type: "PODS.CHANGED" }>
   | Extract<DiscoveryEvent, { type: "PODS.LISTED" }>;
@@ -82,7 +82,7 @@ const fresh = (): Outcome => ({
 const uidOf = (id: string): string => id.split("@")[0] ?? id;
 const runtimeOf = (id: string): string => (id.includes("@") ? id.slice(id.indexOf("@") + 1) : "");
 
-export class PodBook {
+export class PodTracker {
   readonly #now: () => string;
   #admitted: readonly PodIdentity[] = [];
   #candidates: readonly PodIdentity[] = [];

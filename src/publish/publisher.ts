@@ -7,17 +7,17 @@ import type { PublicationReport } from "../../machines/controller/leader/publish
 import { PublishError } from "../errors.ts";
 import type { KubeClient } from "../kube/types.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
-import { PlanBook, type PlanNews, remember } from "./plans.ts";
-import { PodBook, type PodApply, type PodNews, type PodPlans } from "./pods.ts";
+import { PlanTracker, type PlanUpdate, remember } from "./plans.ts";
+import { PodTracker, type PodApply, type PodUpdate, type PodPlans } from "./pods.ts";
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
 import { type FileStatus, lackingStatuses } from "./file-status.ts";
-import { sameStatus, statusOf, type PublishTrouble } from "./status.ts";
+import { sameStatus, statusOf, type PublishProblem } from "./status.ts";
 import { troubleOf } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
 
-export type PublishNews = PlanNews | PodNews | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
+export type PublishUpdate = PlanUpdate | PodUpdate | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
 
-export interface PublishDeskDeps {
+export interface PublisherOptions {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly configName: string;
@@ -35,11 +35,11 @@ export interface PublishDeskDeps {
   readonly pause: Pause;
 }
 
-export class PublishDesk {
-  readonly #deps: PublishDeskDeps;
+export class Publisher {
+  readonly #deps: PublisherOptions;
   readonly #objects: PublishedObjects;
-  readonly #pods: PodBook;
-  readonly #plans: PlanBook;
+  readonly #pods: PodTracker;
+  readonly #plans: PlanTracker;
   readonly #checksums = new Checksums();
   /** Of haproxy.cfg, by plan. */
   readonly #checksumOf = new Map<string, string>();
@@ -48,17 +48,17 @@ export class PublishDesk {
   #published = "";
   /** The plan that cannot be published, and why. */
   #unpublishable = "";
-  #trouble: PublishTrouble | undefined;
+  #trouble: PublishProblem | undefined;
 
-  constructor(deps: PublishDeskDeps) {
+  constructor(deps: PublisherOptions) {
     this.#deps = deps;
     this.#objects = new PublishedObjects(deps.kube, deps.namespace, deps.configName);
-    this.#pods = new PodBook(() => this.#now());
-    this.#plans = new PlanBook(deps.now, () => this.#now());
+    this.#pods = new PodTracker(() => this.#now());
+    this.#plans = new PlanTracker(deps.now, () => this.#now());
   }
 
   /** Hears whatever is on the bus; what is not for it makes no difference. */
-  note(event: PublishNews): void {
+  note(event: PublishUpdate): void {
     switch (event.type) {
       case "TERM.BEGAN":
       case "TERM.ENDED":

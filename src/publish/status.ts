@@ -4,21 +4,21 @@ import type { PublishFailure } from "../errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 
 /** What HAProxy says of the newest render; a part is undefined while this term has not heard of it. */
-export interface GateNews {
+export interface GateUpdate {
   /** "" = it accepted. */
   readonly refusal: string | undefined;
   readonly isPinned: boolean | undefined;
 }
 
-export interface PublishTrouble {
+export interface PublishProblem {
   readonly reason: PublishFailure;
   readonly message: string;
 }
 
 export interface StatusParts {
-  readonly gate: GateNews;
+  readonly gate: GateUpdate;
   /** Why the newest accepted plan is not published. */
-  readonly trouble: PublishTrouble | undefined;
+  readonly trouble: PublishProblem | undefined;
   /** The plan that is published. */
   readonly planId: string;
   readonly pods: readonly DeployedToPod[];
@@ -43,14 +43,14 @@ type Said = Pick<Condition, "status" | "reason"> & { readonly message: string };
 const yes = (reason: string, message: string): Said => ({ status: "True", reason, message });
 const no = (reason: string, message: string): Said => ({ status: "False", reason, message });
 
-function validated({ refusal }: GateNews): Said | undefined {
+function validated({ refusal }: GateUpdate): Said | undefined {
   if (refusal === undefined) return undefined;
   return refusal === ""
     ? yes("HAProxyAccepted", "HAProxy accepts the newest render")
     : no("HAProxyRefused", `HAProxy refused the newest render; the last accepted one stays: ${refusal}`);
 }
 
-function pinned({ isPinned }: GateNews): Said | undefined {
+function pinned({ isPinned }: GateUpdate): Said | undefined {
   if (isPinned === undefined) return undefined;
   return isPinned
     ? yes("RefusedRepeatedly", "HAProxy refused two renders in a row: nothing new is deployed until it accepts one")

@@ -16,7 +16,7 @@ import {
   SET_ANNOTATION,
   TYPE_LABEL,
 } from "./names.ts";
-import { type FileStatus, toldBy, type ToldFile } from "./file-status.ts";
+import { type FileStatus, toldBy, type ReportedFile } from "./file-status.ts";
 import type { FileObject, PublishedSet } from "./published-set.ts";
 
 /** The object that a published file is in, as its metadata tell it. */
@@ -32,7 +32,7 @@ export interface Held {
   told: Told | undefined;
 }
 
-export interface Told extends ToldFile {
+export interface Told extends ReportedFile {
   /** `toldBy` of it. */
   readonly key: string;
 }
@@ -61,7 +61,7 @@ function withoutContent(object: KubeObject): HAProxyCfg {
   return { ...cfg, spec: { ...cfg.spec, content: "" } };
 }
 
-const toldOf = (file: ToldFile): Told => ({ ...file, key: toldBy(file) });
+const toldOf = (file: ReportedFile): Told => ({ ...file, key: toldBy(file) });
 
 interface Reference {
   readonly uid?: string;

@@ -18,7 +18,7 @@ import { Host, type RunHost } from "./globals/host.ts";
 import { OutputSink, type Tokens } from "./assembly/segments.ts";
 import { mountedIn, type Outline, outlineOf, type OutlineOptions, processings } from "./compile/entry-points.ts";
 import { ConfigurationSource } from "./compile/source-locations.ts";
-import { ReadIndex } from "./graph/dependency-index.ts";
+import { DependencyIndex } from "./graph/dependency-index.ts";
 import { SharedValues } from "./globals/shared.ts";
 import { Notices } from "./effects/effect-index.ts";
 import { publishingGroups } from "./compile/resource-types.ts";
@@ -113,7 +113,7 @@ class Service implements RenderService {
   readonly provenance: Provenance | undefined;
   readonly #set: CompiledSet;
   readonly #roots: readonly Root[];
-  readonly #reads = new ReadIndex();
+  readonly #reads = new DependencyIndex();
   readonly #graph: Graph;
   readonly #host: Host;
   readonly #assembly: Assembly;

@@ -4,11 +4,11 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, setup } from "xstate";
 import {
-  ActorBoard,
+  ActorStates,
   EventHistory,
   LiveFeed,
   LiveServer,
-  RenderLives,
+  RenderTraces,
   startDebugServer,
 } from "../../src/observe/index.ts";
 import { needing } from "../support/skip.ts";
@@ -34,11 +34,11 @@ test("the page holds at a thousand events a second: it draws, it keeps count, an
   const actor = createActor(busy);
   actor.start();
   const history = new EventHistory();
-  const lives = new RenderLives({ now: () => performance.now(), wallClock: () => Date.now() });
+  const lives = new RenderTraces({ now: () => performance.now(), wallClock: () => Date.now() });
   const feed = new LiveFeed({
     history,
     lives,
-    board: new ActorBoard({ list: () => [["coordinator", actor]] }),
+    board: new ActorStates({ list: () => [["coordinator", actor]] }),
     about: () => ({ identity: "busy", namespace: "n", config: "c", haproxy: "3.4.7" }),
     panels: () => ({
       term: { leading: true, epoch: 1, render: history.count },

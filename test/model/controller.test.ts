@@ -18,9 +18,6 @@ const input = {
   contestMs: (times: number) => times,
   jitter: (ms: number) => ms,
   verdictOf: () => undefined,
-  statusDiffers: () => false,
-  hasEvents: () => false,
-  publishing: { differs: () => false, intervalMs: () => 10_000, backoffMs: () => 1, reasonOf: () => "" },
 };
 const key = ({
   generation,
@@ -75,16 +72,7 @@ modelTests({
     { type: "TERM.ENDED", epoch: 4, reason: "lost" },
     { type: "PODS.CHANGED", pods: [pod] },
     { type: "PODS.SETTLED" },
-    ...[
-      "coordinator",
-      "renderGate",
-      "scheduler",
-      "deployer",
-      "driftMonitor",
-      "statusWriter",
-      "eventRecorder",
-      "publisher",
-    ].map(failed),
+    ...["coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map(failed),
     restarted("term"),
     failed("warmer"),
     { type: "xstate.after.componentRestart.controller.term.following.failed" },
@@ -100,8 +88,8 @@ modelTests({
   key,
   skip,
   events: [
-    ...["configLoader", "discovery", "leaderElection"].map(failed),
-    ...["configLoading", "discovering", "leadership"].map(restarted),
+    ...["processFeatures", "configLoader", "discovery", "leaderElection"].map(failed),
+    ...["features", "configLoading", "discovering", "leadership"].map(restarted),
     { type: "CONTROLLER.STOPPING" },
     { type: "xstate.done.actor.leaderElection" },
   ],

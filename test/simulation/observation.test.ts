@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { edges } from "../../src/observe/live/page/map-data.js";
 import { messageOf } from "../../src/observe/index.ts";
-import type { RenderLife } from "../../src/observe/index.ts";
+import type { RenderTrace } from "../../src/observe/index.ts";
 import { startWorld } from "./world.ts";
 import type { World } from "./world.ts";
 
@@ -32,7 +32,7 @@ function attach(world: World) {
 
 /** The feed looks ten times a second of real time. */
 const looked = (ms = 260): Promise<void> => new Promise((done) => setTimeout(done, ms));
-const livesOf = (world: World): readonly RenderLife[] => world.controller.observation.lives.list();
+const livesOf = (world: World): readonly RenderTrace[] => world.controller.observation.lives.list();
 
 const begun = async (seed: number): Promise<World> => {
   const world = await startWorld(seed, (empty) => {
@@ -123,7 +123,7 @@ test("a page is told everything once, then what changes: charts, events, lives, 
     changed.some(({ name, edges: taken }) => name === "coordinator" && taken.includes("coordinator.idle#0")),
     "edges are named as the drawing names them",
   );
-  const lives = ticks.flatMap((tick) => tick["lives"] as RenderLife[]);
+  const lives = ticks.flatMap((tick) => tick["lives"] as RenderTrace[]);
   assert.is(lives.at(0)?.state, "in force");
   const panels = ticks.map((tick) => tick["panels"]).find((one) => one !== undefined) as {
     pods: { applied: string; last: { mode: string } }[];

@@ -18,7 +18,7 @@ let after = before;
 const problems: string[] = [];
 for (const name of new Set(commands)) {
   if (name === "version") continue;
-  const { command } = (await import(`../src/cli/${name}.ts`)) as { command: Command };
+  const { command } = (await import(`../../src/cli/${name}.ts`)) as { command: Command };
   const block = new RegExp(String.raw`(<!-- help: ${name} -->\n+\`\`\`text\n)[\s\S]*?(^\`\`\`$)`, "m");
   if (!block.test(after)) problems.push(`docs/cli.md: no block "<!-- help: ${name} -->"`);
   after = after.replace(block, (_, open: string, close: string) => `${open}${command.usage.trimEnd()}\n${close}`);

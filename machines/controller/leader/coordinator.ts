@@ -10,9 +10,13 @@
  * fleet does not have would be deployed, only to be replaced. Once they are known nothing waits for them again.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { ControllerEmitted } from "../controller.ts";
-import type { PodsSettled } from "../discovery.ts";
-import type { ReconcilerEmitted, TriggerReason } from "../reconciler.ts";
+import type {
+  ControllerEmitted,
+  CoordinatorEmitted,
+  PodsSettled,
+  ReconcilerEmitted,
+  TriggerReason,
+} from "../events.ts";
 
 export interface RenderRequest {
   readonly reasons: readonly TriggerReason[];
@@ -21,16 +25,6 @@ export interface RenderRequest {
 export type RenderReply =
   | { readonly kind: "rendered"; readonly planId: string; readonly seq: number; readonly iteration: number }
   | { readonly kind: "failed"; readonly iteration: number; readonly message: string };
-
-export type CoordinatorEmitted =
-  | {
-      readonly type: "PLAN.RENDERED";
-      readonly planId: string;
-      readonly seq: number;
-      readonly iteration: number;
-      readonly reasons: readonly TriggerReason[];
-    }
-  | { readonly type: "RENDER.FAILED"; readonly iteration: number; readonly message: string };
 
 export type CoordinatorEvent =
   | ReconcilerEmitted

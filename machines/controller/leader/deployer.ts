@@ -9,26 +9,9 @@
  * goes on by itself, and does not keep a newer plan from the others.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
-import type { PodRef, PodsChanged } from "../discovery.ts";
+import type { DeployerEmitted, PodRef, PodsChanged, RenderGateEmitted, SchedulerEmitted } from "../events.ts";
 import { podApplyMachine } from "./podApply.ts";
 import type { PodApplyReport } from "./podApply.ts";
-import type { RenderGateEmitted } from "./renderGate.ts";
-import type { SchedulerEmitted } from "./scheduler.ts";
-
-export type DeployerEmitted =
-  | {
-      readonly type: "DEPLOYMENT.COMPLETED";
-      readonly deployment: number;
-      readonly planId: string;
-      readonly total: number;
-      readonly succeeded: number;
-      readonly failed: number;
-      readonly pending: number;
-    }
-  | { readonly type: "POD.APPLIED"; readonly pod: string; readonly planId: string; readonly mode: string }
-  | { readonly type: "POD.FAILED"; readonly pod: string; readonly planId: string; readonly message: string }
-  | { readonly type: "POD.REVERTED"; readonly pod: string; readonly planId: string }
-  | { readonly type: "TERM.DEPOSED"; readonly epoch: number };
 
 export type DeployerEvent =
   | SchedulerEmitted

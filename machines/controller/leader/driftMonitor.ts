@@ -7,10 +7,8 @@
  * Emits: DRIFT.FIRED.
  */
 import { assign, emit, setup } from "xstate";
-import type { DeployerEmitted } from "./deployer.ts";
-import type { ControllerEmitted } from "../controller.ts";
+import type { ControllerEmitted, DeployerEmitted, DriftMonitorEmitted } from "../events.ts";
 
-export type DriftMonitorEmitted = { readonly type: "DRIFT.FIRED" };
 export type DriftMonitorEvent =
   | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" }>
   | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" }>;

@@ -6,14 +6,17 @@
  * Reads: whatever may add to the ledger (eventRecorderReads). Emits: EVENTS.RECORDED, EVENTS.FAILED.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { ConfigLoaderEmitted } from "../configLoader.ts";
-import type { ControllerEmitted } from "../controller.ts";
-import type { CoordinatorEmitted } from "./coordinator.ts";
-import type { DeployerEmitted } from "./deployer.ts";
-import type { LeaderElectionEmitted } from "../leaderElection.ts";
-import type { PublisherEmitted } from "./publisher.ts";
-import type { RenderGateEmitted } from "./renderGate.ts";
-import type { WatcherEmitted } from "../watcher.ts";
+import type {
+  ConfigLoaderEmitted,
+  ControllerEmitted,
+  CoordinatorEmitted,
+  DeployerEmitted,
+  EventRecorderEmitted,
+  LeaderElectionEmitted,
+  PublisherEmitted,
+  RenderGateEmitted,
+  WatcherEmitted,
+} from "../events.ts";
 
 export type EventRecorderEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.HELD" | "CONFIG.INVALID" }>
@@ -24,10 +27,6 @@ export type EventRecorderEvent =
   | Extract<LeaderElectionEmitted, { type: "TERM.UNDISPUTED" }>
   | Extract<WatcherEmitted, { type: "WATCH.FAULTED" | "WATCH.RECOVERED" }>
   | PublisherEmitted;
-
-export type EventRecorderEmitted =
-  | { readonly type: "EVENTS.RECORDED"; readonly count: number }
-  | { readonly type: "EVENTS.FAILED"; readonly message: string };
 
 export const eventRecorderReads = [
   "CONFIG.HELD",

@@ -12,10 +12,14 @@
  * what others changed is put right.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { CoordinatorEmitted } from "./coordinator.ts";
-import type { DeployerEmitted } from "./deployer.ts";
-import type { DiscoveryEvent, PodsChanged } from "../discovery.ts";
-import type { RenderGateEmitted } from "./renderGate.ts";
+import type {
+  CoordinatorEmitted,
+  DeployerEmitted,
+  PodsChanged,
+  PublisherEmitted,
+  RenderGateEmitted,
+} from "../events.ts";
+import type { DiscoveryEvent } from "../discovery.ts";
 
 export interface PublicationReport {
   /** The plan that is published; "" = none. */
@@ -32,17 +36,6 @@ export type PublisherEvent =
   | Extract<DeployerEmitted, { type: "POD.APPLIED" | "POD.FAILED" | "POD.REVERTED" }>
   | PodsChanged
   | Extract<DiscoveryEvent, { type: "PODS.LISTED" }>;
-
-export type PublisherEmitted =
-  | {
-      readonly type: "PUBLICATION.WRITTEN";
-      readonly planId: string;
-      readonly writes: number;
-      readonly tookMs: number;
-    }
-  | { readonly type: "PUBLICATION.REFUSED"; readonly reason: string; readonly message: string }
-  | { readonly type: "PUBLICATION.FAILED"; readonly reason: string; readonly message: string }
-  | { readonly type: "PUBLICATION.RECOVERED" };
 
 export const publisherReads = [
   "PLAN.RENDERED",

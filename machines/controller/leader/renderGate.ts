@@ -17,8 +17,7 @@
  * A verdict belongs to the plan's content: the same plan is never checked twice.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { CoordinatorEmitted } from "./coordinator.ts";
-import type { TriggerReason } from "../reconciler.ts";
+import type { CoordinatorEmitted, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
 
 export interface CheckVerdict {
   readonly passed: boolean;
@@ -28,22 +27,6 @@ export interface CheckVerdict {
 }
 
 export type RenderGateEvent = Extract<CoordinatorEmitted, { type: "PLAN.RENDERED" }>;
-
-interface Release {
-  readonly planId: string;
-  readonly seq: number;
-  readonly iteration: number;
-  readonly reasons: readonly TriggerReason[];
-}
-
-export type RenderGateEmitted =
-  | ({ readonly type: "PLAN.RELEASED" } & Release)
-  | { readonly type: "PLAN.PASSED"; readonly planId: string }
-  | { readonly type: "PLAN.REFUSED"; readonly planId: string; readonly iteration: number; readonly message: string }
-  | { readonly type: "PLAN.UNPROVEN"; readonly planId: string; readonly message: string }
-  | { readonly type: "GATE.HELD"; readonly planId: string }
-  | { readonly type: "GATE.PINNED"; readonly planId: string }
-  | { readonly type: "GATE.RECOVERED"; readonly planId: string };
 
 export const renderGateReads = ["PLAN.RENDERED"] as const;
 

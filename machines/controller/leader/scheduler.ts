@@ -9,18 +9,7 @@
  * schedules the newest released plan for them: those that have it do nothing.
  */
 import { assign, emit, setup } from "xstate";
-import type { DeployerEmitted } from "./deployer.ts";
-import type { PodsChanged } from "../discovery.ts";
-import type { RenderGateEmitted } from "./renderGate.ts";
-
-export interface Deployment {
-  readonly planId: string;
-  readonly seq: number;
-  /** Compare each pod's files with what it says it holds (drift check). */
-  readonly verify: boolean;
-}
-
-export type SchedulerEmitted = { readonly type: "DEPLOYMENT.SCHEDULED"; readonly deployment: number } & Deployment;
+import type { DeployerEmitted, Deployment, PodsChanged, RenderGateEmitted, SchedulerEmitted } from "../events.ts";
 
 export type SchedulerEvent =
   | Extract<RenderGateEmitted, { type: "PLAN.RELEASED" | "PLAN.REFUSED" }>

@@ -6,20 +6,19 @@
  * Reads: whatever may change the verdict (statusWriterReads). Emits: STATUS.WRITTEN, STATUS.FAILED.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { ConfigLoaderEmitted } from "../configLoader.ts";
-import type { ControllerEmitted } from "../controller.ts";
-import type { CoordinatorEmitted } from "./coordinator.ts";
-import type { RenderGateEmitted } from "./renderGate.ts";
+import type {
+  ConfigLoaderEmitted,
+  ControllerEmitted,
+  CoordinatorEmitted,
+  RenderGateEmitted,
+  StatusWriterEmitted,
+} from "../events.ts";
 
 export type StatusWriterEvent =
   | Exclude<ConfigLoaderEmitted, { type: "CONFIG.MISSING" }>
   | ControllerEmitted
   | CoordinatorEmitted
   | Extract<RenderGateEmitted, { type: "PLAN.PASSED" | "PLAN.REFUSED" }>;
-
-export type StatusWriterEmitted =
-  | { readonly type: "STATUS.WRITTEN" }
-  | { readonly type: "STATUS.FAILED"; readonly message: string };
 
 export const statusWriterReads = [
   "CONFIG.LOADED",

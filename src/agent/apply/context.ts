@@ -4,7 +4,7 @@ import type { Op } from "../../plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
 import { API_VERSION, PLAN_SCHEMA_VERSION } from "../api.ts";
 import type { Way } from "./fencing.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { inventoryView } from "../worker/inventory.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Refusal } from "../reload/rejection-cache.ts";
@@ -19,7 +19,7 @@ export interface Answer {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
-export interface Ticket {
+export interface ApplyContext {
   readonly id: number;
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<string, Part>;
@@ -57,8 +57,8 @@ export function haproxyIdentity(info: WorkerInfo): HaproxyIdentity {
 }
 
 export function resultOf(
-  holding: Holding,
-  ticket: Ticket,
+  holding: StateStore,
+  ticket: ApplyContext,
   mode: AppliedMode,
   times: { readonly now: number; readonly at: number },
   error?: { readonly stage: string; readonly message: string },
@@ -120,7 +120,7 @@ export interface StateExtras {
   readonly ownReload: OwnReload | undefined;
 }
 
-export function stateOf(holding: Holding, extras: StateExtras): AgentState {
+export function stateOf(holding: StateStore, extras: StateExtras): AgentState {
   const { model, inventory } = holding;
   const info = holding.session?.info;
   const files: AgentState["files"] = {};

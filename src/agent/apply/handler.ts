@@ -8,20 +8,20 @@ import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
 import { admit } from "./fencing.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { inventoryView } from "../worker/inventory.ts";
 import { tellRefusal } from "../reload/rejection-cache.ts";
 import type { ApplyBody } from "../http/multipart.ts";
-import { OwnReloads } from "../reload/recovery-reloads.ts";
+import { RecoveryReloads } from "../reload/recovery-reloads.ts";
 import type { PlanStore } from "../state/plan-store.ts";
 import { readFile } from "node:fs/promises";
 import { proofOf } from "../state/plan-checksums.ts";
 import { makeRoom, releaseNames } from "../worker/removals.ts";
 import { answerOf } from "../http/server.ts";
-import { resultOf, type Answer, type Ticket } from "./context.ts";
+import { resultOf, type Answer, type ApplyContext } from "./context.ts";
 
-export interface DeskOptions {
-  readonly holding: Holding;
+export interface ApplyHandlerOptions {
+  readonly holding: StateStore;
   readonly plans: PlanStore;
   readonly reloadTimeoutMs: number;
   /** Milliseconds: wall clock and monotonic. */
@@ -33,24 +33,24 @@ export interface DeskOptions {
   readonly onOwnReload: (reload: OwnReload) => void;
 }
 
-export class Desk {
-  readonly #options: DeskOptions;
-  readonly #tickets = new Map<number, Ticket>();
+export class ApplyHandler {
+  readonly #options: ApplyHandlerOptions;
+  readonly #tickets = new Map<number, ApplyContext>();
   #last = 0;
   /** When the pending reload is due; undefined = none. */
   reloadPendingAt: number | undefined;
-  readonly ownReloads: OwnReloads;
+  readonly ownReloads: RecoveryReloads;
   #formerWorker: { pid: number; startMicros: number } | undefined;
-  #verdict: Ticket["verdict"];
+  #verdict: ApplyContext["verdict"];
   /** Generation of the inventory that an answer told last. */
   #toldInventory = 0;
 
-  constructor(options: DeskOptions) {
+  constructor(options: ApplyHandlerOptions) {
     this.#options = options;
-    this.ownReloads = new OwnReloads(options.onOwnReload);
+    this.ownReloads = new RecoveryReloads(options.onOwnReload);
   }
 
-  get #holding(): Holding {
+  get #holding(): StateStore {
     return this.#options.holding;
   }
 
@@ -263,11 +263,11 @@ export class Desk {
     for (const id of ids) this.#tickets.get(id)?.answer({ status: 503, body: { error: message } });
   }
 
-  #planId(ticket: Ticket): string {
+  #planId(ticket: ApplyContext): string {
     return ticket.way === "revert" ? this.#holding.tree.lkgPlanId : ticket.manifest.plan_id;
   }
 
-  async #keepPlan(ticket: Ticket): Promise<void> {
+  async #keepPlan(ticket: ApplyContext): Promise<void> {
     const blob = ticket.planBlob;
     if (blob === undefined || ticket.manifest.plan_id !== this.#holding.model.planId) return;
     await this.#options.plans.store(ticket.manifest.plan_id, [
@@ -275,7 +275,12 @@ export class Desk {
     ]);
   }
 
-  #finish(ticket: Ticket, mode: AppliedMode, error?: { stage: string; message: string }, scheduledAt?: number): void {
+  #finish(
+    ticket: ApplyContext,
+    mode: AppliedMode,
+    error?: { stage: string; message: string },
+    scheduledAt?: number,
+  ): void {
     const times = { now: this.#options.monotonic(), at: this.#options.now() };
     const result = resultOf(this.#holding, ticket, mode, times, error, scheduledAt);
     const { inventory, options } = this.#holding;
@@ -290,7 +295,7 @@ export class Desk {
     ticket.answer({ status: 200, body: result });
   }
 
-  #ticket(id: number): Ticket {
+  #ticket(id: number): ApplyContext {
     const ticket = this.#tickets.get(id);
     if (ticket === undefined) throw new AgentRequestError(`request ${id} is over`, 410);
     return ticket;
@@ -299,7 +304,7 @@ export class Desk {
 
 /** `PUT /v1/plan`: only for the plan that the pod holds when the blob begins and when it ends. */
 export async function storePlan(
-  holding: Holding,
+  holding: StateStore,
   plans: PlanStore,
   plan: { readonly id: string; readonly proof: string },
   blob: AsyncIterable<Uint8Array>,

@@ -5,7 +5,7 @@ import { totalSize } from "../../plan/index.ts";
 import type { BlockRef, Manifest, ManifestFile } from "../api.ts";
 import { rootDigest, sha256 } from "../state/digests.ts";
 import type { JournalFile } from "../state/journal.ts";
-import { spliceBlocks, type HeldBlock, type HeldFile } from "../state/model.ts";
+import { spliceBlocks, type StoredBlock, type StoredFile } from "../state/model.ts";
 import { checkPathSet } from "../manifest/validate-paths.ts";
 
 /** A body part: in memory when small, else a staged file. */
@@ -13,7 +13,7 @@ export type Part = { readonly size: number; readonly bytes: Buffer } | { readonl
 
 export interface StagedSet {
   /** New or changed files; null = removed. */
-  readonly changes: Map<string, HeldFile | null>;
+  readonly changes: Map<string, StoredFile | null>;
   readonly journal: JournalFile[];
   /** The bytes for the journal, in its order. */
   readonly blocks: Uint8Array[];
@@ -31,11 +31,11 @@ const JOURNAL_LIMIT = 1024 * 1024;
 
 /** @throws AgentRequestError when a digest or size is not what the manifest says. */
 export async function stage(
-  files: ReadonlyMap<string, HeldFile>,
+  files: ReadonlyMap<string, StoredFile>,
   manifest: Manifest,
   parts: ReadonlyMap<string, Part>,
 ): Promise<StagingOutcome> {
-  const changes = new Map<string, HeldFile | null>();
+  const changes = new Map<string, StoredFile | null>();
   const journal: JournalFile[] = [];
   const blocks: Uint8Array[] = [];
   const missing: string[] = [];
@@ -70,20 +70,20 @@ export async function stage(
   return { ok: true, set: { changes, journal, blocks, removed, large } };
 }
 
-function removals(files: ReadonlyMap<string, HeldFile>, manifest: Manifest): string[] {
+function removals(files: ReadonlyMap<string, StoredFile>, manifest: Manifest): string[] {
   if (manifest.files === undefined) return (manifest.removed ?? []).filter((path) => files.has(path));
   const wanted = new Set(manifest.files.map((file) => file.path));
   return [...files.keys()].filter((path) => !wanted.has(path));
 }
 
 interface StagedFile {
-  readonly file: HeldFile;
+  readonly file: StoredFile;
   readonly journal: JournalFile;
   readonly blocks: Uint8Array[];
 }
 
 async function stageFile(
-  held: HeldFile | undefined,
+  held: StoredFile | undefined,
   wanted: ManifestFile,
   part: Part | undefined,
 ): Promise<StagedFile | undefined> {
@@ -97,7 +97,7 @@ async function stageFile(
   const bytes = await bytesOf(part);
   const inserted = cut(wanted.path, bytes, refs);
   const keep = "bytes" in part;
-  const blocks = refs.map((ref, i): HeldBlock =>
+  const blocks = refs.map((ref, i): StoredBlock =>
     keep ? { ...ref, bytes: inserted[i]! } : { digest: ref.digest, size: ref.size },
   );
   const file = heldFile(wanted, blocks);
@@ -107,7 +107,7 @@ async function stageFile(
 }
 
 function patchFile(
-  held: HeldFile,
+  held: StoredFile,
   wanted: ManifestFile,
   splices: NonNullable<ManifestFile["patch"]>["splices"],
   bytes: Buffer,
@@ -115,7 +115,7 @@ function patchFile(
   const refs = splices.flatMap((splice) => splice.insert);
   const inserted = cut(wanted.path, bytes, refs);
   const content = inserted.values();
-  const next = spliceBlocks<HeldBlock>(
+  const next = spliceBlocks<StoredBlock>(
     held.blocks,
     splices.map((splice) => ({
       ...splice,
@@ -136,7 +136,7 @@ function patchFile(
   return { file, journal: journalFile(wanted, held.digest, journalSplices), blocks: inserted };
 }
 
-function heldFile(wanted: ManifestFile, blocks: readonly HeldBlock[]): HeldFile {
+function heldFile(wanted: ManifestFile, blocks: readonly StoredBlock[]): StoredFile {
   return {
     path: wanted.path,
     kind: wanted.kind,

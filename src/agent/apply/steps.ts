@@ -10,10 +10,10 @@ import {
 } from "../../haproxy/index.ts";
 import { LIMITS, type Conflict, type Manifest } from "../api.ts";
 import { admit, conflictOf, type Way } from "./fencing.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Refusal } from "../reload/rejection-cache.ts";
-import { snapshotOf, underWay, type HeldFile } from "../state/model.ts";
+import { snapshotOf, underWay, type StoredFile } from "../state/model.ts";
 import { noteRemoved } from "../worker/removals.ts";
 import { proofAfter, proofOf } from "../state/plan-checksums.ts";
 import { stage, type Part, type StagedSet } from "./staging.ts";
@@ -29,7 +29,7 @@ const NOTHING: StagedSet = { changes: new Map(), journal: [], blocks: [], remove
 
 /** Promotes, asks the fence, verifies what came. Nothing has changed for the worker or the files afterwards. */
 export async function stageApply(
-  holding: Holding,
+  holding: StateStore,
   manifest: Manifest,
   parts: ReadonlyMap<string, Part>,
 ): Promise<StageOutcome> {
@@ -63,7 +63,7 @@ export async function stageApply(
 }
 
 /** The gate has passed the applied plan: it is the last known good set from now on. */
-async function promoteIfValidated(holding: Holding, manifest: Manifest): Promise<void> {
+async function promoteIfValidated(holding: StateStore, manifest: Manifest): Promise<void> {
   const plan = manifest.validated_plan_id;
   if (plan === undefined || plan === "" || plan !== holding.model.planId || plan === holding.tree.lkgPlanId) return;
   const { validated_plan_proof: proof } = manifest;
@@ -73,7 +73,7 @@ async function promoteIfValidated(holding: Holding, manifest: Manifest): Promise
   if (holding.tree.folded?.planId === plan) holding.tree.promote();
 }
 
-function takeToken(holding: Holding, manifest: Manifest): void {
+function takeToken(holding: StateStore, manifest: Manifest): void {
   const { token } = holding.model;
   const { leader_epoch: epoch, render_seq: seq } = manifest.token;
   if (epoch > token.leader_epoch || (epoch === token.leader_epoch && seq > token.render_seq)) {
@@ -82,7 +82,7 @@ function takeToken(holding: Holding, manifest: Manifest): void {
 }
 
 /** A changed file that only a reload takes up, although the controller sent it without one. */
-function needsReload(holding: Holding, set: StagedSet): boolean {
+function needsReload(holding: StateStore, set: StagedSet): boolean {
   for (const [path, file] of set.changes) {
     const flagged = file ?? holding.model.files.get(path);
     if (flagged?.reload_on_change === true && flagged.kind === "general") return true;
@@ -90,14 +90,14 @@ function needsReload(holding: Holding, set: StagedSet): boolean {
   return false;
 }
 
-function lastGoodSet(holding: Holding): StagedSet {
+function lastGoodSet(holding: StateStore): StagedSet {
   const name = holding.tree.lkgName;
   if (name === undefined) throw new AgentTreeError("there is no last known good set");
   return differenceTo(holding, holding.tree.filesOf(name));
 }
 
-function differenceTo(holding: Holding, files: ReadonlyMap<string, HeldFile>): StagedSet {
-  const changes = new Map<string, HeldFile | null>();
+function differenceTo(holding: StateStore, files: ReadonlyMap<string, StoredFile>): StagedSet {
+  const changes = new Map<string, StoredFile | null>();
   for (const [path, file] of files) if (holding.model.files.get(path)?.digest !== file.digest) changes.set(path, file);
   const removed = [...holding.model.files.keys()].filter((path) => !files.has(path));
   for (const path of removed) changes.set(path, null);
@@ -105,7 +105,7 @@ function differenceTo(holding: Holding, files: ReadonlyMap<string, HeldFile>): S
 }
 
 /** Operations in place are a difference to what the worker has: to anything else they could do the wrong thing. */
-function fitsWorker(holding: Holding, manifest: Manifest): boolean {
+function fitsWorker(holding: StateStore, manifest: Manifest): boolean {
   const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: proof } = manifest;
   const { model } = holding;
   if (expected !== undefined && expected !== model.workerOpsPlanId) return false;
@@ -115,7 +115,7 @@ function fitsWorker(holding: Holding, manifest: Manifest): boolean {
 
 /** The journal entry for a staged change. */
 export function entryOf(
-  holding: Holding,
+  holding: StateStore,
   manifest: Manifest,
   set: StagedSet,
   mode: "operate" | "scheduled",
@@ -147,7 +147,7 @@ export function entryOf(
  * Writes the entry; a large set goes to the files at once, marked as owed until its operations are done.
  * From here on a kill leads to the new set.
  */
-export async function writeEntry(holding: Holding, entry: EntryRecord, set: StagedSet): Promise<void> {
+export async function writeEntry(holding: StateStore, entry: EntryRecord, set: StagedSet): Promise<void> {
   if (!set.large) {
     holding.begin(entry, set.changes, set.blocks);
     return;
@@ -177,7 +177,7 @@ export interface Operated {
 
 /** Runs an entry's operations. A connection that ends midway counts as a refusal. */
 export async function operateEntry(
-  holding: Holding,
+  holding: StateStore,
   entry: EntryRecord,
   set: StagedSet | undefined,
   redo = false,
@@ -199,7 +199,7 @@ export async function operateEntry(
 
 /** The operations are done: says so in the journal and makes the entry the tail. `removed` = names that have left the worker already. */
 export function commitEntry(
-  holding: Holding,
+  holding: StateStore,
   entry: EntryRecord,
   set: StagedSet,
   removed: readonly string[] = [],
@@ -215,7 +215,12 @@ export function commitEntry(
  * An operation was refused: the set is right, the worker is not. The reload that mends it is owed from now on. The entry is in
  * the journal, so it goes forward also where the files cannot be written: the next entry must stand on it.
  */
-export async function oweReload(holding: Holding, entry: EntryRecord, set: StagedSet, reason: string): Promise<void> {
+export async function oweReload(
+  holding: StateStore,
+  entry: EntryRecord,
+  set: StagedSet,
+  reason: string,
+): Promise<void> {
   if (!set.large) {
     await holding.fold().catch(() => undefined);
     const former = holding.model.former ?? holding.tree.folded?.name ?? null;
@@ -227,7 +232,7 @@ export async function oweReload(holding: Holding, entry: EntryRecord, set: Stage
 
 /** Takes a set that only a reload brings into force; the set before it is kept for roll back. */
 export async function takeForReload(
-  holding: Holding,
+  holding: StateStore,
   manifest: Manifest,
   set: StagedSet,
   planId = manifest.plan_id,
@@ -238,13 +243,13 @@ export async function takeForReload(
 }
 
 /** Asks the master to reload, once. Throws a retriable MasterError while it is busy or re-executing itself. */
-export async function reloadMaster(holding: Holding, timeoutMs: number): Promise<ReloadVerdict> {
+export async function reloadMaster(holding: StateStore, timeoutMs: number): Promise<ReloadVerdict> {
   await holding.fold();
   return holding.tree.whileRead(() => masterReload(holding.options.masterSocket, timeoutMs));
 }
 
 /** After a reload: attaches to the new worker and notes that it was loaded from the set, which is thereby known good. */
-export async function adoptWorker(holding: Holding, former: WorkerIdentity | undefined): Promise<WorkerInfo> {
+export async function adoptWorker(holding: StateStore, former: WorkerIdentity | undefined): Promise<WorkerInfo> {
   const worker = await holding.attach();
   if (sameWorker(worker, former)) {
     holding.detach();
@@ -255,7 +260,7 @@ export async function adoptWorker(holding: Holding, former: WorkerIdentity | und
 }
 
 /** A worker that HAProxy started from the folded set, without our reload. */
-export function adoptStarted(holding: Holding): void {
+export function adoptStarted(holding: StateStore): void {
   const { pid, startMicros } = holding.worker;
   holding.append({
     type: "loaded",
@@ -265,7 +270,7 @@ export function adoptStarted(holding: Holding): void {
   });
 }
 
-export function noteLoaded(holding: Holding): void {
+export function noteLoaded(holding: StateStore): void {
   const { pid, startMicros } = holding.worker;
   const { planId } = holding.tree.folded ?? { planId: "" };
   holding.append({ type: "loaded", seq: holding.number(), plan_id: planId, worker: { pid, startMicros } });
@@ -276,7 +281,7 @@ export function noteLoaded(holding: Holding): void {
  * HAProxy refused the set: the former one comes back. Returns true when the worker took operations meanwhile, so that
  * only a reload of the restored set makes it what the files say.
  */
-export async function rollBack(holding: Holding): Promise<boolean> {
+export async function rollBack(holding: StateStore): Promise<boolean> {
   await holding.fold();
   const { former } = holding.model;
   if (former === null) throw new AgentTreeError("there is no set to return to");

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { AgentRequestError } from "../../errors.ts";
 
-export interface BodyTimes {
+export interface BodyTimeouts {
   /** Milliseconds without a byte. */
   readonly idleMs: number;
   /** Milliseconds for the whole body. */
@@ -10,9 +10,9 @@ export interface BodyTimes {
 }
 
 /** 64 MiB in a minute is a megabyte a second. */
-export const BODY_TIMES: BodyTimes = { idleMs: 10_000, totalMs: 60_000 };
+export const BODY_TIMES: BodyTimeouts = { idleMs: 10_000, totalMs: 60_000 };
 
-export interface BodyTime {
+export interface BodyTimeout {
   /** Bytes came. @throws AgentRequestError (408) when it was too long in all. */
   readonly came: () => void;
   /** The body is there. */
@@ -27,10 +27,10 @@ const tooSlow = (what: string): AgentRequestError => new AgentRequestError(`the 
  */
 export function watchBody(
   request: IncomingMessage,
-  { idleMs, totalMs }: BodyTimes,
+  { idleMs, totalMs }: BodyTimeouts,
   monotonic: () => number,
   onIdle: (error: AgentRequestError) => void,
-): BodyTime {
+): BodyTimeout {
   const { socket } = request;
   const began = monotonic();
   const onTimeout = (): void => {

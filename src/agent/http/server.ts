@@ -6,7 +6,7 @@ import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
 import { AgentRequestError, HapticError } from "../../errors.ts";
 import { LIMITS } from "../api.ts";
-import { type BodyTime, type BodyTimes, BODY_TIMES, watchBody } from "./body-timeout.ts";
+import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
 import { basicGate, certificateGate, type AgentIdentity, type Gate } from "../auth/authenticate.ts";
 import { readApplyBody, type ApplyBody, type BodyOptions } from "./multipart.ts";
@@ -32,7 +32,7 @@ export interface ServerOptions {
   readonly handlers: ServerHandlers;
   /** Milliseconds that never go back. */
   readonly monotonic: () => number;
-  readonly bodyTimes?: BodyTimes;
+  readonly bodyTimes?: BodyTimeouts;
   /** New certificates cannot be used: the former ones stay. */
   readonly onUnusable: (error: Error) => void;
 }
@@ -136,7 +136,7 @@ async function route(
     return handlers.isReady() ? { status: 200, body: { ok: true } } : { status: 503, body: { ok: false } };
   const obstacle = gate(request);
   if (obstacle !== undefined) return obstacle;
-  const watch = (): BodyTime => watchBody(request, bodyTimes, monotonic, onIdle);
+  const watch = (): BodyTimeout => watchBody(request, bodyTimes, monotonic, onIdle);
   switch (`${request.method} ${url.pathname}`) {
     case "GET /v1/state":
       return handlers.state({
@@ -161,7 +161,7 @@ async function route(
 }
 
 /** A body as it comes. @throws AgentRequestError where it is larger than `limit` bytes, or too slow. */
-async function* piecesOf(request: IncomingMessage, limit: number, { came, over }: BodyTime): AsyncIterable<Buffer> {
+async function* piecesOf(request: IncomingMessage, limit: number, { came, over }: BodyTimeout): AsyncIterable<Buffer> {
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     came();

@@ -1,7 +1,7 @@
 /** The configuration before the first apply: HAProxy runs and can be reloaded, and nothing public listens. */
 import { blockOf } from "../../plan/index.ts";
 import { rootDigest } from "../state/digests.ts";
-import { emptyModel, type HeldFile, type Model } from "../state/model.ts";
+import { emptyModel, type StoredFile, type Model } from "../state/model.ts";
 import type { Tree } from "../state/file-tree.ts";
 
 export interface BootstrapOptions {
@@ -33,7 +33,7 @@ frontend haptic-bootstrap
 /** The first set. Its plan is unknown on purpose: the first apply brings everything. */
 export function bootstrapModel(options: BootstrapOptions): Model {
   const block = blockOf(Buffer.from(bootstrapConfig(options)));
-  const file: HeldFile = {
+  const file: StoredFile = {
     path: options.config,
     kind: "config",
     reload_on_change: false,

@@ -1,7 +1,7 @@
 /** What a start of HAProxy needs of the files: all that was accepted, or the set that HAProxy is known to take. */
 import { join } from "node:path";
 import { bootstrapModel } from "./bootstrap.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 
 /**
@@ -9,7 +9,7 @@ import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
  * the same, and the agent brings the worker what the journal holds besides.
  * @throws the reason when there is no set at all.
  */
-export async function foldForStart(holding: Holding): Promise<void> {
+export async function foldForStart(holding: StateStore): Promise<void> {
   try {
     await holding.fold();
   } catch (error) {
@@ -21,7 +21,7 @@ export async function foldForStart(holding: Holding): Promise<void> {
  * The files become the last known good set's, or the bootstrap's when there is none or it is in force already. Runs while
  * HAProxy is down.
  */
-export async function returnToLastGood(holding: Holding): Promise<void> {
+export async function returnToLastGood(holding: StateStore): Promise<void> {
   const { model, tree } = holding;
   await holding.fold();
   const name = tree.lkgName;

@@ -1,6 +1,6 @@
 /** The start wrapper's requests to a living agent: make the files whole, or go back to the last known good set. */
 import { AgentTreeError } from "../../errors.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { foldForStart, returnToLastGood } from "./prepare-files.ts";
 
 interface StartTicket {
@@ -9,12 +9,12 @@ interface StartTicket {
   readonly reject: (error: unknown) => void;
 }
 
-export class StartDesk {
-  readonly #holding: Holding;
+export class PrepareHandler {
+  readonly #holding: StateStore;
   readonly #tickets = new Map<number, StartTicket>();
   #last = 0;
 
-  constructor(holding: Holding) {
+  constructor(holding: StateStore) {
     this.#holding = holding;
   }
 

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { firstValueFrom, timer } from "rxjs";
 import { AgentTreeError } from "../../errors.ts";
 import { checkConfig } from "../../haproxy/index.ts";
-import { Holding } from "../state/state-store.ts";
+import { StateStore } from "../state/state-store.ts";
 import { askAgent, LocalLock } from "../http/control-socket.ts";
 import type { AgentPaths } from "../options.ts";
 import { foldForStart, returnToLastGood } from "./prepare-files.ts";
@@ -44,7 +44,7 @@ export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
 
 async function prepareAlone(options: PrepareOptions, lock: LocalLock): Promise<Prepared> {
   try {
-    const holding = new Holding({ ...options });
+    const holding = new StateStore({ ...options });
     await holding.recover();
     await foldForStart(holding);
     try {

@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises";
 import { masterProcesses } from "../../haproxy/index.ts";
 
-export interface PacingRules {
+export interface ReloadLimits {
   /** Between two reloads where no old worker lives, in milliseconds; 0 = reloads are not paced at all. */
   readonly leastMs: number;
   /** However many old workers live. */
@@ -14,7 +14,7 @@ export interface PacingRules {
   readonly memoryBytes: number;
 }
 
-export const pacingDefaults: PacingRules = { leastMs: 5_000, mostMs: 600_000, memoryBytes: 512 * 1024 * 1024 };
+export const pacingDefaults: ReloadLimits = { leastMs: 5_000, mostMs: 600_000, memoryBytes: 512 * 1024 * 1024 };
 
 export interface OldWorkers {
   readonly count: number;
@@ -30,7 +30,7 @@ const PARTS = 4;
  * is small counts less: each quarter of the allowed memory doubles. A reload leaves one more of their size behind; where that
  * would not fit any more, it waits.
  */
-export function reloadInterval({ leastMs, mostMs, memoryBytes }: PacingRules, old: OldWorkers): number {
+export function reloadInterval({ leastMs, mostMs, memoryBytes }: ReloadLimits, old: OldWorkers): number {
   if (leastMs === 0) return 0;
   const most = Math.max(leastMs, mostMs);
   if (old.bytes === undefined) return Math.min(most, leastMs * 2 ** old.count);
@@ -68,13 +68,13 @@ export function anonymousMemory(status: string): number | undefined {
 }
 
 /** When the last reload began, and what the interval is since old workers were counted last. */
-export class Pacer {
-  readonly #rules: PacingRules;
+export class ReloadLimiter {
+  readonly #rules: ReloadLimits;
   readonly #monotonic: () => number;
   #lastMs = Number.NEGATIVE_INFINITY;
   #intervalMs: number;
 
-  constructor(rules: PacingRules, monotonic: () => number) {
+  constructor(rules: ReloadLimits, monotonic: () => number) {
     this.#rules = rules;
     this.#monotonic = monotonic;
     this.#intervalMs = rules.leastMs;

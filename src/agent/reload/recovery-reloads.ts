@@ -3,7 +3,7 @@ import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { OwnReload } from "../api.ts";
 import { ownReason, type Model } from "../state/model.ts";
 
-export class OwnReloads {
+export class RecoveryReloads {
   /** The last one that HAProxy gave its verdict on. */
   last: OwnReload | undefined;
   readonly #hear: (reload: OwnReload) => void;

@@ -15,7 +15,7 @@ export interface Refusal {
   readonly until: number;
 }
 
-export class KnownBad {
+export class RejectionCache {
   readonly #refusals = new Map<string, Refusal>();
 
   /** `proof` names the set by its bytes. */

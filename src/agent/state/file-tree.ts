@@ -20,7 +20,7 @@ import { open, readFile, rm, writeFile, type FileHandle } from "node:fs/promises
 import { dirname, join } from "node:path";
 import { AgentTreeError } from "../../errors.ts";
 import { sha256 } from "./digests.ts";
-import { decodeState, encodeState, snapshotOf, type HeldFile, type Model, type StateDocument } from "./model.ts";
+import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
 import { discard, linkTarget, readLink, turnLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
 import { proofOfFiles } from "./plan-checksums.ts";
@@ -43,7 +43,7 @@ export interface FoldedSet {
   readonly seq: number;
   readonly planId: string;
   readonly foldedAt: number;
-  readonly files: ReadonlyMap<string, HeldFile>;
+  readonly files: ReadonlyMap<string, StoredFile>;
 }
 
 export class Tree {
@@ -240,9 +240,9 @@ export class Tree {
   }
 
   /** Files of another set, ready to be folded: their content is linked from its folder. */
-  filesOf(name: string): Map<string, HeldFile> {
+  filesOf(name: string): Map<string, StoredFile> {
     const { model, source } = this.readSet(name);
-    const files = new Map<string, HeldFile>();
+    const files = new Map<string, StoredFile>();
     for (const [path, file] of model.files) {
       const same = this.#folded?.files.get(path);
       if (same?.digest === file.digest) {
@@ -275,7 +275,7 @@ export class Tree {
   }
 
   /** The whole content of a held file, folded or not. A fold moves it: what was read across one is read again. */
-  async content(file: HeldFile): Promise<Buffer> {
+  async content(file: StoredFile): Promise<Buffer> {
     for (;;) {
       const base = this.#folded;
       try {
@@ -288,7 +288,7 @@ export class Tree {
   }
 
   /** undefined = `base` is not in force any more. */
-  async #contentIn(base: FoldedSet | undefined, file: HeldFile): Promise<Buffer | undefined> {
+  async #contentIn(base: FoldedSet | undefined, file: StoredFile): Promise<Buffer | undefined> {
     if (file.staged !== undefined) return readFile(file.staged);
     if (file.blocks.every((block) => block.bytes !== undefined))
       return Buffer.concat(file.blocks.map((block) => block.bytes as Uint8Array));
@@ -306,9 +306,9 @@ export class Tree {
 
   async #compose(
     target: string,
-    file: HeldFile,
+    file: StoredFile,
     base: FoldedSet | undefined,
-    before: HeldFile | undefined,
+    before: StoredFile | undefined,
   ): Promise<void> {
     const offsets = offsetsOf(before);
     const source =
@@ -389,7 +389,7 @@ export class Tree {
 function describeSet(
   name: string,
   planId: string,
-  files: ReadonlyMap<string, HeldFile>,
+  files: ReadonlyMap<string, StoredFile>,
 ): { name: string; planId: string; proof: string } {
   return { name, planId, proof: proofOfFiles(files.values()) };
 }
@@ -406,7 +406,7 @@ async function writeAll(out: FileHandle, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await out.write(bytes, at, bytes.length - at)).bytesWritten;
 }
 
-function isContent(file: HeldFile, bytes: Uint8Array): boolean {
+function isContent(file: StoredFile, bytes: Uint8Array): boolean {
   if (bytes.length !== file.size) return false;
   let at = 0;
   return file.blocks.every((block) => {
@@ -415,7 +415,7 @@ function isContent(file: HeldFile, bytes: Uint8Array): boolean {
   });
 }
 
-function offsetsOf(file: HeldFile | undefined): Map<string, number> {
+function offsetsOf(file: StoredFile | undefined): Map<string, number> {
   const offsets = new Map<string, number>();
   let at = 0;
   for (const block of file?.blocks ?? []) {
@@ -425,7 +425,7 @@ function offsetsOf(file: HeldFile | undefined): Map<string, number> {
   return offsets;
 }
 
-function offsetIn(offsets: ReadonlyMap<string, number>, block: { digest: string }, file: HeldFile): number {
+function offsetIn(offsets: ReadonlyMap<string, number>, block: { digest: string }, file: StoredFile): number {
   const offset = offsets.get(block.digest);
   if (offset === undefined) throw new AgentTreeError(`a block of ${file.path} is lost`);
   return offset;

@@ -10,17 +10,17 @@ import { notePending } from "../worker/removal-queue.ts";
 import { keepProofs } from "./plan-checksums.ts";
 
 /** A block of a held file. Its bytes are here until a fold has put them into the file. */
-export interface HeldBlock extends BlockRef {
+export interface StoredBlock extends BlockRef {
   bytes?: Uint8Array;
 }
 
-export interface HeldFile {
+export interface StoredFile {
   readonly path: string;
   readonly kind: FileKind;
   readonly reload_on_change: boolean;
   readonly digest: string;
   readonly size: number;
-  readonly blocks: readonly HeldBlock[];
+  readonly blocks: readonly StoredBlock[];
   /** The whole content lies in this staged file (large bodies); the fold links it into place. */
   staged?: string;
 }
@@ -41,7 +41,7 @@ export interface Model {
   worker: WorkerIdentity | null;
   /** Proofs of those of the two that are not the applied plan. */
   proofs: Map<string, string>;
-  files: Map<string, HeldFile>;
+  files: Map<string, StoredFile>;
   /** Why a reload is owed; null = none. */
   owed: string | null;
   /** Folder of the set to return to when the owed reload is refused. */
@@ -99,13 +99,13 @@ export function spliceBlocks<T>(
 /** Rebuilds a file from a journal entry. */
 function fileFromJournal(
   file: JournalFile,
-  before: HeldFile | undefined,
+  before: StoredFile | undefined,
   bytes: Iterator<Uint8Array>,
-): HeldFile | undefined {
+): StoredFile | undefined {
   const splices = file.splices.map((splice) => ({
     index: splice.index,
     remove: splice.remove,
-    insert: splice.insert.map(([digest, size]): HeldBlock => ({
+    insert: splice.insert.map(([digest, size]): StoredBlock => ({
       digest,
       size,
       bytes: bytes.next().value as Uint8Array,
@@ -130,7 +130,7 @@ export function replay(model: Model, { record, blocks }: ReadRecord, foldedName:
   if (record.type === "entry") {
     // Staged files reach the tree by the fold of the same number; not folded means that nothing was operated.
     if (record.staged) return true;
-    const changes = new Map<string, HeldFile | null>();
+    const changes = new Map<string, StoredFile | null>();
     const bytes = blocks.values();
     for (const file of record.files) {
       const next = fileFromJournal(file, model.files.get(file.path), bytes);
@@ -149,7 +149,7 @@ export function replay(model: Model, { record, blocks }: ReadRecord, foldedName:
 export function takeEntry(
   model: Model,
   entry: Extract<JournalRecord, { type: "entry" }>,
-  changes: ReadonlyMap<string, HeldFile | null>,
+  changes: ReadonlyMap<string, StoredFile | null>,
   foldedName: string | null,
 ): void {
   if (entry.scheduled) keepProofs(model);
@@ -250,7 +250,7 @@ export interface StateDocument {
   >;
 }
 
-const fileJson = new WeakMap<HeldFile, string>();
+const fileJson = new WeakMap<StoredFile, string>();
 
 /** The state file's text. The files' parts are kept from fold to fold: only changed files are written anew. */
 export function encodeState(model: Model, foldedAt: number, folder: number): string {
@@ -286,9 +286,9 @@ export function encodeState(model: Model, foldedAt: number, folder: number): str
 }
 
 export function decodeState(document: StateDocument): Model {
-  const files = new Map<string, HeldFile>();
+  const files = new Map<string, StoredFile>();
   for (const [path, [kind, reloadOnChange, digest, pairs]] of Object.entries(document.files)) {
-    const blocks = pairs.map(([blockDigest, size]): HeldBlock => ({ digest: blockDigest, size }));
+    const blocks = pairs.map(([blockDigest, size]): StoredBlock => ({ digest: blockDigest, size }));
     const size = blocks.reduce((sum, block) => sum + block.size, 0);
     files.set(path, { path, kind, reload_on_change: reloadOnChange, digest, size, blocks });
   }

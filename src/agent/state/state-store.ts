@@ -17,13 +17,13 @@ import type { ApplyResult } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
 import { EMPTY_INVENTORY, nameResolver, readInventory, withOps, type Inventory } from "../worker/inventory.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
-import { KnownBad } from "../reload/rejection-cache.ts";
-import { emptyModel, replay, takeEntry, takeRecord, type HeldFile, type Model } from "./model.ts";
+import { RejectionCache } from "../reload/rejection-cache.ts";
+import { emptyModel, replay, takeEntry, takeRecord, type StoredFile, type Model } from "./model.ts";
 import type { AgentNote, Note } from "../telemetry/events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 import { Tree } from "./file-tree.ts";
 
-export interface HoldingOptions {
+export interface StateStoreOptions {
   readonly baseDir: string;
   /** Path of HAProxy's configuration inside the set. */
   readonly config: string;
@@ -38,14 +38,14 @@ export interface HoldingOptions {
   readonly note?: Note;
 }
 
-export class Holding {
-  readonly options: HoldingOptions;
+export class StateStore {
+  readonly options: StateStoreOptions;
   readonly tree: Tree;
   model: Model = emptyModel();
   session: RuntimeSession | undefined;
   inventory: Inventory = EMPTY_INVENTORY;
   lastApply: ApplyResult | undefined;
-  readonly knownBad = new KnownBad();
+  readonly knownBad = new RejectionCache();
   /** Operations that the worker took and that were not read back yet. */
   operated: Op[] = [];
   /** Since when the removal of a name is tried, by the name: what is queued later does not lengthen its grace. */
@@ -63,12 +63,12 @@ export class Holding {
   #uncut = false;
   #attaching = 0;
   /** Written to the journal, not the tail yet: its operations are under way. */
-  #open: { readonly entry: EntryRecord; readonly changes: ReadonlyMap<string, HeldFile | null> } | undefined;
+  #open: { readonly entry: EntryRecord; readonly changes: ReadonlyMap<string, StoredFile | null> } | undefined;
   /** Entries that are not folded yet, in order, for redoing. */
   #unfolded: EntryRecord[] = [];
   #done = new Map<number, { pid: number; startMicros: number }>();
 
-  constructor(options: HoldingOptions) {
+  constructor(options: StateStoreOptions) {
     this.options = options;
     this.tree = new Tree({ baseDir: options.baseDir, now: options.now });
   }
@@ -248,7 +248,7 @@ export class Holding {
   }
 
   /** Writes an entry. The model takes it by `take`, when its operations are done. */
-  begin(entry: EntryRecord, changes: ReadonlyMap<string, HeldFile | null>, blocks: readonly Uint8Array[]): void {
+  begin(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>, blocks: readonly Uint8Array[]): void {
     this.#opened.append(entry, blocks);
     this.#open = { entry, changes };
     if (!entry.staged) this.#unfolded.push(entry);
@@ -270,7 +270,7 @@ export class Holding {
   }
 
   /** A written entry becomes the model's tail. */
-  take(entry: EntryRecord, changes: ReadonlyMap<string, HeldFile | null>): void {
+  take(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>): void {
     this.#open = undefined;
     const { pendingServers: servers, pendingBackends: backends } = this.model;
     const [former, formerBackends] = [servers.size, backends.size];
@@ -334,7 +334,7 @@ export class Holding {
   }
 
   /** A file's content: `changes` = files that are not in the model yet. */
-  async contentOf(path: string, changes?: ReadonlyMap<string, HeldFile | null>): Promise<Buffer | undefined> {
+  async contentOf(path: string, changes?: ReadonlyMap<string, StoredFile | null>): Promise<Buffer | undefined> {
     const file = changes?.get(path) ?? this.model.files.get(path);
     return file === undefined ? undefined : this.tree.content(file);
   }
@@ -342,7 +342,7 @@ export class Holding {
   /** Runs operations on the connected worker. `changes` = files that are not in the model yet. */
   async operate(
     ops: readonly Op[],
-    changes: ReadonlyMap<string, HeldFile | null> | undefined,
+    changes: ReadonlyMap<string, StoredFile | null> | undefined,
     redo: boolean,
   ): Promise<OpOutcome[]> {
     if (ops.length === 0) return [];

@@ -5,7 +5,7 @@ import type { ApplyResult } from "../api.ts";
 import type { Invariant } from "./events.ts";
 
 /** The agent at one moment. */
-export interface Sight {
+export interface ObservedState {
   readonly generation: number;
   readonly worker: WorkerIdentity | undefined;
   /** Reloads that HAProxy has taken since the agent's start. */
@@ -13,7 +13,7 @@ export interface Sight {
 }
 
 /** The rules that this apply broke; another one may have come between, so that only what no other can explain counts. */
-export function brokenBy(result: ApplyResult, before: Sight, after: Sight): Invariant[] {
+export function brokenBy(result: ApplyResult, before: ObservedState, after: ObservedState): Invariant[] {
   const broken: Invariant[] = [];
   if (after.generation < before.generation) broken.push("generation_monotonic");
   const { mode } = result;

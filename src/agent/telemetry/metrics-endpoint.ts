@@ -1,28 +1,28 @@
 /** Serves the agent's metrics. The packages that this needs are loaded only where somebody may ask. */
 import type { Logger } from "pino";
 import { startMetricsServer } from "../../metrics-server.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { parseListen } from "../http/listen-address.ts";
 import { AgentMetrics } from "./metrics.ts";
-import { readOldWorkers, type Pacer } from "../reload/rate-limit.ts";
+import { readOldWorkers, type ReloadLimiter } from "../reload/rate-limit.ts";
 
-export interface ExpositionOptions {
+export interface MetricsEndpointOptions {
   readonly listen: string;
-  readonly holding: Holding;
-  readonly pacer: Pacer;
+  readonly holding: StateStore;
+  readonly pacer: ReloadLimiter;
   readonly isReady: () => boolean;
   readonly isReloadPending: () => boolean;
   readonly log: Logger;
 }
 
-export interface Exposition {
+export interface MetricsEndpoint {
   readonly metrics: AgentMetrics;
   /** 0 = the port could not be had: traffic matters more than its figures. */
   readonly port: number;
   close(): Promise<void>;
 }
 
-export async function exposeMetrics(options: ExpositionOptions): Promise<Exposition> {
+export async function exposeMetrics(options: MetricsEndpointOptions): Promise<MetricsEndpoint> {
   const { holding, pacer, log } = options;
   const metrics = new AgentMetrics({
     generation: () => holding.model.generation,

@@ -3,14 +3,14 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "pino";
 import type { ApplyResult } from "../api.ts";
-import type { Holding } from "../state/state-store.ts";
-import { brokenBy, type Sight } from "./invariants.ts";
+import type { StateStore } from "../state/state-store.ts";
+import { brokenBy, type ObservedState } from "./invariants.ts";
 import type { AgentMetrics } from "./metrics.ts";
 import type { AgentNote, Invariant } from "./events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 import type { Answer } from "../apply/context.ts";
 
-export class Witness {
+export class AgentMonitor {
   /** The rule that was broken last. */
   broken: Invariant | undefined;
   readonly #log: Logger;
@@ -45,7 +45,7 @@ export class Witness {
     this.#metrics?.note(note);
   }
 
-  sight(holding: Holding): Sight {
+  sight(holding: StateStore): ObservedState {
     return { generation: holding.model.generation, worker: holding.session?.info, reloads: this.#reloads };
   }
 
@@ -55,7 +55,7 @@ export class Witness {
   }
 
   /** An apply went through: is it what its answer says? */
-  judge(result: ApplyResult, before: Sight, after: Sight): void {
+  judge(result: ApplyResult, before: ObservedState, after: ObservedState): void {
     for (const invariant of brokenBy(result, before, after)) this.note({ what: "broken", invariant });
   }
 
@@ -67,7 +67,7 @@ export class Witness {
   }
 
   /** After `verify=1`: are the files what they shall be, and is the journal as short as it can be? */
-  checkFiles(holding: Holding, damaged: readonly string[]): void {
+  checkFiles(holding: StateStore, damaged: readonly string[]): void {
     if (damaged.length === 0 && this.broken === "disk_is_the_desired_set") this.broken = undefined;
     if (damaged.length > 0) {
       this.#log.error(

@@ -1,5 +1,5 @@
 /** After a start or a new worker: what does the worker lack of the claimed set, and how does it get it? */
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { adoptStarted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";
 
@@ -13,7 +13,7 @@ const MARGIN_MICROS = 20_000;
  * - Another worker, started after the last fold: it has the folded set; all later entries are redone.
  * - Another worker, started before: which set it has read is not known.
  */
-export async function reconcile(holding: Holding): Promise<boolean> {
+export async function reconcile(holding: StateStore): Promise<boolean> {
   holding.settle();
   const { model } = holding;
   const folded = holding.tree.folded;
@@ -50,7 +50,7 @@ export async function reconcile(holding: Holding): Promise<boolean> {
   return owe(holding, `the worker was read back: ${difference.text}`);
 }
 
-function owe(holding: Holding, reason: string): boolean {
+function owe(holding: StateStore, reason: string): boolean {
   holding.append({ type: "owed", seq: holding.number(), reason });
   return true;
 }

@@ -2,7 +2,7 @@
 import { type Removal, RuntimeSession, removeBackend, removeServer, sameWorker } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import { LIMITS } from "../api.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 import { beyondPending, isBeyond, type Pending } from "./removal-queue.ts";
 
 /** All that waits is tried at once; then each waits in turn for its requests, each no longer than this in all. */
@@ -16,7 +16,7 @@ const REPLACE_MS = 500;
  * One pass over what waits. `cut` ends running requests. True when something is still held by requests.
  * A connection of its own, because `wait` blocks it.
  */
-export async function removePending(holding: Holding, cut: boolean, signal: AbortSignal): Promise<boolean> {
+export async function removePending(holding: StateStore, cut: boolean, signal: AbortSignal): Promise<boolean> {
   const { model, options, removalsSince } = holding;
   for (const name of removalsSince.keys())
     if (!model.pendingServers.has(name) && !model.pendingBackends.has(name)) removalsSince.delete(name);
@@ -53,7 +53,7 @@ export async function removePending(holding: Holding, cut: boolean, signal: Abor
 }
 
 /** What this worker will never remove stays out of traffic until the next reload; asking again is of no use. */
-function note(holding: Holding, name: string, removal: Removal): void {
+function note(holding: StateStore, name: string, removal: Removal): void {
   if (removal === "busy") return;
   holding.append({ type: "deleted", seq: holding.number(), names: [name] });
   const kind = name.includes("/") ? "server" : "backend";
@@ -61,7 +61,7 @@ function note(holding: Holding, name: string, removal: Removal): void {
 }
 
 /** Names that left the worker before they were waited for. */
-export function noteRemoved(holding: Holding, names: readonly string[]): void {
+export function noteRemoved(holding: StateStore, names: readonly string[]): void {
   if (names.length === 0) return;
   holding.append({ type: "deleted", seq: holding.number(), names });
   const servers = names.filter((name) => name.includes("/")).length;
@@ -81,7 +81,7 @@ const NOTHING: Room = { removed: [] };
  * Operations that take more out of traffic than may wait for its last requests: what no request holds leaves at once, until the
  * rest is no more than may. Nothing of it is in the lists yet.
  */
-export async function makeRoom(holding: Holding, ops: readonly Op[]): Promise<Room> {
+export async function makeRoom(holding: StateStore, ops: readonly Op[]): Promise<Room> {
   const { model } = holding;
   const after = beyondPending(model, ops);
   if (after === undefined) return NOTHING;
@@ -125,7 +125,7 @@ function tellLack({ pendingServers, pendingBackends }: Pending): string {
 }
 
 /** A name that waits for removal is about to be used again: the old object goes now, its last requests are cut. */
-export async function releaseNames(holding: Holding, ops: readonly Op[]): Promise<void> {
+export async function releaseNames(holding: StateStore, ops: readonly Op[]): Promise<void> {
   const session = holding.session;
   const { model } = holding;
   if (session === undefined || (model.pendingServers.size === 0 && model.pendingBackends.size === 0)) return;

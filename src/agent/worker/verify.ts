@@ -5,7 +5,7 @@ import { RuntimeError } from "../../errors.ts";
 import { getEntry, parseMapFile, readServers, type RuntimeSession, type ServerRow } from "../../haproxy/index.ts";
 import { pemBlocks } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
-import type { Holding } from "../state/state-store.ts";
+import type { StateStore } from "../state/state-store.ts";
 
 /** What is expected of one server after all operations. Absent fields were not touched. */
 interface ExpectedServer {
@@ -34,7 +34,7 @@ interface Expected {
 }
 
 /** The first difference; undefined when there is none. */
-export async function differsFrom(holding: Holding, ops: readonly Op[]): Promise<Difference | undefined> {
+export async function differsFrom(holding: StateStore, ops: readonly Op[]): Promise<Difference | undefined> {
   const session = holding.session;
   if (session === undefined) throw new RuntimeError("HAProxy is not there");
   const expected: Expected = {
@@ -62,7 +62,7 @@ const READ_OPS = 1_000;
  * Is the worker what the operations since the last look were to make of it? True when it is not: a reload is owed then. Where an
  * apply came between, nothing is concluded; the next look is at all of it.
  */
-export async function readBack(holding: Holding): Promise<boolean> {
+export async function readBack(holding: StateStore): Promise<boolean> {
   const { operated, model } = holding;
   if (operated.length === 0) return false;
   const { generation } = model;
@@ -89,7 +89,7 @@ export async function readBack(holding: Holding): Promise<boolean> {
 
 async function backendDifference(
   session: RuntimeSession,
-  holding: Holding,
+  holding: StateStore,
   { backends }: Expected,
 ): Promise<Difference | undefined> {
   for (const [name, isWanted] of backends) {
@@ -116,7 +116,7 @@ async function serverDifference(session: RuntimeSession, { servers }: Expected):
 
 async function mapDifference(
   session: RuntimeSession,
-  holding: Holding,
+  holding: StateStore,
   { entries, maps }: Expected,
 ): Promise<Difference | undefined> {
   for (const { path, key, value } of entries.values()) {
@@ -141,7 +141,7 @@ async function mapDifference(
 
 async function fileDifference(
   session: RuntimeSession,
-  holding: Holding,
+  holding: StateStore,
   files: Expected["files"],
 ): Promise<Difference | undefined> {
   for (const [path, { noun, held }] of files) {
@@ -160,7 +160,7 @@ async function fileDifference(
 
 async function listDifference(
   session: RuntimeSession,
-  holding: Holding,
+  holding: StateStore,
   listed: Expected["listed"],
 ): Promise<Difference | undefined> {
   const lists = new Map<string, Set<string>>();

@@ -1,5 +1,5 @@
 /** Which of HAProxy's pods may carry an agent. Pure. */
-import type { PodCandidate } from "../../../machines/controller/discovery.ts";
+import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
 interface Container {

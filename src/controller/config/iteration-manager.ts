@@ -1,13 +1,13 @@
 /** The serving iteration, and the one that was tried last. */
+import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
-import type { PodCandidate } from "../../../machines/controller/discovery.ts";
 import { ControllerError } from "../../errors.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
 import type { ConfigSource } from "./source.ts";
 import { tryConfig } from "./iteration.ts";
 import type { Iteration, IterationDeps } from "./iteration.ts";
 
-export class Iterations {
+export class IterationManager {
   readonly #source: ConfigSource;
   readonly #deps: IterationDeps;
   readonly #agentPort: number | undefined;

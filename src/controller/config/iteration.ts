@@ -1,5 +1,6 @@
 /** One accepted configuration, or one that is being tried: its watches, its stores and its warm render service. */
-import type { RefusalReason, TrialReply } from "../../../machines/controller/controller.ts";
+import type { RefusalReason } from "../../../machines/controller/events.ts";
+import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { dataplaneOf, dataplaneTimings, watchSpecs } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
 import { ControllerError } from "../../errors.ts";
@@ -9,9 +10,9 @@ import type { StoreSet } from "../../stores/index.ts";
 import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import type { LoadedConfig } from "./source.ts";
-import type { PlanShelf } from "../reconcile/plan-cache.ts";
+import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
-import type { Verdicts } from "../gate/plan-checker.ts";
+import type { PlanChecker } from "../gate/plan-checker.ts";
 import type { Acquired, Watch, WatchPool, WatchRequest } from "./watch-pool.ts";
 
 /** Alias of the watch on HAProxy's own pods; not one that templates read as `resources.…`. */
@@ -37,8 +38,8 @@ export interface IterationDeps {
   /** Hears what templates know of the watched resources, of each configuration that is tried. */
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
-  readonly verdicts: Verdicts;
-  readonly shelf: PlanShelf;
+  readonly verdicts: PlanChecker;
+  readonly plans: PlanCache;
 }
 
 export class Iteration {
@@ -174,7 +175,7 @@ export async function tryConfig(config: LoadedConfig, deps: IterationDeps, signa
       return { reply: refused("ConfigInvalid", describe(outcome.problems), true), iteration };
     }
     const { plan } = outcome.result;
-    deps.shelf.put(plan);
+    deps.plans.put(plan);
     const verdict = await deps.verdicts.judgePlan(plan, signal);
     if (!verdict.passed) return { reply: refused("HAProxyValidationFailed", verdict.message, true), iteration };
     return {

@@ -7,19 +7,19 @@ import type { ResourceTyping } from "./resource-schemas.ts";
 /** Calls that the debug page lists; the faults count them all. */
 const LISTED = 200;
 
-export interface ConfigNotesDeps {
+export interface ConfigWarningsDeps {
   readonly faults: FaultRegistry;
   readonly log: Log;
   /** `Kind namespace/name` of the configuration object. */
   readonly configName: string;
 }
 
-export class ConfigNotes {
-  readonly #deps: ConfigNotesDeps;
+export class ConfigWarnings {
+  readonly #deps: ConfigWarningsDeps;
   #typings: readonly ResourceTyping[] = [];
   #calls: readonly CallNotice[] = [];
 
-  constructor(deps: ConfigNotesDeps) {
+  constructor(deps: ConfigWarningsDeps) {
     this.#deps = deps;
   }
 

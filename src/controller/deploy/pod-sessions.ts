@@ -1,10 +1,10 @@
 /** The controller's side of each pod: one connection, what the pod said last, and the requests that `podApply` asks for. */
+import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../errors.ts";
 import { agentVersion, decodePlan, encodePlan, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
-import type { PodRef } from "../../../machines/controller/discovery.ts";
 import type { AgentConnect, AgentPort, ApplyPart } from "../agents/port.ts";
 import {
   deltaDelivery,
@@ -17,7 +17,7 @@ import {
   reversion,
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
-import type { PlanShelf } from "../reconcile/plan-cache.ts";
+import type { PlanCache } from "../reconcile/plan-cache.ts";
 import { refusalOf } from "./apply-error.ts";
 import { agentReasons, agentReload, tellReasons } from "./reload-reasons.ts";
 
@@ -38,7 +38,7 @@ export interface ApplyRecord {
 
 export interface PodSessionsDeps {
   readonly connect: AgentConnect;
-  readonly shelf: PlanShelf;
+  readonly plans: PlanCache;
   /** Epoch of the present term. */
   readonly epoch: () => number;
   /** Number of the newest render of the term. */
@@ -87,8 +87,8 @@ export class PodSessions {
     for (const [id, session] of this.#sessions) {
       if (wanted.has(id)) continue;
       this.#sessions.delete(id);
-      this.#deps.shelf.hold(`pod:${id}`, "");
-      this.#deps.shelf.hold(`sending:${id}`, "");
+      this.#deps.plans.hold(`pod:${id}`, "");
+      this.#deps.plans.hold(`sending:${id}`, "");
       session.port.close().catch(() => {});
     }
     for (const pod of pods) {
@@ -129,7 +129,7 @@ export class PodSessions {
 
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
-    const plan = this.#deps.shelf.get(planId);
+    const plan = this.#deps.plans.get(planId);
     if (plan === undefined) throw new ControllerError(`plan ${planId.slice(0, 12)} is not held any more`);
     // A reload that was put off may have come meanwhile: who does not look would ask for one more.
     let { state } = session;
@@ -137,7 +137,7 @@ export class PodSessions {
       state = await this.#read(session, false, signal);
     }
     if (this.#isTaken(state.token)) return { kind: "deposed", epoch: state.token.leader_epoch + 1 };
-    this.#deps.shelf.hold(`sending:${podId}`, planId);
+    this.#deps.plans.hold(`sending:${podId}`, planId);
     const token = this.#token(seq);
     let delivery = await this.#delivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
@@ -202,7 +202,7 @@ export class PodSessions {
 
   async #storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<void> {
     const session = this.#session(podId);
-    const plan = this.#deps.shelf.get(planId);
+    const plan = this.#deps.plans.get(planId);
     if (plan === undefined) return;
     const room = this.#room;
     this.#room = undefined;
@@ -257,7 +257,7 @@ export class PodSessions {
   /** What the pod holds is the baseline of its next change. */
   #learn(session: Session, state: PodState | undefined): void {
     session.state = state;
-    if (state !== undefined) this.#deps.shelf.hold(`pod:${session.pod.id}`, state.applied);
+    if (state !== undefined) this.#deps.plans.hold(`pod:${session.pod.id}`, state.applied);
   }
 
   /** Another leader had our epoch: the Lease that counted it was deleted, and the number was given a second time. */
@@ -291,7 +291,7 @@ export class PodSessions {
     const { applied: proof } = state.proofs;
     // Files that only bear the plan's name are no baseline.
     const isOf = (plan: RenderPlan): boolean => proof === "" || planProof(plan) === proof;
-    const held = this.#deps.shelf.get(state.applied);
+    const held = this.#deps.plans.get(state.applied);
     if (held !== undefined) return isOf(held) ? held : undefined;
     if (!state.blobStored) return undefined;
     const full: AgentState = await session.port.state({ verify: false, plan: true }, signal);
@@ -300,7 +300,7 @@ export class PodSessions {
     try {
       const plan = await decodePlan(Buffer.from(full.applied_plan, "base64"), this.#deps.pause);
       if (plan.id !== state.applied || !isOf(plan)) return undefined;
-      this.#deps.shelf.put(plan);
+      this.#deps.plans.put(plan);
       return plan;
     } catch {
       // A blob of another version or a damaged one: the pod gets the full set.
@@ -341,7 +341,7 @@ export class PodSessions {
       reasons: [
         ...heard,
         ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
-          ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.shelf.get(manifest.plan_id)))
+          ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id)))
           : reasons),
       ],
       message,
@@ -359,7 +359,7 @@ export class PodSessions {
   }
 
   #drifted(state: PodState): boolean {
-    const plan = this.#deps.shelf.get(state.applied);
+    const plan = this.#deps.plans.get(state.applied);
     if (plan === undefined || state.files === undefined) return false;
     for (const [path, file] of plan.files.entries()) if (state.files[path]?.digest !== file.digest) return true;
     return Object.keys(state.files).some((path) => plan.files.get(path) === undefined);

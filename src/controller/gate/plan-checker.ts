@@ -2,7 +2,7 @@
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
 import { ControllerError } from "../../errors.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
-import type { PlanShelf } from "../reconcile/plan-cache.ts";
+import type { PlanCache } from "../reconcile/plan-cache.ts";
 
 /** Judges files with `haproxy -c -dr`; rejects when HAProxy could not be asked. */
 export type CheckFiles = (
@@ -10,17 +10,17 @@ export type CheckFiles = (
   signal: AbortSignal,
 ) => Promise<{ readonly accepted: boolean; readonly message: string; readonly tookMs: number }>;
 
-export class Verdicts {
+export class PlanChecker {
   readonly #verdicts = new Map<string, CheckVerdict>();
   readonly #check: CheckFiles;
-  readonly #shelf: PlanShelf;
+  readonly #plans: PlanCache;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
   #running: Promise<void> | undefined;
   #asked = 0;
 
-  constructor(check: CheckFiles, shelf: PlanShelf, onCheck: (planId: string, verdict: CheckVerdict) => void) {
+  constructor(check: CheckFiles, plans: PlanCache, onCheck: (planId: string, verdict: CheckVerdict) => void) {
     this.#check = check;
-    this.#shelf = shelf;
+    this.#plans = plans;
     this.#onCheck = onCheck;
   }
 
@@ -29,25 +29,25 @@ export class Verdicts {
   }
 
   async judge(planId: string, signal: AbortSignal): Promise<CheckVerdict> {
-    const plan = this.#shelf.get(planId);
+    const plan = this.#plans.get(planId);
     if (plan === undefined && !this.#verdicts.has(planId))
       throw new ControllerError(`plan ${planId.slice(0, 12)} is not held any more`);
     return plan === undefined ? (this.#verdicts.get(planId) as CheckVerdict) : this.judgePlan(plan, signal);
   }
 
   /**
-   * One check at a time; whoever waited for its turn looks first whether the verdict has come meanwhile. The plan must be on the shelf, and
+   * One check at a time; whoever waited for its turn looks first whether the verdict has come meanwhile. The plan must be on the plans, and
    * stays there: a check may outlast many renders, and who hears that the plan has passed wants to have it.
    */
   async judgePlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     this.#asked += 1;
     const asker = `judge:${this.#asked}`;
-    this.#shelf.hold(asker, plan.id);
+    this.#plans.hold(asker, plan.id);
     try {
       return await this.#judge(plan, signal);
     } finally {
-      this.#shelf.hold("judged", plan.id);
-      this.#shelf.hold(asker, "");
+      this.#plans.hold("judged", plan.id);
+      this.#plans.hold(asker, "");
     }
   }
 

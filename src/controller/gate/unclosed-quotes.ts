@@ -33,7 +33,7 @@ export function hasOpenQuote(text: Uint8Array): boolean {
 }
 
 /** Looks at plans one after another; of each only at what is not in the one before. */
-export class OpenQuotes {
+export class UnclosedQuotes {
   #blocks: readonly Block[] = [];
   #isOpen = false;
 

@@ -1,10 +1,10 @@
 /** Gives `leaderElection` its actors: the Lease, as this process sees and holds it. */
 import { fromCallback, fromPromise } from "xstate";
+import type { ElectionSettings } from "../../../machines/controller/events.ts";
 import { leaderElectionMachine, leaderElectionReads } from "../../../machines/controller/leaderElection.ts";
 import type {
   ClaimReply,
   ClaimRequest,
-  ElectionSettings,
   LeaderElectionEvent,
   LeaseView,
   RenewReply,
@@ -22,7 +22,7 @@ import type { ControllerPorts } from "../ports.ts";
 import type { Term } from "./term.ts";
 
 /** What is known of the Lease, for `/debug/vars` and the live page. */
-export interface LeaseSight {
+export interface ObservedLease {
   readonly name: string;
   readonly enabled: boolean;
   /** "" = nobody, or not seen yet. */
@@ -47,7 +47,7 @@ export function electionSettings(
 /** Holder of the Lease without election. */
 const STANDALONE = "standalone";
 
-export class LeaseDesk {
+export class LeaseLock {
   readonly #ports: Pick<ControllerPorts, "kube" | "namespace" | "identity" | "wallClock" | "clock">;
   readonly #term: Term;
   readonly #instance: string;
@@ -62,7 +62,7 @@ export class LeaseDesk {
     this.#instance = `${ports.identity}-${Math.floor(ports.random() * 2 ** 48).toString(36)}`;
   }
 
-  sight(): LeaseSight {
+  sight(): ObservedLease {
     const lease = this.#seen;
     return {
       name: this.#settings?.leaseName ?? "",
@@ -167,7 +167,7 @@ export class LeaseDesk {
   }
 }
 
-export const wireLeaderElection = (desk: LeaseDesk, bus: Bus, registry: ActorRegistry) =>
+export const wireLeaderElection = (desk: LeaseLock, bus: Bus, registry: ActorRegistry) =>
   onBus(
     leaderElectionMachine.provide({
       actors: {

@@ -4,28 +4,28 @@ import { coordinatorMachine, coordinatorReads } from "../../../machines/controll
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
 import { ControllerError } from "../../errors.ts";
 import type { Bus } from "../runtime/bus.ts";
-import type { ConfigNotes } from "../config/warnings.ts";
+import type { ConfigWarnings } from "../config/warnings.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
-import type { Iterations } from "../config/iteration-manager.ts";
-import type { PlanShelf } from "./plan-cache.ts";
-import type { Observation } from "../telemetry/observer.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "./plan-cache.ts";
+import type { ControllerObserver } from "../telemetry/observer.ts";
 import type { Log } from "../ports.ts";
-import type { Records } from "../status/fault-reporter.ts";
+import type { FaultReporter } from "../status/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 
 export interface CoordinatorDeps {
-  readonly iterations: Iterations;
+  readonly iterations: IterationManager;
   readonly term: Term;
-  readonly shelf: PlanShelf;
-  readonly records: Records;
-  readonly notes: Pick<ConfigNotes, "noteCalls">;
-  readonly observation: Pick<Observation, "renderBegan" | "renderMeasured">;
+  readonly plans: PlanCache;
+  readonly records: FaultReporter;
+  readonly notes: Pick<ConfigWarnings, "noteCalls">;
+  readonly observation: Pick<ControllerObserver, "renderBegan" | "renderMeasured">;
   readonly log: Log;
 }
 
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
-  const { iterations, term, shelf, records, notes, observation, log } = deps;
+  const { iterations, term, plans, records, notes, observation, log } = deps;
   const { serving, count } = iterations;
   observation.renderBegan();
   if (serving === undefined) throw new ControllerError("no configuration serves");
@@ -37,7 +37,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   notes.noteCalls(result.notCarriedOut ?? []);
   const { plan, cacheState, stats } = result;
   const seq = term.nextRender();
-  shelf.put(plan);
+  plans.put(plan);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
   return { kind: "rendered", planId: plan.id, seq, iteration: count };

@@ -4,7 +4,7 @@
  */
 import type { RenderPlan } from "../../plan/types.ts";
 
-export class PlanShelf {
+export class PlanCache {
   readonly #plans = new Map<string, RenderPlan>();
   readonly #held = new Map<string, string>();
   readonly #limit: number;

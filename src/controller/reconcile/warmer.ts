@@ -6,10 +6,10 @@ import { ControllerError } from "../../errors.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
-import type { Iterations } from "../config/iteration-manager.ts";
-import type { PlanShelf } from "./plan-cache.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
+import type { PlanCache } from "./plan-cache.ts";
 
-export const wireWarmer = (iterations: Iterations, shelf: PlanShelf, bus: Bus, registry: ActorRegistry) =>
+export const wireWarmer = (iterations: IterationManager, plans: PlanCache, bus: Bus, registry: ActorRegistry) =>
   onBus(
     warmerMachine.provide({
       actors: {
@@ -18,7 +18,7 @@ export const wireWarmer = (iterations: Iterations, shelf: PlanShelf, bus: Bus, r
           if (serving === undefined) throw new ControllerError("no configuration serves");
           const { result, problems } = await serving.render(signal);
           // A pod may run it: its baseline, when this replica leads before the pod was given the plan to keep.
-          if (result !== undefined) shelf.put(result.plan);
+          if (result !== undefined) plans.put(result.plan);
           return { planId: result?.plan.id ?? "", message: problems.map((problem) => problem.text).join("\n") };
         }),
       },

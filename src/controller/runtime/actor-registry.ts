@@ -5,7 +5,7 @@
 import type { AnyActorRef } from "xstate";
 import type { ActorRegistry } from "./component.ts";
 
-export class LivingActors implements ActorRegistry {
+export class RunningActors implements ActorRegistry {
   readonly #actors = new Map<string, AnyActorRef>();
   /** Older actors of the same name, the oldest first. */
   readonly #hidden = new Map<string, AnyActorRef[]>();

@@ -5,7 +5,7 @@
  * Who subscribes at leisure hears the same events in the same order, some turns of the process's loop later: a change is on its way to the
  * pods before those are told of it who write it down.
  */
-import type { BusEvent, BusEventOf, BusEventType } from "../events.ts";
+import type { BusEvent, BusEventOf, BusEventType } from "../../../machines/controller/events.ts";
 
 export interface BusMetrics {
   readonly published: number;

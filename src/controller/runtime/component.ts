@@ -1,7 +1,7 @@
 /** How a chart's actor meets the bus: it joins when it starts and leaves when it stops, wherever its lifetime is decided. */
 import type { AnyActorRef, AnyStateMachine } from "xstate";
+import type { BusEvent, BusEventType } from "../../../machines/controller/events.ts";
 import type { Bus, SubscribeOptions } from "./bus.ts";
-import type { BusEvent, BusEventType } from "../events.ts";
 
 /** The actors that live now, by name; for snapshots, `/debug/vars` and the live page. */
 export interface ActorRegistry {

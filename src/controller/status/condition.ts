@@ -1,6 +1,6 @@
 /** The `Validated` condition of the configuration object: what the events say of it, and the status that brings it there. Pure. */
+import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
-import type { BusEvent } from "../events.ts";
 
 type Reason = "ValidationSucceeded" | "ConfigInvalid" | "HAProxyValidationFailed";
 
@@ -11,7 +11,7 @@ export interface Verdict {
 }
 
 /** What is known of the newest configuration, and of the renders of the serving one. */
-export interface ConditionBook {
+export interface ConditionState {
   /** Generation that the verdict speaks of; 0 = none yet. */
   readonly generation: number;
   readonly config: Verdict | undefined;
@@ -21,7 +21,7 @@ export interface ConditionBook {
   readonly refusal: string;
 }
 
-export const EMPTY_BOOK: ConditionBook = { generation: 0, config: undefined, render: "", refusal: "" };
+export const EMPTY_BOOK: ConditionState = { generation: 0, config: undefined, render: "", refusal: "" };
 
 /** CRD limit of `validationMessage` and of a condition's message, in characters. */
 const MAX_MESSAGE = 32_768;
@@ -31,8 +31,8 @@ const PASSED: Verdict = {
   message: "The configuration is valid and in force",
 };
 
-export function noteEvent(book: ConditionBook, event: BusEvent): ConditionBook {
-  const failed = (generation: number, reason: Reason, message: string): ConditionBook => ({
+export function noteEvent(book: ConditionState, event: BusEvent): ConditionState {
+  const failed = (generation: number, reason: Reason, message: string): ConditionState => ({
     ...book,
     generation: generation === 0 ? book.generation : generation,
     config: { status: "False", reason, message },
@@ -41,7 +41,7 @@ export function noteEvent(book: ConditionBook, event: BusEvent): ConditionBook {
     case "CONFIG.INVALID":
       return failed(event.generation, "ConfigInvalid", event.message);
     case "CONFIG.HELD":
-      return failed(event.generation, "ConfigInvalid", `Holding the last-good configuration: ${event.message}`);
+      return failed(event.generation, "ConfigInvalid", `StateStore the last-good configuration: ${event.message}`);
     case "ITERATION.REFUSED":
       return failed(event.generation, event.reason, event.message);
     case "ITERATION.ACCEPTED":
@@ -60,7 +60,7 @@ export function noteEvent(book: ConditionBook, event: BusEvent): ConditionBook {
 }
 
 /** undefined = nothing can be said yet. */
-export function verdictOf(book: ConditionBook): Verdict | undefined {
+export function verdictOf(book: ConditionState): Verdict | undefined {
   if (book.config?.status !== "True") return book.config;
   if (book.render !== "") return { status: "False", reason: "ConfigInvalid", message: book.render };
   if (book.refusal !== "") return { status: "False", reason: "HAProxyValidationFailed", message: book.refusal };
@@ -73,7 +73,7 @@ const liveCondition = (config: HAProxyTemplateConfig): Condition | undefined =>
   config.status?.conditions?.find((condition) => condition.type === "Validated");
 
 /** Whether the object says something else than the book; times do not count. */
-export function conditionDiffers(book: ConditionBook, config: HAProxyTemplateConfig | undefined): boolean {
+export function conditionDiffers(book: ConditionState, config: HAProxyTemplateConfig | undefined): boolean {
   const verdict = verdictOf(book);
   if (verdict === undefined || config === undefined || book.generation === 0) return false;
   const live = liveCondition(config);
@@ -88,7 +88,7 @@ export function conditionDiffers(book: ConditionBook, config: HAProxyTemplateCon
 }
 
 /** The status to apply (server-side apply: conditions of others stay). `now` is RFC 3339. */
-export function conditionStatus(book: ConditionBook, config: HAProxyTemplateConfig, now: string): unknown {
+export function conditionStatus(book: ConditionState, config: HAProxyTemplateConfig, now: string): unknown {
   const verdict = verdictOf(book);
   if (verdict === undefined) return {};
   const live = liveCondition(config);

@@ -21,7 +21,7 @@ const MAX_WAITING = 1_000;
 const keyOf = ({ object, reason, message }: Warning): string =>
   [object.apiVersion, object.kind, object.namespace, object.name, object.uid, reason, message].join("\u0000");
 
-export class EventLedger {
+export class EventQueue {
   readonly #standing = new Map<string, ReadonlyMap<string, Warning>>();
   readonly #waiting: EventWrite[] = [];
   /** What is said once, of what waits. */

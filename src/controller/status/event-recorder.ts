@@ -1,18 +1,23 @@
-/** Gives `eventRecorder` its one actor: what waits in the ledger, written one by one. */
+/** Writes queued Kubernetes Events, one at a time. */
 import { fromPromise } from "xstate";
 import { eventRecorderMachine, eventRecorderReads } from "../../../machines/controller/leader/eventRecorder.ts";
 import { EventWriter } from "../../kube/index.ts";
-import type { Bus } from "../runtime/bus.ts";
+import { component } from "../runtime/feature.ts";
+import type { Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
 import { onBus } from "../runtime/component.ts";
-import type { ActorRegistry } from "../runtime/component.ts";
-import type { EventLedger } from "./event-queue.ts";
-import type { ControllerPorts } from "../ports.ts";
 
 /** The object or its namespace is gone, the right is not given, the Event is refused as such: nobody can be told. */
 const FINAL: ReadonlySet<number> = new Set([403, 404, 422]);
 const statusOf = (error: unknown): number => (error as { status?: number }).status ?? 0;
 
-export function wireEventRecorder(ports: ControllerPorts, ledger: EventLedger, bus: Bus, registry: ActorRegistry) {
+export function eventRecorderFeature({
+  ports,
+  records: { ledger },
+  bus,
+  actors,
+  backoffMs,
+}: ControllerServices): Feature {
   const writer = new EventWriter({
     client: ports.kube,
     component: "haptic",
@@ -20,7 +25,7 @@ export function wireEventRecorder(ports: ControllerPorts, ledger: EventLedger, b
     now: ports.wallClock,
     random: ports.random,
   });
-  return onBus(
+  const machine = onBus(
     eventRecorderMachine.provide({
       actors: {
         record: fromPromise<number>(async ({ signal }) => {
@@ -39,7 +44,8 @@ export function wireEventRecorder(ports: ControllerPorts, ledger: EventLedger, b
     }),
     eventRecorderReads,
     bus,
-    registry,
+    actors,
     { atLeisure: eventRecorderReads },
   );
+  return { components: [component("term", machine, () => ({ hasWork: () => ledger.hasWork, backoffMs }))] };
 }

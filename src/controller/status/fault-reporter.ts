@@ -1,9 +1,9 @@
 /** Books that are kept beside the charts, from what the bus says: faults, the condition, Events, counts. */
-import type { BusEvent } from "../events.ts";
+import type { BusEvent } from "../../../machines/controller/events.ts";
 import { EMPTY_BOOK, noteEvent } from "./condition.ts";
-import type { ConditionBook } from "./condition.ts";
+import type { ConditionState } from "./condition.ts";
 import type { PublishFailure } from "../../errors.ts";
-import { EventLedger } from "./event-queue.ts";
+import { EventQueue } from "./event-queue.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { Warning } from "./event-queue.ts";
 import type { ApplyRecord } from "../deploy/pod-sessions.ts";
@@ -11,7 +11,7 @@ import { joinedReasons } from "../deploy/reload-reasons.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
 import type { IsolatedFault, TemplateEvent } from "../../render/types.ts";
 
-export interface RecordsDeps {
+export interface FaultReporterDeps {
   readonly faults: FaultRegistry;
   /** The live configuration object, as an Event's subject. */
   readonly subject: () => EventSubject;
@@ -47,8 +47,8 @@ const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
 const MISSING =
   "the configuration object does not exist; kubectl apply of it (with haptic dev: saving its file again) brings it back";
 
-export class Records {
-  readonly ledger = new EventLedger();
+export class FaultReporter {
+  readonly ledger = new EventQueue();
   /** Id of the newest render; "" before the first. */
   renderedPlan = "";
   readonly counters: Counters = {
@@ -62,19 +62,19 @@ export class Records {
     renderFailures: 0,
     deployments: 0,
   };
-  readonly #deps: RecordsDeps;
-  #book: ConditionBook = EMPTY_BOOK;
+  readonly #deps: FaultReporterDeps;
+  #book: ConditionState = EMPTY_BOOK;
   #toldReload = "";
   #podNames = new Map<string, string>();
   readonly #faultedWatches = new Set<string>();
   /** What the last render said of objects. */
   #noted: { readonly isolated: number; readonly events: readonly TemplateEvent[] } | undefined;
 
-  constructor(deps: RecordsDeps) {
+  constructor(deps: FaultReporterDeps) {
     this.#deps = deps;
   }
 
-  get book(): ConditionBook {
+  get book(): ConditionState {
     return this.#book;
   }
 

@@ -1,23 +1,15 @@
-/** Gives `statusWriter` its one actor: the status of the configuration object, applied from the books. */
+/** Writes the status of the HAProxyTemplateConfig. */
 import { fromPromise } from "xstate";
 import { statusWriterMachine, statusWriterReads } from "../../../machines/controller/leader/statusWriter.ts";
 import { applyStatus } from "../../kube/index.ts";
-import type { Bus } from "../runtime/bus.ts";
+import { component } from "../runtime/feature.ts";
+import type { Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
 import { onBus } from "../runtime/component.ts";
-import type { ActorRegistry } from "../runtime/component.ts";
-import { conditionStatus } from "./condition.ts";
-import type { ConfigSource } from "../config/source.ts";
+import { conditionDiffers, conditionStatus } from "./condition.ts";
 import { API_VERSION } from "../ports.ts";
-import type { ControllerPorts } from "../ports.ts";
-import type { Records } from "./fault-reporter.ts";
 
-export function wireStatusWriter(
-  ports: ControllerPorts,
-  source: ConfigSource,
-  records: Records,
-  bus: Bus,
-  registry: ActorRegistry,
-) {
+export function statusWriterFeature({ ports, source, records, bus, actors, backoffMs }: ControllerServices): Feature {
   const { kube, namespace, configName } = ports;
   const target = {
     apiVersion: API_VERSION,
@@ -25,7 +17,7 @@ export function wireStatusWriter(
     resource: "haproxytemplateconfigs",
     namespace,
   };
-  return onBus(
+  const machine = onBus(
     statusWriterMachine.provide({
       actors: {
         write: fromPromise<void>(async ({ signal }) => {
@@ -38,7 +30,12 @@ export function wireStatusWriter(
     }),
     statusWriterReads,
     bus,
-    registry,
+    actors,
     { atLeisure: statusWriterReads },
   );
+  return {
+    components: [
+      component("term", machine, () => ({ differs: () => conditionDiffers(records.book, source.config), backoffMs })),
+    ],
+  };
 }

@@ -1,58 +1,11 @@
 /** The values behind `/debug/vars`: ids, counts, names and messages, no content of objects or files. */
 import { summarize } from "../../plan/index.ts";
-import type { EventHistory, FaultRegistry, RenderLives } from "../../observe/index.ts";
-import type { Bus } from "../runtime/bus.ts";
-import type { ConfigNotes } from "../config/warnings.ts";
-import type { ConfigSource } from "../config/source.ts";
-import type { LeaseDesk } from "../leader/election.ts";
-import type { Iterations } from "../config/iteration-manager.ts";
-import type { PlanShelf } from "../reconcile/plan-cache.ts";
-import type { PublishDesk } from "../../publish/index.ts";
-import type { PodSessions } from "../deploy/pod-sessions.ts";
-import type { ControllerPorts } from "../ports.ts";
-import type { Records } from "../status/fault-reporter.ts";
-import type { LivingActors } from "../runtime/actor-registry.ts";
-import type { Term } from "../leader/term.ts";
+import type { ControllerServices } from "../services.ts";
 
-export interface VariableSources {
-  readonly ports: ControllerPorts;
-  readonly bus: Bus;
-  readonly actors: LivingActors;
-  readonly history: EventHistory;
-  readonly lives: RenderLives;
-  readonly faults: FaultRegistry;
-  readonly records: Records;
-  readonly notes: ConfigNotes;
-  readonly source: ConfigSource;
-  readonly iterations: Iterations;
-  readonly sessions: PodSessions;
-  readonly shelf: PlanShelf;
-  readonly term: Term;
-  readonly desk: LeaseDesk;
-  readonly publishing: PublishDesk;
-  /** Wall-clock milliseconds. */
-  readonly startedAt: number;
-}
-
-export function debugVariables(from: VariableSources): Readonly<Record<string, () => unknown>> {
-  const {
-    ports,
-    bus,
-    actors,
-    history,
-    lives,
-    faults,
-    records,
-    notes,
-    source,
-    iterations,
-    sessions,
-    shelf,
-    term,
-    desk,
-    publishing,
-    startedAt,
-  } = from;
+export function debugVariables(services: ControllerServices): Readonly<Record<string, () => unknown>> {
+  const { ports, bus, actors, faults, records, notes, source, iterations, sessions, plans, term, lease } = services;
+  const { history, lives } = services.observation;
+  const startedAt = ports.wallClock();
   return {
     counters: () => ({
       ...records.counters,
@@ -78,10 +31,9 @@ export function debugVariables(from: VariableSources): Readonly<Record<string, (
     },
     pods: () => sessions.view(),
     rendered: () => {
-      const plan = shelf.get(records.renderedPlan);
+      const plan = plans.get(records.renderedPlan);
       return plan === undefined ? null : summarize(plan);
     },
-    published: () => publishing.view(),
     templates: () => iterations.serving?.profile() ?? null,
     renders: () => lives.list(),
     pipeline: () => {
@@ -107,7 +59,7 @@ export function debugVariables(from: VariableSources): Readonly<Record<string, (
       renderSeq: term.seq,
       highestSeen: term.highestSeen,
     }),
-    lease: () => ({ identity: ports.identity, ...desk.sight() }),
+    lease: () => ({ identity: ports.identity, ...lease.sight() }),
     uptime: () => ({
       started: new Date(startedAt).toISOString(),
       uptime_seconds: Math.round((ports.wallClock() - startedAt) / 1_000),

@@ -1,24 +1,24 @@
 /** What the live page and the metrics read when they look: stores, pods, what is held. Names, counts and ids; no messages, no content. */
 import type { FaultRegistry, MetricSources } from "../../observe/index.ts";
 import { verdictOf } from "../status/condition.ts";
-import type { LeaseDesk } from "../leader/election.ts";
-import type { Iterations } from "../config/iteration-manager.ts";
+import type { LeaseLock } from "../leader/election.ts";
+import type { IterationManager } from "../config/iteration-manager.ts";
 import type { LastApply } from "./observer.ts";
-import type { PublishDesk } from "../../publish/index.ts";
+import type { Publisher } from "../../publish/index.ts";
 import type { PodSessions } from "../deploy/pod-sessions.ts";
-import type { Records } from "../status/fault-reporter.ts";
-import type { LivingActors } from "../runtime/actor-registry.ts";
+import type { FaultReporter } from "../status/fault-reporter.ts";
+import type { RunningActors } from "../runtime/actor-registry.ts";
 import type { Term } from "../leader/term.ts";
 
 export interface PanelSources {
-  readonly actors: LivingActors;
+  readonly actors: RunningActors;
   readonly faults: FaultRegistry;
-  readonly records: Records;
-  readonly iterations: Iterations;
+  readonly records: FaultReporter;
+  readonly iterations: IterationManager;
   readonly sessions: PodSessions;
   readonly term: Term;
-  readonly desk: LeaseDesk;
-  readonly publishing: PublishDesk;
+  readonly lease: LeaseLock;
+  readonly publishing: Publisher;
   readonly lastApplies: () => ReadonlyMap<string, LastApply>;
 }
 
@@ -37,7 +37,7 @@ export function livePanels({
   iterations,
   sessions,
   term,
-  desk,
+  lease,
   publishing,
   lastApplies,
 }: PanelSources): Panels {
@@ -63,7 +63,7 @@ export function livePanels({
         leading: actors.state("coordinator") !== undefined,
         epoch: term.epoch,
         render: term.seq,
-        leader: desk.sight().holder,
+        leader: lease.sight().holder,
       },
       gate: gate(),
       published: publishing.state,

@@ -6,22 +6,22 @@
  * it, is looked at when it happens, so that a process that ends abruptly has told of it. The order is that in which it was seen.
  */
 import {
-  ActorBoard,
+  ActorStates,
   Commentator,
   ControllerMetrics,
   Correlator,
   EventHistory,
   LiveFeed,
-  RenderLives,
+  RenderTraces,
 } from "../../observe/index.ts";
-import type { ApplyNote, MetricSources, PastEvent, RenderFigures } from "../../observe/index.ts";
+import type { ApplyNote, MetricSources, PastEvent, RenderMetrics } from "../../observe/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import type { ControllerPorts, Log } from "../ports.ts";
-import type { LivingActors } from "../runtime/actor-registry.ts";
+import type { RunningActors } from "../runtime/actor-registry.ts";
 
-export interface ObservationDeps {
+export interface ControllerObserverDeps {
   readonly ports: Pick<ControllerPorts, "clock" | "wallClock" | "log" | "haproxyVersion" | "version">;
-  readonly actors: LivingActors;
+  readonly actors: RunningActors;
   readonly metrics: Omit<MetricSources, "bus" | "live" | "version" | "haproxyVersion" | "wallClock">;
   /** Who this is, for the live page. */
   readonly about: () => object;
@@ -54,9 +54,9 @@ interface Moment {
   readonly wall: number;
 }
 
-export class Observation {
+export class ControllerObserver {
   readonly history = new EventHistory();
-  readonly lives: RenderLives;
+  readonly lives: RenderTraces;
   readonly feed: LiveFeed;
   readonly metrics: ControllerMetrics;
   /** By pod id. */
@@ -70,7 +70,7 @@ export class Observation {
   /** When that was seen which is looked at. */
   #at: Moment;
 
-  constructor({ ports, actors, metrics, about, panels }: ObservationDeps, bus: Bus) {
+  constructor({ ports, actors, metrics, about, panels }: ControllerObserverDeps, bus: Bus) {
     const { clock, wallClock, log, haproxyVersion, version = "" } = ports;
     this.#log = log;
     this.#moment = () => ({ now: clock.now(), wall: wallClock() });
@@ -78,14 +78,14 @@ export class Observation {
     this.#commentator = new Commentator(log);
     this.#correlator = new Correlator(Math.floor(wallClock()).toString(36).slice(-5));
     const times = { now: () => this.#at.now, wallClock: () => this.#at.wall };
-    this.lives = new RenderLives(times, (life) => {
+    this.lives = new RenderTraces(times, (life) => {
       this.metrics.ended(life);
       this.#commentator.ended(life);
     });
     this.feed = new LiveFeed({
       history: this.history,
       lives: this.lives,
-      board: new ActorBoard(actors),
+      board: new ActorStates(actors),
       about,
       panels,
     });
@@ -155,7 +155,7 @@ export class Observation {
     });
   }
 
-  renderMeasured(figures: RenderFigures): void {
+  renderMeasured(figures: RenderMetrics): void {
     this.#later(() => {
       this.lives.renderMeasured(figures);
       this.metrics.renderMeasured(figures.cacheState);

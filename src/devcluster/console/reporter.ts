@@ -2,7 +2,7 @@
  * Tells a person what happens: the steps of the start, each change that is in force and how long it took, faults that come
  * and go. It reads the controller's log (one JSON object a line) and hears of the objects as they are stored.
  */
-import { InForceLedger, type InForce } from "./rollout-tracker.ts";
+import { RolloutTracker, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
 
 /** Where the lines go: text for people, or one JSON object each. */
@@ -10,7 +10,7 @@ export interface Outlet {
   line(text: string, fields: Readonly<Record<string, unknown>>): void;
 }
 
-export interface NarratorOptions {
+export interface ConsoleReporterOptions {
   readonly pods: number;
   readonly controllers: number;
   readonly outlet: Outlet;
@@ -52,9 +52,9 @@ function parse(line: string): LogLine | undefined {
   }
 }
 
-export class Narrator implements DevListener {
-  readonly #options: NarratorOptions;
-  readonly #ledger: InForceLedger;
+export class ConsoleReporter implements DevListener {
+  readonly #options: ConsoleReporterOptions;
+  readonly #ledger: RolloutTracker;
   readonly #tails = new Map<string, string[]>();
   #hushed = false;
   #serves = false;
@@ -62,11 +62,11 @@ export class Narrator implements DevListener {
   readonly #faults = new Map<string, Set<string>>();
   /** Faults that were told and are not mended, by object and reason. */
   readonly #standing = new Set<string>();
-  readonly #followers = new Set<(reached: InForce) => void>();
+  readonly #followers = new Set<(reached: CompletedRollout) => void>();
 
-  constructor(options: NarratorOptions) {
+  constructor(options: ConsoleReporterOptions) {
     this.#options = options;
-    this.#ledger = new InForceLedger(options.pods);
+    this.#ledger = new RolloutTracker(options.pods);
   }
 
   say(line: string): void {
@@ -74,7 +74,7 @@ export class Narrator implements DevListener {
   }
 
   /** `follower` hears of each change that is in force; the answer ends that. */
-  onInForce(follower: (reached: InForce) => void): () => void {
+  onInForce(follower: (reached: CompletedRollout) => void): () => void {
     this.#followers.add(follower);
     return () => this.#followers.delete(follower);
   }
@@ -130,7 +130,7 @@ export class Narrator implements DevListener {
     return news;
   }
 
-  #tell(reached: InForce | undefined): void {
+  #tell(reached: CompletedRollout | undefined): void {
     if (reached === undefined) return;
     // The first set is what everything was started for: that there is live traffic says it, and how long it took.
     if (this.#serves) this.#options.outlet.line(sentence(reached), { type: "inForce", ...reached });
@@ -176,7 +176,7 @@ export class Narrator implements DevListener {
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
 
 /** `EndpointSlice default/web-dev: in force on 2 pods after 8 ms, no reload`. */
-export function sentence({ objects, pods, tookMs, mode }: InForce): string {
+export function sentence({ objects, pods, tookMs, mode }: CompletedRollout): string {
   const [first = "", second, ...more] = objects;
   const what =
     more.length > 0

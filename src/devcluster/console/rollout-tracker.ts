@@ -10,7 +10,7 @@ export interface Applied {
   readonly mode: string;
 }
 
-export interface InForce {
+export interface CompletedRollout {
   /** Names of the objects that changed since the last time, oldest first, each once. */
   readonly objects: readonly string[];
   /** From the first change to the last pod's acknowledgement. */
@@ -31,7 +31,7 @@ const FORGET_MS = 2_000;
 /** After so long a plan that was awaited has been overtaken. */
 const OVERTAKEN_MS = 1_000;
 
-export class InForceLedger {
+export class RolloutTracker {
   readonly #pods: number;
   #changes: Change[] = [];
   #unjudged: Change[] = [];
@@ -59,7 +59,7 @@ export class InForceLedger {
    * `plan` is the first that comes from the configuration as it was changed; one before it may still be on its way. A
    * change that alters no plan is in force at once: the pods have that plan, and no other will be applied for it.
    */
-  configurationAccepted(plan: string, at: number): InForce | undefined {
+  configurationAccepted(plan: string, at: number): CompletedRollout | undefined {
     const changes = [...(this.#accepted?.changes ?? []), ...this.#unjudged];
     this.#unjudged = [];
     this.#accepted = undefined;
@@ -84,7 +84,7 @@ export class InForceLedger {
   }
 
   /** A pod has a plan; the answer is there when it was the last pod to get it and something had changed. */
-  applied({ pod, plan, mode }: Applied, at: number): InForce | undefined {
+  applied({ pod, plan, mode }: Applied, at: number): CompletedRollout | undefined {
     if (mode === "noop" || mode === "rejected") return undefined;
     if (plan !== this.#plan) {
       // What changed before the first pod had the plan is what the plan is for, with what an earlier plan did not finish.
@@ -99,7 +99,7 @@ export class InForceLedger {
   }
 
   /** The answer, once every pod has the plan. `modes`: what the pods did for it. */
-  #settled(modes: readonly string[], at: number): InForce | undefined {
+  #settled(modes: readonly string[], at: number): CompletedRollout | undefined {
     if (this.#modes.size !== this.#pods || this.#startedWith.length === 0) return undefined;
     const first = Math.min(...this.#startedWith.map((change) => change.at));
     const objects = [...new Set(this.#startedWith.map(({ object }) => object))];

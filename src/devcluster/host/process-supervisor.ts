@@ -61,7 +61,7 @@ function lines(child: ChildProcess, onLine: (line: string) => void): void {
   }
 }
 
-export class ProcessKeeper {
+export class ProcessSupervisor {
   readonly #watcher: ChildProcess;
   readonly #running = new Set<RunningProcess>();
 

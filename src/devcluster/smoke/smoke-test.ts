@@ -7,7 +7,7 @@ import { DevClusterError } from "../../errors.ts";
 import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";
-import { type Answer, type Lane, type LaneReport, startLane, sumOf } from "./load/index.ts";
+import { type Answer, type LoadGenerator, type LaneReport, startLane, sumOf } from "./load/index.ts";
 
 export interface Proof {
   readonly ok: boolean;
@@ -131,7 +131,7 @@ async function within<T>(what: string, look: () => T | undefined | Promise<T | u
   }
 }
 
-async function requestsMade(lanes: readonly Lane[], count: number): Promise<void> {
+async function requestsMade(lanes: readonly LoadGenerator[], count: number): Promise<void> {
   await within(`${count} requests`, () => sumOf(lanes.map((lane) => lane.report())).requests >= count || undefined);
 }
 
@@ -143,7 +143,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   const reports: LaneReport[] = [];
   const inForceMs = { endpoint: -1, host: -1 };
   let reloads = -1;
-  const lanes: Lane[] = [];
+  const lanes: LoadGenerator[] = [];
   try {
     await Promise.all(session.pods.map(({ spec }) => firstAnswer(spec, scenario.host)));
     // The first set comes by a reload; it counts as applied only when every pod has acknowledged it.
@@ -199,7 +199,7 @@ class FirstAnswers {
   }
 }
 
-function startTraffic(pod: string, address: string, { host, tls }: Scenario, seen: FirstAnswers): Lane[] {
+function startTraffic(pod: string, address: string, { host, tls }: Scenario, seen: FirstAnswers): LoadGenerator[] {
   const common = {
     host,
     path: "/",

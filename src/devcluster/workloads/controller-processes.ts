@@ -1,7 +1,7 @@
 /** The controllers of one `haptic dev`: a process each, with its own debug page and metrics. */
 import { join } from "node:path";
 import { DevClusterError } from "../../errors.ts";
-import type { ProcessKeeper, RunningProcess } from "../host/process-supervisor.ts";
+import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
 
 /** The first controller's; each further one has the next two. */
@@ -14,7 +14,7 @@ const GRACE_MS = 5_000;
 const LEASE_TIMES = "8s,5s,1s";
 
 export interface ControllerSurroundings {
-  readonly keeper: ProcessKeeper;
+  readonly keeper: ProcessSupervisor;
   readonly folder: string;
   readonly kubeconfig: string;
   readonly haproxy: string;

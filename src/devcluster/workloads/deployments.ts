@@ -7,8 +7,8 @@ import type { Subscription } from "rxjs";
 import type { KubeClient, ResourceTarget } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import type { AddressBlock } from "../host/addresses.ts";
-import { ObjectFold } from "./object-cache.ts";
-import { type SampleBackend, startSample } from "./echo-backend.ts";
+import { ObjectCache } from "./object-cache.ts";
+import { type EchoBackend, startSample } from "./echo-backend.ts";
 
 /** The parts of the objects that matter here. */
 interface PodTemplate {
@@ -36,7 +36,7 @@ interface RunningPod {
   readonly template: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly ports: readonly { readonly name?: string; readonly containerPort: number }[];
-  readonly backend: SampleBackend;
+  readonly backend: EchoBackend;
   terminating: boolean;
 }
 
@@ -59,9 +59,9 @@ function matches(selector: Readonly<Record<string, string>>, labels: Readonly<Re
 
 export class Workloads {
   readonly #deps: WorkloadsDeps;
-  readonly #deployments: ObjectFold;
-  readonly #services: ObjectFold;
-  readonly #podObjects: ObjectFold;
+  readonly #deployments: ObjectCache;
+  readonly #services: ObjectCache;
+  readonly #podObjects: ObjectCache;
   #pods: RunningPod[] = [];
   /** Pods that terminate, and whose endpoints do not say so yet. */
   readonly #leaving: RunningPod[] = [];
@@ -73,9 +73,9 @@ export class Workloads {
 
   constructor(deps: WorkloadsDeps) {
     this.#deps = deps;
-    this.#deployments = new ObjectFold(deps.client, target("apps/v1", "deployments"));
-    this.#services = new ObjectFold(deps.client, target("v1", "services"));
-    this.#podObjects = new ObjectFold(deps.client, target("v1", "pods"));
+    this.#deployments = new ObjectCache(deps.client, target("apps/v1", "deployments"));
+    this.#services = new ObjectCache(deps.client, target("v1", "services"));
+    this.#podObjects = new ObjectCache(deps.client, target("v1", "pods"));
   }
 
   /** Follows Deployments, Services and Pods; `changed` hears that a look is due. Unsubscribe to end it. */

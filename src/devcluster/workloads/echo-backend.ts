@@ -11,7 +11,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 const GRACE_MS = 500;
 const MAX_DELAY_MS = 10_000;
 
-export interface SampleBackend {
+export interface EchoBackend {
   readonly address: string;
   /** Requests answered so far. */
   readonly answered: () => number;
@@ -39,7 +39,7 @@ function listen(server: Server, address: string, port: number): Promise<void> {
 }
 
 /** Starts a backend; it answers when this resolves. */
-export async function startSample(options: SampleOptions): Promise<SampleBackend> {
+export async function startSample(options: SampleOptions): Promise<EchoBackend> {
   let answered = 0;
   const reply = (request: IncomingMessage, response: ServerResponse, received: number): void => {
     const url = new URL(request.url ?? "/", "http://sample");

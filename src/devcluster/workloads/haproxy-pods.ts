@@ -10,7 +10,7 @@ import type { ContainerStates } from "../../../machines/dev/devPod.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
-import type { ProcessKeeper, RunningProcess } from "../host/process-supervisor.ts";
+import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 
 export const AGENT_METRICS_PORT = 9101;
 const AGENT_PORT = 5555;
@@ -46,7 +46,7 @@ export interface PodSpec {
 }
 
 export interface PodDeps {
-  readonly keeper: ProcessKeeper;
+  readonly keeper: ProcessSupervisor;
   readonly client: KubeClient;
   readonly node: string;
   readonly now: () => Date;

@@ -6,7 +6,7 @@ import type { KubeObject } from "../../stores/types.ts";
 const idOf = ({ metadata }: KubeObject): string =>
   metadata.namespace === undefined ? metadata.name : `${metadata.namespace}/${metadata.name}`;
 
-export class ObjectFold {
+export class ObjectCache {
   readonly #client: KubeClient;
   readonly #target: ResourceTarget;
   #objects = new Map<string, KubeObject>();

@@ -27,7 +27,7 @@ export interface ActorView {
   readonly heard: readonly string[];
 }
 
-interface Sight {
+interface ObservedState {
   readonly name: string;
   passed: Set<string>;
   edges: Set<string>;
@@ -73,10 +73,10 @@ function edgesOf({ root }: Machine): ReadonlyMap<AnyTransitionDefinition, string
   return edges;
 }
 
-export class ActorBoard {
+export class ActorStates {
   readonly #source: ActorSource;
   readonly #systems = new Map<System, { unsubscribe(): void }>();
-  readonly #sights = new Map<AnyActorRef, Sight>();
+  readonly #sights = new Map<AnyActorRef, ObservedState>();
   readonly #changed = new Set<AnyActorRef>();
   readonly #edges = new WeakMap<Machine, ReadonlyMap<AnyTransitionDefinition, string>>();
   #listener: ((event: InspectionEvent) => void) | undefined;
@@ -186,7 +186,7 @@ export class ActorBoard {
     this.#listener?.(event);
   }
 
-  #pass(sight: Sight, snapshot: AnyMachineSnapshot): void {
+  #pass(sight: ObservedState, snapshot: AnyMachineSnapshot): void {
     for (const { id } of snapshot._nodes ?? []) if (sight.passed.size < MARKS) sight.passed.add(id);
   }
 
@@ -201,7 +201,7 @@ export class ActorBoard {
   }
 
   #view(actor: AnyActorRef): ActorView {
-    const sight = this.#sights.get(actor) as Sight;
+    const sight = this.#sights.get(actor) as ObservedState;
     const states = statesOf(actor);
     const parent = (actor as { readonly _parent?: AnyActorRef })._parent;
     return {

@@ -6,9 +6,9 @@
 import { interval } from "rxjs";
 import type { Observable, Subscription } from "rxjs";
 import type { AnyActorRef, InspectionEvent } from "xstate";
-import type { ActorBoard } from "./actor-states.ts";
+import type { ActorStates } from "./actor-states.ts";
 import type { EventHistory, Slot } from "../tracing/event-history.ts";
-import type { RenderLives } from "../tracing/render-traces.ts";
+import type { RenderTraces } from "../tracing/render-traces.ts";
 
 /** One attached page. */
 export interface Page {
@@ -19,8 +19,8 @@ export interface Page {
 
 export interface LiveSources {
   readonly history: EventHistory;
-  readonly lives: RenderLives;
-  readonly board: ActorBoard;
+  readonly lives: RenderTraces;
+  readonly board: ActorStates;
   /** Who this is; told once. */
   readonly about: () => object;
   /** What is not an event: stores, pods, what is held. Looked at twice a second. */
@@ -47,7 +47,7 @@ const TOLD: ReadonlySet<string> = new Set(
   ).split(" "),
 );
 
-export interface ToldEvent {
+export interface FeedEvent {
   readonly number: number;
   readonly at: number;
   readonly type: string;
@@ -56,7 +56,7 @@ export interface ToldEvent {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-export function toldEvent({ number, at, source, correlation, event }: Slot): ToldEvent {
+export function toldEvent({ number, at, source, correlation, event }: Slot): FeedEvent {
   const fields: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(event)) {
     if (!TOLD.has(key)) continue;

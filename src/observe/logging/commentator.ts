@@ -2,8 +2,8 @@
  * Turns what happens into log lines that a human can follow: constant messages, variables as keys, `correlation_id` in each. At `info` one
  * line a change that matters (a render's whole life is one line); at `debug` every event.
  */
-import type { ObservedEvent } from "../events.ts";
-import type { RenderLife } from "../tracing/render-traces.ts";
+import type { BusEvent } from "../../../machines/controller/events.ts";
+import type { RenderTrace } from "../tracing/render-traces.ts";
 
 /** The part of pino's interface that is used. */
 export interface CommentLog {
@@ -24,7 +24,7 @@ export class Commentator {
     this.#log = log;
   }
 
-  note(event: ObservedEvent, source: string, correlationId: string): void {
+  note(event: BusEvent, source: string, correlationId: string): void {
     const log = this.#log;
     const id = { correlation_id: correlationId };
     switch (event.type) {
@@ -98,7 +98,7 @@ export class Commentator {
   }
 
   /** One line for a render's whole life: what asked for it, how long each step took, where it is in force. */
-  ended(life: RenderLife): void {
+  ended(life: RenderTrace): void {
     const fields = {
       correlation_id: life.id,
       outcome: life.state,

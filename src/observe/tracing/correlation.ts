@@ -3,7 +3,7 @@
  * deployment. The charts know nothing of it: what an event follows from is told by its cause (the event in whose delivery it was said), by
  * the numbers it carries (render, deployment, plan), or, for a render, by the triggers that waited when it began.
  */
-import type { ObservedEvent } from "../events.ts";
+import type { BusEvent } from "../../../machines/controller/events.ts";
 
 /** Plans, renders and deployments of which somebody may still speak. */
 const KEPT = 512;
@@ -46,7 +46,7 @@ export class Correlator {
   }
 
   /** The id of an event; `cause` is the event in whose delivery it was said. To be called once an event, in the bus's order. */
-  note(event: ObservedEvent, cause: ObservedEvent | undefined): string {
+  note(event: BusEvent, cause: BusEvent | undefined): string {
     const id = this.#known(event) ?? (cause === undefined ? undefined : this.#ids.get(cause)) ?? this.#fresh();
     this.#ids.set(event, id);
     switch (event.type) {
@@ -94,7 +94,7 @@ export class Correlator {
     return this.#merged.get(id) ?? id;
   }
 
-  #known(event: ObservedEvent): string | undefined {
+  #known(event: BusEvent): string | undefined {
     switch (event.type) {
       case "PLAN.RENDERED":
       case "RENDER.FAILED":

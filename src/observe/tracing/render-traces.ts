@@ -2,9 +2,9 @@
  * The life of each render: what asked for it, how long it waited, what it cost, HAProxy's verdict, and what each pod made of it. Folded from
  * the bus and from the three things that the bus does not tell (a render begins, its figures, an apply's time). Names, counts and ids only.
  */
-import type { ObservedEvent } from "../events.ts";
+import type { BusEvent } from "../../../machines/controller/events.ts";
 
-export type LifeState =
+export type TraceState =
   | "rendering"
   | "waiting for HAProxy's verdict"
   | "waiting for its turn"
@@ -28,19 +28,19 @@ export interface PodOutcome {
   readonly reasons: readonly string[];
 }
 
-export interface RenderFigures {
+export interface RenderMetrics {
   readonly cacheState: string;
   readonly components: number;
   readonly executed: number;
 }
 
 /** All `…Ms` but `tookMs` are milliseconds after the first trigger. */
-export interface RenderLife {
+export interface RenderTrace {
   /** Correlation id. */
   readonly id: string;
   /** Wall-clock milliseconds of the first trigger. */
   readonly at: number;
-  readonly state: LifeState;
+  readonly state: TraceState;
   readonly reasons: readonly string[];
   /** Alias → changes that were told of it. */
   readonly changes: Readonly<Record<string, number>>;
@@ -56,11 +56,11 @@ export interface RenderLife {
   readonly seq: number;
   readonly planId: string;
   readonly deployment: number;
-  readonly figures: RenderFigures | undefined;
+  readonly figures: RenderMetrics | undefined;
   readonly pods: readonly PodOutcome[];
 }
 
-type Draft = { -readonly [Key in keyof RenderLife]: RenderLife[Key] } & {
+type Draft = { -readonly [Key in keyof RenderTrace]: RenderTrace[Key] } & {
   /** Monotonic milliseconds of the first trigger. */
   readonly began: number;
   pods: PodOutcome[];
@@ -95,10 +95,10 @@ export interface ApplyNote {
 
 const UNANSWERED = 256;
 
-export class RenderLives {
+export class RenderTraces {
   readonly #times: Times;
   readonly #limit: number;
-  readonly #onEnd: (life: RenderLife) => void;
+  readonly #onEnd: (life: RenderTrace) => void;
   readonly #triggers = new Map<string, Trigger>();
   readonly #lives = new Map<string, Draft>();
   /** Applies that were answered, until the chart tells of them: by pod and plan. */
@@ -109,7 +109,7 @@ export class RenderLives {
   #revision = 0;
 
   /** `onEnd` hears of each life that came to its end: in force, refused, failed. */
-  constructor(times: Times, onEnd: (life: RenderLife) => void = () => {}, limit = 60) {
+  constructor(times: Times, onEnd: (life: RenderTrace) => void = () => {}, limit = 60) {
     this.#times = times;
     this.#onEnd = onEnd;
     this.#limit = limit;
@@ -120,14 +120,14 @@ export class RenderLives {
   }
 
   /** Newest first; with `after`, only those that changed since that revision. */
-  list(after = -1): readonly RenderLife[] {
+  list(after = -1): readonly RenderTrace[] {
     return [...this.#lives.values()]
       .filter(({ revision }) => revision > after)
       .map(viewOf)
       .reverse();
   }
 
-  note(event: ObservedEvent, id: string): void {
+  note(event: BusEvent, id: string): void {
     switch (event.type) {
       case "RESOURCES.CHANGED": {
         const { changes } = this.#trigger(id);
@@ -249,7 +249,7 @@ export class RenderLives {
   }
 
   /** Figures of the render that runs. */
-  renderMeasured(figures: RenderFigures): void {
+  renderMeasured(figures: RenderMetrics): void {
     if (this.#rendering !== undefined) this.#rendering.figures = figures;
   }
 
@@ -314,6 +314,6 @@ export class RenderLives {
   }
 }
 
-function viewOf({ began: _began, revision: _revision, ended: _ended, ...life }: Draft): RenderLife {
+function viewOf({ began: _began, revision: _revision, ended: _ended, ...life }: Draft): RenderTrace {
   return life;
 }

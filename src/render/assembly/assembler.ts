@@ -19,12 +19,12 @@ import {
 } from "../../plan/index.ts";
 import { bytesOfText } from "../../templating/index.ts";
 import type { Block, Digest, PlanBackend, PlanConfiguration, PlanFile, RenderPlan } from "../../plan/types.ts";
-import { BackendContest } from "./backend-precedence.ts";
+import { BackendPrecedence } from "./backend-precedence.ts";
 import { updateInSlices } from "./batch-update.ts";
 import { Causes } from "../graph/invalidation-causes.ts";
 import { endsLine, wholeLines } from "./line-blocks.ts";
 import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./snippet-output.ts";
-import { OriginBook } from "./provenance.ts";
+import { ProvenanceIndex } from "./provenance.ts";
 import { type Place, resolveText } from "./segments.ts";
 import type { PathResolver } from "../globals/path-resolver.ts";
 import { type BackendDeclaration, NOTHING_DECLARED } from "../registry/plan-registry.ts";
@@ -57,7 +57,7 @@ export interface AssemblyProblem {
 }
 
 export class Assembly {
-  readonly #contest = new BackendContest<Instance | Root>();
+  readonly #contest = new BackendPrecedence<Instance | Root>();
   readonly #profiles = new Profiles();
   readonly #mounts = new Map<string, MountTree>();
   readonly #mountBlocks = new Map<string, MountBlocks>();
@@ -73,7 +73,7 @@ export class Assembly {
   /** Something was put together before. */
   #warm = false;
   readonly #settings: SettingsMaps;
-  readonly #origins: OriginBook;
+  readonly #origins: ProvenanceIndex;
   readonly #processing: ReadonlyMap<Root, PostProcessing>;
   readonly #mainProcessing: PostProcessing | undefined;
   /** Roots whose text could not be processed. */
@@ -87,7 +87,7 @@ export class Assembly {
     processing: ReadonlyMap<Root, PostProcessing> = new Map(),
   ) {
     this.#roots = roots;
-    this.#origins = new OriginBook(configuration);
+    this.#origins = new ProvenanceIndex(configuration);
     this.#settings = new SettingsMaps(paths);
     this.#processing = processing;
     const main = roots.find((root) => root.main);

@@ -17,7 +17,7 @@ export interface WinnerChange<Owner> {
   readonly after: Candidate<Owner> | undefined;
 }
 
-export class BackendContest<Owner> {
+export class BackendPrecedence<Owner> {
   readonly #candidates = new Map<string, Candidate<Owner>[]>();
   readonly #winners = new Map<string, Candidate<Owner>>();
   #touched = new Set<string>();

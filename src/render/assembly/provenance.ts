@@ -4,7 +4,7 @@ import type { PlanConfiguration, PlanOrigins } from "../../plan/types.ts";
 /** The oldest are forgotten first. */
 const MOST = 1000;
 
-export class OriginBook {
+export class ProvenanceIndex {
   #origins: PlanOrigins;
   #changes = new Map<string, string>();
   #by = "";

@@ -13,7 +13,7 @@ import { checkUrl, httpRequest } from "./http.ts";
 import type { PathResolver } from "./path-resolver.ts";
 import { settingsMapName } from "../../plan/index.ts";
 import { type PlanContext, type PlanRecorder, ProfileCache } from "../registry/plan-registry.ts";
-import type { ReadIndex } from "../graph/dependency-index.ts";
+import type { DependencyIndex } from "../graph/dependency-index.ts";
 import { Recorder } from "../effects/recorder.ts";
 import type { SharedValues } from "./shared.ts";
 import { PODS, storeObject, type ViewHolder } from "./resources.ts";
@@ -59,7 +59,12 @@ export class Host {
   #renderMode = "reconcile";
   #current: CurrentRun | undefined;
 
-  constructor(constants: HostConstants, stores: ReadonlyMap<string, ViewHolder>, pods: ViewHolder, reads: ReadIndex) {
+  constructor(
+    constants: HostConstants,
+    stores: ReadonlyMap<string, ViewHolder>,
+    pods: ViewHolder,
+    reads: DependencyIndex,
+  ) {
     this.#constants = constants;
     const mapPath = (setting: string): string => constants.paths.resolve(settingsMapName(setting), "map");
     this.#plans = { profiles: new ProfileCache(), mapPath, latest: false };

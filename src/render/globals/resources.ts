@@ -1,7 +1,7 @@
 /** `resources.ALIAS` and `controller.haproxy_pods`: reads of one snapshot, each noted with the run that makes it. */
 import type { AliasView, KubeObject } from "../../stores/types.ts";
 import { hostObject, TemplateFault } from "../../templating/index.ts";
-import type { ReadIndex } from "../graph/dependency-index.ts";
+import type { DependencyIndex } from "../graph/dependency-index.ts";
 
 /** What a store of templates reads from; the view is replaced when a render begins. */
 export interface ViewHolder {
@@ -18,7 +18,7 @@ export function storeObject(
   alias: string,
   shownName: string,
   holder: ViewHolder,
-  reads: ReadIndex,
+  reads: DependencyIndex,
   type = "Store",
 ): unknown {
   const checked = (method: string, given: readonly unknown[]): string[] => {

@@ -21,7 +21,7 @@ export interface ReadEntry {
 const SEPARATOR = "\u0000";
 const LIST = "\u0001";
 
-export class ReadIndex {
+export class DependencyIndex {
   readonly #entries = new Map<string, ReadEntry>();
   #serial = 0;
   #current: ReadEntry[] = [];

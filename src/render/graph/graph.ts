@@ -5,7 +5,7 @@
  */
 import { canonicalJson, objectName } from "../../plan/index.ts";
 import type { KubeObject, StoreChange, StoreSnapshot } from "../../stores/types.ts";
-import type { ReadIndex, Unit } from "./dependency-index.ts";
+import type { DependencyIndex, Unit } from "./dependency-index.ts";
 import { PODS } from "../globals/resources.ts";
 import type { RenderContext } from "../types.ts";
 import { Instance, type Root } from "./nodes.ts";
@@ -25,7 +25,7 @@ export class Graph {
   readonly #sources: readonly IncrementalSource[];
   readonly #instances: ReadonlyMap<string, Map<string, Instance>>;
   readonly #roots: readonly Root[];
-  readonly #reads: ReadIndex;
+  readonly #reads: DependencyIndex;
   #snapshot: StoreSnapshot | undefined;
   /** What is looked at; undefined = none of the snapshot's. */
   #change: StoreChange | undefined;
@@ -37,7 +37,7 @@ export class Graph {
   #capabilitiesOf: RenderContext["capabilities"] | undefined;
   #mode = "";
 
-  constructor(sources: readonly IncrementalSource[], roots: readonly Root[], reads: ReadIndex) {
+  constructor(sources: readonly IncrementalSource[], roots: readonly Root[], reads: DependencyIndex) {
     this.#sources = sources;
     this.#roots = roots;
     this.#reads = reads;

@@ -23,7 +23,7 @@ import { parse, stringify } from "yaml";
 import { nodeFlags, withMallocSettings } from "../../../bin/node-flags.mjs";
 import { askAgent } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
-import { ProcessKeeper, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
+import { ProcessSupervisor, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
 import type { ApiOrder, ApiReport, ApiSettings } from "./api-process.ts";
 import { monotonic } from "./clock.ts";
 import type { FloorAgentSettings } from "./floor-agent-process.ts";
@@ -99,7 +99,7 @@ type WithoutId<T> = T extends unknown ? Omit<T, "id"> : never;
 export class Rig {
   readonly #haproxy: string;
   readonly #folder = mkdtempSync(existsSync("/dev/shm") ? "/dev/shm/haptic-bench-" : join(tmpdir(), "haptic-bench-"));
-  readonly #keeper = new ProcessKeeper(this.#folder);
+  readonly #keeper = new ProcessSupervisor(this.#folder);
   readonly #children: ChildProcess[] = [];
   readonly #pending = new Map<number, (report: Extract<ApiReport, { kind: "done" }>) => void>();
   /** Last lines of everything that runs. */

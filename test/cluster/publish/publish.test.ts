@@ -14,7 +14,7 @@ import { createKubeClient, directConnection, type KubeClient } from "../../../sr
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, RenderPlan } from "../../../src/plan/index.ts";
 import { MAX_SECRET_BYTES, MAX_STORED_BYTES } from "../../../src/publish/content.ts";
-import { PublishDesk } from "../../../src/publish/index.ts";
+import { Publisher } from "../../../src/publish/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
@@ -64,8 +64,8 @@ function contract(test: Test, start: () => Promise<Api>): void {
   let uid = "";
   const plans = new Map<string, RenderPlan>();
   let pods = 2;
-  const open = async (): Promise<PublishDesk> => {
-    const desk = new PublishDesk({
+  const open = async (): Promise<Publisher> => {
+    const desk = new Publisher({
       kube: api.controller,
       namespace: NAMESPACE,
       configName: "main",
@@ -90,7 +90,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
     await desk.read(signal);
     return desk;
   };
-  const publish = (desk: PublishDesk, accepted: RenderPlan) => {
+  const publish = (desk: Publisher, accepted: RenderPlan) => {
     plans.set(accepted.id, accepted);
     desk.note({ type: "PLAN.PASSED", planId: accepted.id });
     return desk.publish(signal);

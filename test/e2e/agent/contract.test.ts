@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { sha256 } from "../../../src/agent/state/digests.ts";
-import { Holding } from "../../../src/agent/state/state-store.ts";
+import { StateStore } from "../../../src/agent/state/state-store.ts";
 import { agentPaths } from "../../../src/agent/options.ts";
 import { differsFrom } from "../../../src/agent/worker/verify.ts";
 import { podStateOf, promotion } from "../../../src/controller/deploy/apply-request.ts";
@@ -296,7 +296,7 @@ check34("what a worker took is not asked of the one that was loaded after it", a
 
 check34("a backend is read back by its name, and the others are not listed for it", async () => {
   const { pod } = await start("3.4", "127.107.19.1");
-  const holding = new Holding({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
+  const holding = new StateStore({ ...agentPaths({ baseDir: pod.baseDir }), now: Date.now });
   await holding.attach();
   try {
     const session = holding.session!;

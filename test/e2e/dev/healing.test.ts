@@ -3,7 +3,7 @@ import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { type DevCluster, startDevCluster } from "../../../src/devcluster/cluster.ts";
-import { type Lane, startLane } from "../../../src/devcluster/smoke/load/index.ts";
+import { type LoadGenerator, startLane } from "../../../src/devcluster/smoke/load/index.ts";
 import type { ContainerName } from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
@@ -41,7 +41,7 @@ async function until(what: string, condition: () => boolean | Promise<boolean>, 
   }
 }
 
-function lane(pod: number, host: string, limit?: number): Lane {
+function lane(pod: number, host: string, limit?: number): LoadGenerator {
   const { spec } = cluster.session.pods[pod]!;
   return startLane({
     name: `${spec.name} ${host}`,

@@ -4,7 +4,7 @@
  * minute and counts whoever still comes.
  */
 import { createServer } from "node:net";
-import { type SampleBackend, startSample } from "../../../src/devcluster/workloads/echo-backend.ts";
+import { type EchoBackend, startSample } from "../../../src/devcluster/workloads/echo-backend.ts";
 
 export type BackendOrder =
   | { readonly id: number; readonly do: "start"; readonly address: string; readonly name: string }
@@ -31,7 +31,7 @@ const LATE_MS = 500;
 /** So long the witness stays: a process has only so many sockets. */
 const WITNESS_MS = 60_000;
 
-const living = new Map<string, SampleBackend>();
+const living = new Map<string, EchoBackend>();
 const answered = new Map<string, () => number>();
 const late: string[] = [];
 

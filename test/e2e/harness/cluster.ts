@@ -10,7 +10,7 @@ import { promisify } from "node:util";
 import { parse } from "yaml";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import type { Authority } from "../../../src/devcluster/host/certificates.ts";
-import { ProcessKeeper, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
+import { ProcessSupervisor, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
 import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
 import { createKubeClient, findConnection, type KubeClient } from "../../../src/kube/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
@@ -104,7 +104,7 @@ export async function until<T>(
 export class Cluster {
   readonly options: ClusterOptions;
   readonly folder: string;
-  readonly keeper: ProcessKeeper;
+  readonly keeper: ProcessSupervisor;
   readonly backends = new Backends();
   readonly pods: PodKeeper[] = [];
   /** What each part printed, in order: `MILLISECONDS SOURCE LINE`. */
@@ -122,7 +122,7 @@ export class Cluster {
   constructor(options: ClusterOptions) {
     this.options = options;
     this.folder = mkdtempSync(existsSync("/dev/shm") ? "/dev/shm/haptic-e2e-" : "/tmp/haptic-e2e-");
-    this.keeper = new ProcessKeeper(this.folder);
+    this.keeper = new ProcessSupervisor(this.folder);
   }
 
   get api(): ApiServer {

@@ -18,7 +18,7 @@ import { type AgentClient, createAgentClient } from "../../../src/agent/client.t
 import { connectAgents } from "../../../src/controller/agents/connection.ts";
 import { wirePodApply } from "../../../src/controller/deploy/pod-apply.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
-import { PlanShelf } from "../../../src/controller/reconcile/plan-cache.ts";
+import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
 import { joinBlocks, type RenderPlan } from "../../../src/plan/index.ts";
 import { CLIENT_NAME, type Identities, type Pod, SERVER_NAME, startPod, until } from "../agent/harness.ts";
 import { type Model, objectsOf } from "./model.ts";
@@ -56,7 +56,7 @@ export class Rig {
   readonly #client: AgentClient;
   readonly #service = createService();
   readonly #stores = createStores();
-  readonly #shelf = new PlanShelf();
+  readonly #plans = new PlanCache();
   readonly #sessions: PodSessions;
   readonly #actor;
   readonly #log;
@@ -75,7 +75,7 @@ export class Rig {
     this.#client = createAgentClient({ url: `https://${options.address}:5555`, tls });
     this.#sessions = new PodSessions({
       connect: connectAgents({ tls }),
-      shelf: this.#shelf,
+      plans: this.#plans,
       epoch: () => 1,
       seq: () => this.#seq,
       now: () => performance.now(),
@@ -151,7 +151,7 @@ export class Rig {
   /** Renders the model and brings the pod there. */
   async apply(model: Model): Promise<Change> {
     this.#plan = await this.#render(model);
-    this.#shelf.put(this.#plan);
+    this.#plans.put(this.#plan);
     this.#seq += 1;
     this.#records = [];
     const planId = this.#plan.id;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { bootstrapModel, ensureSet } from "../../../src/agent/lifecycle/bootstrap.ts";
-import { Holding } from "../../../src/agent/state/state-store.ts";
+import { StateStore } from "../../../src/agent/state/state-store.ts";
 import { Journal, type JournalRecord } from "../../../src/agent/state/journal.ts";
 import { foldForStart } from "../../../src/agent/lifecycle/prepare-files.ts";
 import { Tree } from "../../../src/agent/state/file-tree.ts";
@@ -131,7 +131,7 @@ test("HAProxy starts from the set in force where there is no room to fold the jo
     now: () => 0,
   };
   mkdirSync(base);
-  const holding = new Holding(options);
+  const holding = new StateStore(options);
   holding.fold = () => Promise.reject(noSpace());
   await foldForStart(holding).then(
     () => assert.unreachable("without any set there is nothing to start from"),

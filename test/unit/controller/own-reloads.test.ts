@@ -3,10 +3,10 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { AgentState, ApplyResult, OwnReload } from "../../../src/agent/api.ts";
 import type { AgentPort } from "../../../src/controller/agents/port.ts";
-import { PlanShelf } from "../../../src/controller/reconcile/plan-cache.ts";
+import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
 import { agentReasons } from "../../../src/controller/deploy/reload-reasons.ts";
-import { Records } from "../../../src/controller/status/fault-reporter.ts";
+import { FaultReporter } from "../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../src/observe/index.ts";
 import { FakeAgent } from "../../simulation/world.ts";
 
@@ -38,7 +38,7 @@ function site(): Site {
   };
   const sessions = new PodSessions({
     connect: () => port,
-    shelf: new PlanShelf(),
+    plans: new PlanCache(),
     epoch: () => 1,
     seq: () => 1,
     now: () => 0,
@@ -74,7 +74,7 @@ test("what happened before the controller came was another's to tell", async () 
 });
 
 test("it is a reload in the books, and no apply; an Event says why", () => {
-  const book = new Records({
+  const book = new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
       () => {},

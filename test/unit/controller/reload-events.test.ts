@@ -1,12 +1,12 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyRecord } from "../../../src/controller/deploy/pod-sessions.ts";
-import { Records } from "../../../src/controller/status/fault-reporter.ts";
+import { FaultReporter } from "../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../src/observe/index.ts";
 
 const subject = { apiVersion: "v1", kind: "Config", namespace: "n", name: "c", uid: "u" };
-const records = (): Records =>
-  new Records({
+const records = (): FaultReporter =>
+  new FaultReporter({
     faults: new FaultRegistry(
       () => new Date(0),
       () => {},
@@ -26,7 +26,7 @@ const apply = (more: Partial<ApplyRecord>): ApplyRecord => ({
   message: "",
   ...more,
 });
-const told = (book: Records): string[] => {
+const told = (book: FaultReporter): string[] => {
   const texts: string[] = [];
   for (let write = book.ledger.next(); write !== undefined; write = book.ledger.next()) {
     texts.push(`${write.type} ${write.reason}: ${write.message}`);

@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import type { DeployedToPod } from "../../../src/config/index.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { RenderPlan } from "../../../src/plan/index.ts";
-import { type FileStatus, lackingStatuses, toldBy, type ToldFile } from "../../../src/publish/file-status.ts";
+import { type FileStatus, lackingStatuses, toldBy, type ReportedFile } from "../../../src/publish/file-status.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const LATER = "2026-01-02T04:04:05.000Z";
@@ -31,8 +31,8 @@ const pod = (podName: string, appliedPlanID: string, more: Partial<DeployedToPod
   consecutiveErrors: 0,
   ...more,
 });
-const file = (status?: FileStatus): ToldFile => ({ path: PATH, checksum: OWN, status });
-const lacking = (told: ToldFile, pods: readonly DeployedToPod[], now = NOW): FileStatus | undefined =>
+const file = (status?: FileStatus): ReportedFile => ({ path: PATH, checksum: OWN, status });
+const lacking = (told: ReportedFile, pods: readonly DeployedToPod[], now = NOW): FileStatus | undefined =>
   lackingStatuses(
     [["k", { told: { ...told, key: toldBy(told) } }]],
     {
@@ -95,10 +95,10 @@ test("without pods it is not ready; what is said already is not said again, and 
 });
 
 test("another content of the path, which is about to be deleted, is not told anything", () => {
-  const told: ToldFile = { path: PATH, checksum: "sha256:former", status: undefined };
+  const told: ReportedFile = { path: PATH, checksum: "sha256:former", status: undefined };
   const news = { pods: [pod("a", "now")], planId: "now", plan: (id: string) => plans[id], checksum: () => OWN };
   assert.is(lackingStatuses([["k", { told: { ...told, key: "" } }]], news, NOW).size, 0);
-  const unneeded: ToldFile = { path: "maps/gone.map", checksum: OWN, status: undefined };
+  const unneeded: ReportedFile = { path: "maps/gone.map", checksum: OWN, status: undefined };
   assert.is(lackingStatuses([["k", { told: { ...unneeded, key: "" } }]], news, NOW).size, 0);
 });
 

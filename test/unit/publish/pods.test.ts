@@ -1,19 +1,19 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { DeployedToPod } from "../../../src/config/index.ts";
-import { fewReasons, PodBook } from "../../../src/publish/pods.ts";
+import { fewReasons, PodTracker } from "../../../src/publish/pods.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const pod = (name: string, id = `uid-${name}@c-${name}`): { id: string; name: string } => ({ id, name });
-const book = (...names: string[]): PodBook => {
-  const made = new PodBook(() => NOW);
+const book = (...names: string[]): PodTracker => {
+  const made = new PodTracker(() => NOW);
   made.admit(names.map((name) => pod(name)));
   made.list(names.map((name) => pod(name)));
   return made;
 };
 const nothing = (): undefined => undefined;
 const silent = (): { applied: string; running: string } => ({ applied: "", running: "" });
-const entries = (from: PodBook, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
+const entries = (from: PodTracker, published: readonly DeployedToPod[] = []): readonly DeployedToPod[] =>
   from.entries(published, silent, (planId) => (planId === "" ? undefined : `sum of ${planId}`));
 
 test("an apply is told with its mode, its reasons, its plan and its time", () => {
@@ -99,7 +99,7 @@ test("a pod that is gone has no entry; one that is there but does not answer kee
   former.applied(pod("a").id, "p1", "runtime");
   former.applied(pod("b").id, "p1", "runtime");
   const published = entries(former);
-  const next = new PodBook(() => NOW);
+  const next = new PodTracker(() => NOW);
   next.admit([pod("a")]);
   next.list([pod("a"), pod("b")]);
   assert.equal(entries(next, published), published);
@@ -115,7 +115,7 @@ test("another incarnation of a pod of the same name begins anew", () => {
   former.failed(pod("a").id, "refused");
   const published = entries(former);
   for (const id of ["uid-2@c-a", "uid-a@c-2"]) {
-    const next = new PodBook(() => NOW);
+    const next = new PodTracker(() => NOW);
     next.admit([pod("a", id)]);
     next.list([pod("a", id)]);
     assert.equal(

@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { KubeError } from "../../../src/errors.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, PlanFile, RenderPlan } from "../../../src/plan/index.ts";
-import { PublishDesk } from "../../../src/publish/index.ts";
+import { Publisher } from "../../../src/publish/index.ts";
 import type { HAProxyCfg, HAProxyMapFile } from "../../../src/config/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { FakeApi, NAMESPACE } from "../../simulation/world.ts";
@@ -32,7 +32,7 @@ const WHOLE = [
 
 interface Scene {
   readonly api: FakeApi;
-  desk: PublishDesk;
+  desk: Publisher;
   readonly plans: Map<string, RenderPlan>;
   threshold: number;
   /** HAProxy accepts this plan, and a pod runs it. */
@@ -51,8 +51,8 @@ async function scene(): Promise<Scene> {
   const plans = new Map<string, RenderPlan>();
   let runs = "";
   let time = 1_767_322_800_000;
-  const open = (): PublishDesk => {
-    const desk = new PublishDesk({
+  const open = (): Publisher => {
+    const desk = new Publisher({
       kube: api,
       namespace: NAMESPACE,
       configName: "main",
@@ -72,7 +72,7 @@ async function scene(): Promise<Scene> {
   };
   const made: Scene = {
     api,
-    desk: undefined as unknown as PublishDesk,
+    desk: undefined as unknown as Publisher,
     plans,
     threshold: 1_048_576,
     accept: (accepted) => {

@@ -77,7 +77,7 @@ export interface LaneReport {
   readonly latency: { readonly p50: number; readonly p95: number; readonly p99: number; readonly max: number };
 }
 
-export interface Lane {
+export interface LoadGenerator {
   report(): LaneReport;
   /** Resolves when the lane's limit is reached, or after stop(). */
   readonly done: Promise<LaneReport>;
@@ -95,7 +95,7 @@ function percentiles(latencies: Float64Array): LaneReport["latency"] {
 }
 
 /** Starts a lane at once. */
-export function startLane(plan: LanePlan): Lane {
+export function startLane(plan: LanePlan): LoadGenerator {
   const began = performance.now();
   const expected = new Set(plan.expect ?? [200]);
   const latencies: number[] = [];

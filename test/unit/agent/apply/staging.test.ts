@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { Manifest, ManifestFile } from "../../../../src/agent/api.ts";
-import { emptyModel, replay, takeEntry, type HeldFile, type Model } from "../../../../src/agent/state/model.ts";
+import { emptyModel, replay, takeEntry, type StoredFile, type Model } from "../../../../src/agent/state/model.ts";
 import { decodeRecords, encodeRecord, type EntryRecord } from "../../../../src/agent/state/journal.ts";
 import { stage, type Part } from "../../../../src/agent/apply/staging.ts";
 import { AgentRequestError } from "../../../../src/errors.ts";
@@ -11,7 +11,7 @@ import type { Block } from "../../../../src/plan/types.ts";
 
 const blocksOf = (texts: readonly string[]): Block[] => texts.map((text) => blockOf(Buffer.from(`${text}\n`)));
 
-function held(texts: readonly string[]): HeldFile {
+function held(texts: readonly string[]): StoredFile {
   const blocks = blocksOf(texts);
   return {
     path: "haproxy.cfg",
@@ -48,7 +48,7 @@ function patchTo(from: readonly string[], to: readonly string[]): { file: Manife
 const manifestOf = (changed: ManifestFile[], removed: string[] = []): Manifest =>
   ({ changed, removed, ops: [], in_place_ops: [] }) as unknown as Manifest;
 
-const textOf = (file: HeldFile | null | undefined): string =>
+const textOf = (file: StoredFile | null | undefined): string =>
   Buffer.concat((file?.blocks ?? []).map((block) => block.bytes!)).toString();
 
 const lines = fc.array(fc.constantFrom("a", "b", "c", "d", "e"), { maxLength: 12 });

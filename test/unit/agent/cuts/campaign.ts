@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Manifest, Token } from "../../../../src/agent/api.ts";
 import * as changes from "../../../../src/agent/apply/steps.ts";
-import { Holding } from "../../../../src/agent/state/state-store.ts";
+import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import { PlanStore } from "../../../../src/agent/state/plan-store.ts";
 import { returnToLastGood } from "../../../../src/agent/lifecycle/prepare-files.ts";
 import { reconcile } from "../../../../src/agent/worker/reconcile.ts";
@@ -64,7 +64,7 @@ class Campaign {
   readonly #judge = new Judge();
   readonly #folder = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "haptic-cuts-"));
   #base = "";
-  #holding!: Holding;
+  #holding!: StateStore;
   #plans!: PlanStore;
   #worker = 1;
   #number = 0;
@@ -120,7 +120,7 @@ class Campaign {
 
   /** Another process: reads the tree, finds the worker. */
   async #boot(): Promise<{ intact: boolean }> {
-    this.#holding = new Holding({
+    this.#holding = new StateStore({
       baseDir: this.#base,
       config: "haproxy.cfg",
       masterSocket: join(this.#base, "master.sock"),
@@ -152,7 +152,7 @@ class Campaign {
       closed: false,
       close: () => undefined,
       refreshInfo: async () => info,
-    } as unknown as NonNullable<Holding["session"]>;
+    } as unknown as NonNullable<StateStore["session"]>;
   }
 
   #next(files: Files): Known {

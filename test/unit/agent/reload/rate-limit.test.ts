@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { anonymousMemory, Pacer, reloadInterval } from "../../../../src/agent/reload/rate-limit.ts";
+import { anonymousMemory, ReloadLimiter, reloadInterval } from "../../../../src/agent/reload/rate-limit.ts";
 
 const MIB = 1024 * 1024;
 const rules = { leastMs: 5_000, mostMs: 600_000, memoryBytes: 512 * MIB };
@@ -28,7 +28,7 @@ test("no interval is none, whatever lives; a most below the least is the least",
 
 test("the rest counts from the beginning of the last reload, and the next reload begins with the least again", () => {
   let now = 1_000_000;
-  const pacer = new Pacer(rules, () => now);
+  const pacer = new ReloadLimiter(rules, () => now);
   assert.is(pacer.restMs, 0, "the first one is immediate");
   pacer.reloadBegins();
   assert.is(pacer.restMs, 5_000);

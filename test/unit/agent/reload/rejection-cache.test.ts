@@ -1,9 +1,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { KnownBad, tellRefusal } from "../../../../src/agent/reload/rejection-cache.ts";
+import { RejectionCache, tellRefusal } from "../../../../src/agent/reload/rejection-cache.ts";
 
 test("a refusal is kept for a minute, by the bytes of its set", () => {
-  const known = new KnownBad();
+  const known = new RejectionCache();
   known.remember("a", "[ALERT] no", 1_000);
   assert.is(known.find("a", 60_999)?.output, "[ALERT] no");
   assert.is(known.find("b", 1_000), undefined);
@@ -12,14 +12,14 @@ test("a refusal is kept for a minute, by the bytes of its set", () => {
 });
 
 test("a set that is refused again is known from then on", () => {
-  const known = new KnownBad();
+  const known = new RejectionCache();
   known.remember("a", "first", 0);
   known.remember("a", "second", 50_000);
   assert.equal(known.find("a", 100_000), { output: "second", at: 50_000, until: 110_000 });
 });
 
 test("the oldest refusal goes when there are too many", () => {
-  const known = new KnownBad();
+  const known = new RejectionCache();
   for (let n = 0; n < 17; n++) known.remember(String(n), "no", n);
   assert.is(known.find("0", 20), undefined);
   for (let n = 1; n < 17; n++) assert.ok(known.find(String(n), 20), String(n));

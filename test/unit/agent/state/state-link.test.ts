@@ -13,7 +13,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { Holding } from "../../../../src/agent/state/state-store.ts";
+import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import { agentPaths } from "../../../../src/agent/options.ts";
 import { UsageError } from "../../../../src/errors.ts";
 import { linkState } from "../../../../src/agent/state/state-link.ts";
@@ -27,9 +27,9 @@ const folder = (): string => {
   mkdirSync(made);
   return made;
 };
-const open = (baseDir: string): Holding => {
+const open = (baseDir: string): StateStore => {
   const { config, masterSocket, workerSocket } = agentPaths({ baseDir });
-  return new Holding({ baseDir, config, masterSocket, workerSocket, now: () => 1_700_000_000_000 });
+  return new StateStore({ baseDir, config, masterSocket, workerSocket, now: () => 1_700_000_000_000 });
 };
 
 test("the default is .haptic-agent.json inside the base directory", () => {

@@ -18,17 +18,17 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { rootDigest } from "../../../../src/agent/state/digests.ts";
 import { bootstrapModel } from "../../../../src/agent/lifecycle/bootstrap.ts";
-import { Holding } from "../../../../src/agent/state/state-store.ts";
+import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import type { EntryRecord } from "../../../../src/agent/state/journal.ts";
-import type { HeldFile } from "../../../../src/agent/state/model.ts";
+import type { StoredFile } from "../../../../src/agent/state/model.ts";
 import { blockOf, totalSize } from "../../../../src/plan/chunks.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-holding-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
 
 let bases = 0;
-function holdingAt(base: string): Holding {
-  return new Holding({
+function holdingAt(base: string): StateStore {
+  return new StateStore({
     baseDir: base,
     config: "haproxy.cfg",
     masterSocket: join(base, "master.sock"),
@@ -36,7 +36,7 @@ function holdingAt(base: string): Holding {
     now: () => 1,
   });
 }
-const textFile = (path: string, text: string): HeldFile => {
+const textFile = (path: string, text: string): StoredFile => {
   const block = blockOf(Buffer.from(text));
   return { path, kind: "map", reload_on_change: false, digest: rootDigest([block]), size: block.size, blocks: [block] };
 };
@@ -212,7 +212,7 @@ test("a file's content can be read at any moment of a fold", async () => {
     const holding = holdingAt(base);
     await holding.recover();
     const path = "maps/a.map";
-    const ofBlocks = (blocks: HeldFile["blocks"]): HeldFile => ({
+    const ofBlocks = (blocks: StoredFile["blocks"]): StoredFile => ({
       ...textFile(path, ""),
       digest: rootDigest(blocks),
       size: blocks.reduce((sum, block) => sum + block.size, 0),

@@ -1,11 +1,11 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyResult } from "../../../../src/agent/api.ts";
-import { brokenBy, type Sight } from "../../../../src/agent/telemetry/invariants.ts";
+import { brokenBy, type ObservedState } from "../../../../src/agent/telemetry/invariants.ts";
 
 const worker = { pid: 7, startMicros: 70 };
 const another = { pid: 8, startMicros: 80 };
-const before: Sight = { generation: 4, worker, reloads: 1 };
+const before: ObservedState = { generation: 4, worker, reloads: 1 };
 const reload = { performed: true, ok: true, worker_pid: 8, took_ms: 1, output: "" };
 
 function result(mode: ApplyResult["mode"], more: Partial<ApplyResult> = {}): ApplyResult {
@@ -28,7 +28,7 @@ function result(mode: ApplyResult["mode"], more: Partial<ApplyResult> = {}): App
 const op = { kind: "server_add" as const, ok: true, output: "" };
 
 test("what is as it says breaks nothing", () => {
-  const same: Sight = { ...before, generation: 5 };
+  const same: ObservedState = { ...before, generation: 5 };
   assert.equal(brokenBy(result("runtime", { op_results: [op] }), before, same), []);
   assert.equal(brokenBy(result("file_only"), before, same), []);
   assert.equal(brokenBy(result("noop"), before, before), []);

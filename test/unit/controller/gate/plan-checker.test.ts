@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { PlanShelf } from "../../../../src/controller/reconcile/plan-cache.ts";
-import { Verdicts } from "../../../../src/controller/gate/plan-checker.ts";
+import { PlanCache } from "../../../../src/controller/reconcile/plan-cache.ts";
+import { PlanChecker } from "../../../../src/controller/gate/plan-checker.ts";
 import { assemblePlan, cutBlocks, emptyTrees, planFile, type RenderPlan } from "../../../../src/plan/index.ts";
 
 const planOf = (text: string): RenderPlan => {
@@ -12,71 +12,71 @@ const planOf = (text: string): RenderPlan => {
 
 /** Checks that end when the test says so. */
 function rig() {
-  const shelf = new PlanShelf();
+  const plans = new PlanCache();
   const ends: (() => void)[] = [];
   const told: string[] = [];
-  const verdicts = new Verdicts(
+  const verdicts = new PlanChecker(
     () => new Promise((done) => ends.push(() => done({ accepted: true, message: "", tookMs: 1 }))),
-    shelf,
+    plans,
     (planId) => told.push(planId),
   );
-  return { shelf, ends, told, verdicts };
+  return { plans, ends, told, verdicts };
 }
 const { signal } = new AbortController();
 /** Lets what waits for promises go on. */
 const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 test("a plan is there when its verdict comes, however many were rendered during the check", async () => {
-  const { shelf, ends, told, verdicts } = rig();
+  const { plans, ends, told, verdicts } = rig();
   const plan = planOf("judged\n");
-  shelf.put(plan);
+  plans.put(plan);
   const verdict = verdicts.judge(plan.id, signal);
-  for (let i = 0; i < 20; i++) shelf.put(planOf(`newer ${i}\n`));
+  for (let i = 0; i < 20; i++) plans.put(planOf(`newer ${i}\n`));
   ends[0]!();
   assert.ok((await verdict).passed);
   assert.equal(told, [plan.id]);
-  assert.ok(shelf.get(plan.id), "who publishes it needs it now");
+  assert.ok(plans.get(plan.id), "who publishes it needs it now");
   const last = planOf("the last one\n");
-  shelf.put(last);
+  plans.put(last);
   const next = verdicts.judge(last.id, signal);
   await settled();
   ends[1]!();
   await next;
-  for (let i = 0; i < 5; i++) shelf.put(planOf(`later ${i}\n`));
-  assert.is(shelf.get(plan.id), undefined, "nobody needs it any more");
+  for (let i = 0; i < 5; i++) plans.put(planOf(`later ${i}\n`));
+  assert.is(plans.get(plan.id), undefined, "nobody needs it any more");
 });
 
-test("a plan whose check begins late takes nobody's place on the shelf", async () => {
-  const { shelf, ends, verdicts } = rig();
+test("a plan whose check begins late takes nobody's place on the plans", async () => {
+  const { plans, ends, verdicts } = rig();
   const [first, second, newest] = [planOf("first\n"), planOf("second\n"), planOf("newest\n")];
-  for (const plan of [first, second]) shelf.put(plan);
+  for (const plan of [first, second]) plans.put(plan);
   const asked = [verdicts.judge(first.id, signal), verdicts.judge(second.id, signal)];
   for (let i = 0; i < 4; i++) {
     const held = planOf(`deployed ${i}\n`);
-    shelf.put(held);
-    shelf.hold(`deployment:${i}`, held.id);
+    plans.put(held);
+    plans.hold(`deployment:${i}`, held.id);
   }
-  shelf.put(newest);
+  plans.put(newest);
   ends[0]!();
   await asked[0];
   await settled();
-  assert.ok(shelf.get(newest.id), "the gate's candidate");
+  assert.ok(plans.get(newest.id), "the gate's candidate");
   ends[1]!();
   await asked[1];
 });
 
 test("nor is a plan lost while it waits for the check of another one", async () => {
-  const { shelf, ends, verdicts } = rig();
+  const { plans, ends, verdicts } = rig();
   const [first, second] = [planOf("first\n"), planOf("second\n")];
-  for (const plan of [first, second]) shelf.put(plan);
+  for (const plan of [first, second]) plans.put(plan);
   const verdictsOfBoth = [verdicts.judge(first.id, signal), verdicts.judge(second.id, signal)];
-  for (let i = 0; i < 20; i++) shelf.put(planOf(`newer ${i}\n`));
+  for (let i = 0; i < 20; i++) plans.put(planOf(`newer ${i}\n`));
   ends[0]!();
   await verdictsOfBoth[0];
   await settled();
   ends[1]!();
   assert.ok((await verdictsOfBoth[1])!.passed);
-  assert.ok(shelf.get(second.id));
+  assert.ok(plans.get(second.id));
 });
 
 test.run();

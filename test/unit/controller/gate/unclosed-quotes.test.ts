@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { hasOpenQuote, OpenQuotes } from "../../../../src/controller/gate/unclosed-quotes.ts";
+import { hasOpenQuote, UnclosedQuotes } from "../../../../src/controller/gate/unclosed-quotes.ts";
 import { assemblePlan, cutBlocks, emptyTrees, planFile } from "../../../../src/plan/index.ts";
 import type { Block, RenderPlan } from "../../../../src/plan/types.ts";
 
@@ -46,7 +46,7 @@ test("of a plan only what is new is looked at, and an open quote is found again 
   const good = cutBlocks(`frontend x\n${lines.join("")}`);
   const bad = cutBlocks(`frontend x\n    http-request deny if { path "/a }\n`);
   assert.ok(good.length > 3);
-  const quotes = new OpenQuotes();
+  const quotes = new UnclosedQuotes();
   assert.not.ok(quotes.of(planOf(good)));
   assert.ok(quotes.of(planOf(good.toSpliced(1, 0, ...bad))));
   assert.ok(quotes.of(planOf(good.toSpliced(1, 0, ...bad).toSpliced(3, 1))));

@@ -1,13 +1,13 @@
 import type { AnyActorRef } from "xstate";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { LivingActors } from "../../../../src/controller/runtime/actor-registry.ts";
+import { RunningActors } from "../../../../src/controller/runtime/actor-registry.ts";
 
 const actor = (value: string): AnyActorRef => ({ getSnapshot: () => ({ value }) }) as unknown as AnyActorRef;
 
 test("where two actors have one name the newer one is shown while it lives, then the older one again", () => {
   const added: string[] = [];
-  const actors = new LivingActors((name) => added.push(name));
+  const actors = new RunningActors((name) => added.push(name));
   const [serving, tried, triedAgain] = [actor("serving"), actor("tried"), actor("tried again")];
   actors.add("watcher:things", serving);
   actors.add("watcher:things", tried);

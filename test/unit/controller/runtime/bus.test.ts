@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import type { BusEvent } from "../../../../machines/controller/events.ts";
 import { Bus } from "../../../../src/controller/runtime/bus.ts";
-import type { BusEvent } from "../../../../src/controller/index.ts";
 
 const began: BusEvent = { type: "TERM.BEGAN", epoch: 1 };
 const ended: BusEvent = { type: "TERM.ENDED", epoch: 1, reason: "lost" };

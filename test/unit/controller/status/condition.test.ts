@@ -1,5 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import type { BusEvent } from "../../../../machines/controller/events.ts";
 import {
   conditionDiffers,
   conditionStatus,
@@ -7,8 +8,7 @@ import {
   noteEvent,
   verdictOf,
 } from "../../../../src/controller/status/condition.ts";
-import type { ConditionBook } from "../../../../src/controller/status/condition.ts";
-import type { BusEvent } from "../../../../src/controller/index.ts";
+import type { ConditionState } from "../../../../src/controller/status/condition.ts";
 import type { HAProxyTemplateConfig } from "../../../../src/config/index.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
@@ -20,7 +20,7 @@ const accepted: BusEvent = {
   planId: "p",
   driftIntervalMs: 1,
 };
-const book = (...events: BusEvent[]): ConditionBook => events.reduce(noteEvent, EMPTY_BOOK);
+const book = (...events: BusEvent[]): ConditionState => events.reduce(noteEvent, EMPTY_BOOK);
 const config = (status?: unknown): HAProxyTemplateConfig =>
   ({
     apiVersion: "haproxy-haptic.org/v1alpha1",

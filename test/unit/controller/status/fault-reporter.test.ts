@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { Records } from "../../../../src/controller/status/fault-reporter.ts";
+import { FaultReporter } from "../../../../src/controller/status/fault-reporter.ts";
 import { FaultRegistry } from "../../../../src/observe/index.ts";
 
 test("a configuration object that is gone is a fault that says how it comes back, and ends when one is accepted", () => {
@@ -10,7 +10,7 @@ test("a configuration object that is gone is a fault that says how it comes back
     ({ reason }, state) => void (state === "ended" && ended.push(reason)),
   );
   const configName = "HAProxyTemplateConfig default/main";
-  const records = new Records({
+  const records = new FaultReporter({
     faults,
     configName,
     subject: () => ({ apiVersion: "v1", kind: "HAProxyTemplateConfig", name: "main", namespace: "default", uid: "u" }),

@@ -2,7 +2,7 @@ import { SimulatedClock } from "xstate";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { Bus } from "../../../../src/controller/runtime/bus.ts";
-import { Observation } from "../../../../src/controller/telemetry/observer.ts";
+import { ControllerObserver } from "../../../../src/controller/telemetry/observer.ts";
 import type { Log } from "../../../../src/controller/ports.ts";
 
 function rig() {
@@ -19,10 +19,10 @@ function rig() {
     now: () => clock.now(),
     onFailure: (_name, _event, error) => assert.unreachable(String(error)),
   });
-  const observation = new Observation(
+  const observation = new ControllerObserver(
     {
       ports: { clock, wallClock: () => 1_000_000 + clock.now(), log, haproxyVersion: "3.4.7" },
-      actors: { entries: () => [] } as unknown as ConstructorParameters<typeof Observation>[0]["actors"],
+      actors: { entries: () => [] } as unknown as ConstructorParameters<typeof ControllerObserver>[0]["actors"],
       metrics: {
         resources: () => ({}),
         rejectedInputs: () => 0,

@@ -1,11 +1,15 @@
 /** What `haptic dev` tells of the lines that its parts print. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { Narrator } from "../../../../src/devcluster/console/reporter.ts";
+import { ConsoleReporter } from "../../../../src/devcluster/console/reporter.ts";
 
-function site(): { readonly narrator: Narrator; readonly told: string[]; readonly logs: (entry: object) => void } {
+function site(): {
+  readonly narrator: ConsoleReporter;
+  readonly told: string[];
+  readonly logs: (entry: object) => void;
+} {
   const told: string[] = [];
-  const narrator = new Narrator({
+  const narrator = new ConsoleReporter({
     pods: 1,
     controllers: 1,
     outlet: { line: (text) => told.push(text) },

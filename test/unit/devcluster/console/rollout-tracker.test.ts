@@ -1,10 +1,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { InForceLedger } from "../../../../src/devcluster/console/rollout-tracker.ts";
+import { RolloutTracker } from "../../../../src/devcluster/console/rollout-tracker.ts";
 import { sentence } from "../../../../src/devcluster/console/reporter.ts";
 
 test("a change is in force when the last pod has the plan that followed it", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.changed("Ingress a/x", 1_000);
   ledger.changed("Ingress a/x", 1_001);
   ledger.changed("Service a/y", 1_002);
@@ -18,7 +18,7 @@ test("a change is in force when the last pod has the plan that followed it", () 
 });
 
 test("a change during a deployment counts for the next plan", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
   ledger.changed("Service b", 6);
@@ -33,7 +33,7 @@ test("a change during a deployment counts for the next plan", () => {
 });
 
 test("a plan that another one overtakes leaves its changes to that one, with their time", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 5);
   ledger.changed("Service b", 6);
@@ -43,7 +43,7 @@ test("a plan that another one overtakes leaves its changes to that one, with the
 });
 
 test("promotions, plans without a change and changes that nothing followed from are not told", () => {
-  const ledger = new InForceLedger(1);
+  const ledger = new RolloutTracker(1);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 5), undefined);
   ledger.changed("Pod a", 10);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "noop" }, 12), undefined);
@@ -52,7 +52,7 @@ test("promotions, plans without a change and changes that nothing followed from 
 });
 
 test("a change of the configuration counts for the first plan after it was accepted, however long that took", () => {
-  const ledger = new InForceLedger(1);
+  const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
   assert.equal(ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 4)!.objects, ["Route b"]);
@@ -67,7 +67,7 @@ test("a change of the configuration counts for the first plan after it was accep
 });
 
 test("a plan of the configuration before, still on its way, does not count for the accepted one; one that overtook it does", () => {
-  const ledger = new InForceLedger(1);
+  const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.changed("Route b", 1);
   ledger.configurationAccepted("p2", 10);
@@ -78,7 +78,7 @@ test("a plan of the configuration before, still on its way, does not count for t
 });
 
 test("a change of the configuration that alters no plan is told as it is accepted, and not again with a later plan", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 100);
@@ -91,7 +91,7 @@ test("a change of the configuration that alters no plan is told as it is accepte
 });
 
 test("a change of the configuration that alters no plan waits for the pod that does not have that plan yet", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.changed("Route b", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "runtime" }, 2);
   ledger.configurationChanged("HAProxyTemplateConfig a", 3);
@@ -103,13 +103,13 @@ test("a change of the configuration that alters no plan waits for the pod that d
 });
 
 test("an acceptance that no change came before is not told", () => {
-  const ledger = new InForceLedger(1);
+  const ledger = new RolloutTracker(1);
   ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 0);
   assert.is(ledger.configurationAccepted("p1", 5), undefined);
 });
 
 test("a change of the configuration that was refused is never told to be in force", () => {
-  const ledger = new InForceLedger(1);
+  const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
   ledger.configurationRefused();
   ledger.configurationChanged("HAProxyTemplateConfig a", 100);
@@ -118,7 +118,7 @@ test("a change of the configuration that was refused is never told to be in forc
 });
 
 test("a reload that one pod has put off is told before one that another has done", () => {
-  const ledger = new InForceLedger(2);
+  const ledger = new RolloutTracker(2);
   ledger.changed("Service a", 0);
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);
   const reached = ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 6)!;

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { ProcessKeeper } from "../../../../src/devcluster/host/process-supervisor.ts";
+import { ProcessSupervisor } from "../../../../src/devcluster/host/process-supervisor.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "haptic-processes-"));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -29,7 +29,7 @@ async function until(what: string, condition: () => boolean, limitMs = 5_000): P
 
 test("output comes by lines, and the end of a process says how", async () => {
   const own = mkdtempSync(join(folder, "a-"));
-  const keeper = new ProcessKeeper(own);
+  const keeper = new ProcessSupervisor(own);
   const said: string[] = [];
   const onLine = (line: string): void => void said.push(line);
   const done = keeper.start({
@@ -46,7 +46,7 @@ test("output comes by lines, and the end of a process says how", async () => {
 });
 
 test("a process that will not end by itself is ended, with what it started", async () => {
-  const keeper = new ProcessKeeper(mkdtempSync(join(folder, "b-")));
+  const keeper = new ProcessSupervisor(mkdtempSync(join(folder, "b-")));
   const said: string[] = [];
   const script = "trap '' TERM; sleep 60 & echo $!; wait; wait";
   const stubborn = keeper.start({ command: "/bin/sh", args: ["-c", script], onLine: (line) => void said.push(line) });
@@ -63,8 +63,8 @@ test("killed in the middle, the keeper leaves neither processes nor the folder",
   const script = join(folder, "keeper.ts");
   writeFileSync(
     script,
-    `import { ProcessKeeper } from ${JSON.stringify(join(import.meta.dirname, "../../../../src/devcluster/host/process-supervisor.ts"))};
-     const keeper = new ProcessKeeper(${JSON.stringify(own)});
+    `import { ProcessSupervisor } from ${JSON.stringify(join(import.meta.dirname, "../../../../src/devcluster/host/process-supervisor.ts"))};
+     const keeper = new ProcessSupervisor(${JSON.stringify(own)});
      const ended = keeper.start({ command: "/bin/true", args: [], onLine: () => undefined });
      await ended.ended;
      for (const _ of [1, 2]) console.log(keeper.start({ command: "/bin/sleep", args: ["60"], onLine: () => undefined }).pid);

@@ -8,11 +8,11 @@ import { WebSocket } from "ws";
 import { assign, createActor, setup } from "xstate";
 import type { AnyActorRef } from "xstate";
 import {
-  ActorBoard,
+  ActorStates,
   EventHistory,
   LiveFeed,
   LiveServer,
-  RenderLives,
+  RenderTraces,
   startDebugServer,
 } from "../../../../src/observe/index.ts";
 
@@ -44,8 +44,8 @@ async function start() {
   const history = new EventHistory();
   const feed = new LiveFeed({
     history,
-    lives: new RenderLives({ now: () => 0, wallClock: () => 0 }),
-    board: new ActorBoard({ list: () => actors }),
+    lives: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    board: new ActorStates({ list: () => actors }),
     about: () => ({ identity: "test" }),
     panels: () => ({}),
     ticks,

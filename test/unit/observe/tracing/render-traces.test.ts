@@ -1,13 +1,14 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { Commentator, RenderLives } from "../../../../src/observe/index.ts";
-import type { ObservedEvent, RenderLife } from "../../../../src/observe/index.ts";
+import type { BusEvent } from "../../../../machines/controller/events.ts";
+import { Commentator, RenderTraces } from "../../../../src/observe/index.ts";
+import type { RenderTrace } from "../../../../src/observe/index.ts";
 
 function begin(limit?: number) {
   let now = 1_000;
-  const ended: RenderLife[] = [];
-  const lives = new RenderLives({ now: () => now, wallClock: () => 50_000 + now }, (life) => ended.push(life), limit);
-  const at = (time: number, id: string, event: ObservedEvent): void => {
+  const ended: RenderTrace[] = [];
+  const lives = new RenderTraces({ now: () => now, wallClock: () => 50_000 + now }, (life) => ended.push(life), limit);
+  const at = (time: number, id: string, event: BusEvent): void => {
     now = time;
     lives.note(event, id);
   };

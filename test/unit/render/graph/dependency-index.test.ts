@@ -1,11 +1,11 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { ReadIndex, type Unit } from "../../../../src/render/graph/dependency-index.ts";
+import { DependencyIndex, type Unit } from "../../../../src/render/graph/dependency-index.ts";
 import type { StoreChange } from "../../../../src/stores/types.ts";
 
 const unit = (): Unit => ({ reads: [] });
 
-function affected(index: ReadIndex, change: Partial<StoreChange>): Unit[] {
+function affected(index: DependencyIndex, change: Partial<StoreChange>): Unit[] {
   const found: Unit[] = [];
   index.affected({ alias: "services", id: "a/b", before: undefined, after: undefined, ...change }, (each) =>
     found.push(each),
@@ -13,7 +13,7 @@ function affected(index: ReadIndex, change: Partial<StoreChange>): Unit[] {
   return found;
 }
 
-function run(index: ReadIndex, target: Unit, work: () => void): Unit {
+function run(index: DependencyIndex, target: Unit, work: () => void): Unit {
   index.begin();
   work();
   index.commit(target);
@@ -21,7 +21,7 @@ function run(index: ReadIndex, target: Unit, work: () => void): Unit {
 }
 
 test("a reader is found by the exact key, by each prefix and by the list, before and after a change", () => {
-  const index = new ReadIndex();
+  const index = new DependencyIndex();
   const exact = run(index, unit(), () => index.keys("services", ["a", "b"]));
   const prefix = run(index, unit(), () => index.keys("services", ["a"]));
   const list = run(index, unit(), () => index.list("services"));
@@ -32,13 +32,13 @@ test("a reader is found by the exact key, by each prefix and by the list, before
 });
 
 test("a read that found nothing is a read too", () => {
-  const index = new ReadIndex();
+  const index = new DependencyIndex();
   const reader = run(index, unit(), () => index.keys("services", ["a", "absent"]));
   assert.equal(affected(index, { after: ["a", "absent"] }), [reader]);
 });
 
 test("a new run replaces what the one before read", () => {
-  const index = new ReadIndex();
+  const index = new DependencyIndex();
   const reader = run(index, unit(), () => index.keys("services", ["a", "b"]));
   run(index, reader, () => index.keys("services", ["a", "c"]));
   assert.equal(affected(index, { after: ["a", "b"] }), []);
@@ -48,7 +48,7 @@ test("a new run replaces what the one before read", () => {
 });
 
 test("many readers of one key are all found, and each alone can leave", () => {
-  const index = new ReadIndex();
+  const index = new DependencyIndex();
   const readers = Array.from({ length: 5 }, () => run(index, unit(), () => index.keys("services", ["a", "b"])));
   index.release(readers[1] as Unit);
   index.release(readers[3] as Unit);
@@ -56,7 +56,7 @@ test("many readers of one key are all found, and each alone can leave", () => {
 });
 
 test("a run that is given up changes nothing", () => {
-  const index = new ReadIndex();
+  const index = new DependencyIndex();
   const reader = run(index, unit(), () => index.keys("services", ["a", "b"]));
   index.begin();
   index.keys("services", ["x", "y"]);

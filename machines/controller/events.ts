@@ -1,0 +1,219 @@
+/** Every event on the controller's bus, grouped by the component that emits it. This module imports no machine. */
+
+export type ConfigLoaderEmitted =
+  | { readonly type: "CONFIG.LOADED"; readonly version: string; readonly generation: number }
+  | { readonly type: "CONFIG.HELD"; readonly generation: number; readonly message: string }
+  | { readonly type: "CONFIG.INVALID"; readonly generation: number; readonly message: string }
+  | { readonly type: "CONFIG.MISSING" };
+
+export type RefusalReason = "ConfigInvalid" | "HAProxyValidationFailed";
+
+export type ControllerEmitted =
+  | {
+      readonly type: "ITERATION.ACCEPTED";
+      readonly iteration: number;
+      readonly version: string;
+      readonly generation: number;
+      readonly planId: string;
+      readonly driftIntervalMs: number;
+    }
+  | {
+      readonly type: "ITERATION.REFUSED";
+      readonly version: string;
+      readonly generation: number;
+      readonly reason: RefusalReason;
+      readonly message: string;
+    }
+  /** The term is over and the Lease given back: the process may end. */
+  | { readonly type: "CONTROLLER.STOPPED" };
+
+/** A pod that may carry an agent: it has an address, is not going, and its agent's container runs. */
+export interface PodCandidate {
+  /** Another one when the pod's uid or its agent's container changes. */
+  readonly id: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly address: string;
+}
+
+export interface PodRef extends PodCandidate {
+  /** HAProxy's version as the agent tells it, e.g. `3.4.7`; "" = HAProxy is not up. */
+  readonly version: string;
+}
+
+export type PodsChanged = { readonly type: "PODS.CHANGED"; readonly pods: readonly PodRef[] };
+
+export type PodsSettled = { readonly type: "PODS.SETTLED" };
+
+export type DiscoveryEmitted =
+  | PodsChanged
+  | PodsSettled
+  | { readonly type: "POD.UNREACHABLE"; readonly pod: string; readonly name: string; readonly message: string };
+
+export type CoordinatorEmitted =
+  | {
+      readonly type: "PLAN.RENDERED";
+      readonly planId: string;
+      readonly seq: number;
+      readonly iteration: number;
+      readonly reasons: readonly TriggerReason[];
+    }
+  | { readonly type: "RENDER.FAILED"; readonly iteration: number; readonly message: string };
+
+export type DeployerEmitted =
+  | {
+      readonly type: "DEPLOYMENT.COMPLETED";
+      readonly deployment: number;
+      readonly planId: string;
+      readonly total: number;
+      readonly succeeded: number;
+      readonly failed: number;
+      readonly pending: number;
+    }
+  | { readonly type: "POD.APPLIED"; readonly pod: string; readonly planId: string; readonly mode: string }
+  | { readonly type: "POD.FAILED"; readonly pod: string; readonly planId: string; readonly message: string }
+  | { readonly type: "POD.REVERTED"; readonly pod: string; readonly planId: string }
+  | { readonly type: "TERM.DEPOSED"; readonly epoch: number };
+
+export type DriftMonitorEmitted = { readonly type: "DRIFT.FIRED" };
+
+export type EventRecorderEmitted =
+  | { readonly type: "EVENTS.RECORDED"; readonly count: number }
+  | { readonly type: "EVENTS.FAILED"; readonly message: string };
+
+export type PublisherEmitted =
+  | {
+      readonly type: "PUBLICATION.WRITTEN";
+      readonly planId: string;
+      readonly writes: number;
+      readonly tookMs: number;
+    }
+  | { readonly type: "PUBLICATION.REFUSED"; readonly reason: string; readonly message: string }
+  | { readonly type: "PUBLICATION.FAILED"; readonly reason: string; readonly message: string }
+  | { readonly type: "PUBLICATION.RECOVERED" };
+
+export interface Release {
+  readonly planId: string;
+  readonly seq: number;
+  readonly iteration: number;
+  readonly reasons: readonly TriggerReason[];
+}
+
+export type RenderGateEmitted =
+  | ({ readonly type: "PLAN.RELEASED" } & Release)
+  | { readonly type: "PLAN.PASSED"; readonly planId: string }
+  | { readonly type: "PLAN.REFUSED"; readonly planId: string; readonly iteration: number; readonly message: string }
+  | { readonly type: "PLAN.UNPROVEN"; readonly planId: string; readonly message: string }
+  | { readonly type: "GATE.HELD"; readonly planId: string }
+  | { readonly type: "GATE.PINNED"; readonly planId: string }
+  | { readonly type: "GATE.RECOVERED"; readonly planId: string };
+
+export interface Deployment {
+  readonly planId: string;
+  readonly seq: number;
+  /** Compare each pod's files with what it says it holds (drift check). */
+  readonly verify: boolean;
+}
+
+export type SchedulerEmitted = { readonly type: "DEPLOYMENT.SCHEDULED"; readonly deployment: number } & Deployment;
+
+export type StatusWriterEmitted =
+  | { readonly type: "STATUS.WRITTEN" }
+  | { readonly type: "STATUS.FAILED"; readonly message: string };
+
+export interface ElectionSettings {
+  readonly enabled: boolean;
+  readonly leaseName: string;
+  readonly leaseDurationMs: number;
+  readonly renewDeadlineMs: number;
+  readonly retryPeriodMs: number;
+}
+
+export type EndReason = "deposed" | "lost" | "not renewed in time" | "released";
+
+export type LeaderElectionEmitted =
+  | { readonly type: "LEASE.OBSERVED"; readonly holder: string; readonly epoch: number }
+  | { readonly type: "LEASE.UNREACHABLE"; readonly message: string }
+  | { readonly type: "LEASE.REACHED" }
+  | { readonly type: "TERM.BEGAN"; readonly epoch: number }
+  | { readonly type: "TERM.ENDED"; readonly epoch: number; readonly reason: EndReason }
+  /** Agents refuse this leader's work once more: somebody else works on the same pods. */
+  | { readonly type: "TERM.CONTESTED"; readonly epoch: number; readonly times: number }
+  | { readonly type: "TERM.UNDISPUTED" };
+
+export interface ElectionConfigured {
+  readonly type: "ELECTION.CONFIGURED";
+  readonly settings: ElectionSettings;
+  /** The configuration has its verdict already: there is nothing to get warm for. */
+  readonly judged: boolean;
+}
+
+export interface ControllerStopping {
+  readonly type: "CONTROLLER.STOPPING";
+}
+
+export type TriggerReason =
+  | "configuration"
+  | "resource_change"
+  | "resync"
+  | "pods_changed"
+  | "became_leader"
+  | "drift_prevention";
+
+/** Coalescible triggers may be merged into a newer one; the reason of any other must not be lost. */
+export type ReconcilerEmitted = {
+  readonly type: "RECONCILE.TRIGGERED";
+  readonly reason: TriggerReason;
+  readonly coalescible: boolean;
+};
+
+export type WarmerEmitted =
+  | { readonly type: "GRAPH.WARMED"; readonly planId: string }
+  | { readonly type: "GRAPH.FAILED"; readonly message: string };
+
+export type WatcherEmitted =
+  | { readonly type: "WATCH.SYNCED"; readonly watch: string; readonly alias: string }
+  | {
+      readonly type: "RESOURCES.CHANGED";
+      readonly watch: string;
+      readonly alias: string;
+      readonly count: number;
+      readonly revision: number;
+    }
+  | {
+      readonly type: "WATCH.FAULTED";
+      readonly watch: string;
+      readonly alias: string;
+      readonly message: string;
+      /** The API server says no, and will until somebody grants or mends something. */
+      readonly refused: boolean;
+    }
+  | { readonly type: "WATCH.RECOVERED"; readonly watch: string; readonly alias: string };
+
+export interface PodsListed {
+  readonly type: "PODS.LISTED";
+  readonly candidates: readonly PodCandidate[];
+}
+
+export type BusEvent =
+  | ConfigLoaderEmitted
+  | ControllerEmitted
+  | DiscoveryEmitted
+  | CoordinatorEmitted
+  | DeployerEmitted
+  | DriftMonitorEmitted
+  | EventRecorderEmitted
+  | PublisherEmitted
+  | RenderGateEmitted
+  | SchedulerEmitted
+  | StatusWriterEmitted
+  | LeaderElectionEmitted
+  | ReconcilerEmitted
+  | WarmerEmitted
+  | WatcherEmitted
+  | ElectionConfigured
+  | ControllerStopping
+  | PodsListed;
+
+export type BusEventType = BusEvent["type"];
+export type BusEventOf<T extends BusEventType> = Extract<BusEvent, { type: T }>;

@@ -1,0 +1,12 @@
+/** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
+import type { Feature } from "./runtime/feature.ts";
+import type { ControllerServices } from "./services.ts";
+import { eventRecorderFeature } from "./status/event-recorder.ts";
+import { publisherFeature } from "./status/publisher.ts";
+import { statusWriterFeature } from "./status/status-writer.ts";
+
+export const features: readonly ((services: ControllerServices) => Feature)[] = [
+  statusWriterFeature,
+  eventRecorderFeature,
+  publisherFeature,
+];

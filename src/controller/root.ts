@@ -1,0 +1,114 @@
+/** Provides the root state machine with the components of the control loop and those of the features. */
+import type { AnyActorLogic, AnyActorRef } from "xstate";
+import { createActor, fromPromise } from "xstate";
+import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
+import { controllerMachine, controllerReads } from "../../machines/controller/controller.ts";
+import { deployerMachine, deployerReads } from "../../machines/controller/leader/deployer.ts";
+import { driftMonitorMachine, driftMonitorReads } from "../../machines/controller/leader/driftMonitor.ts";
+import { reconcilerMachine, reconcilerReads } from "../../machines/controller/reconciler.ts";
+import { renderGateMachine, renderGateReads } from "../../machines/controller/leader/renderGate.ts";
+import type { CheckVerdict } from "../../machines/controller/leader/renderGate.ts";
+import { schedulerMachine, schedulerReads } from "../../machines/controller/leader/scheduler.ts";
+import { onBus } from "./runtime/component.ts";
+import { wireCoordinator } from "./reconcile/coordinator.ts";
+import { wireDiscovery } from "./agents/discovery.ts";
+import { wireLeaderElection } from "./leader/election.ts";
+import { UnclosedQuotes } from "./gate/unclosed-quotes.ts";
+import { wirePodApply } from "./deploy/pod-apply.ts";
+import { jitteredBackoff } from "./ports.ts";
+import { wireWarmer } from "./reconcile/warmer.ts";
+import { supervise } from "./runtime/feature.ts";
+import type { Component, Lifetime } from "./runtime/feature.ts";
+import type { ControllerServices } from "./services.ts";
+
+export function createRootActor(services: ControllerServices, components: readonly Component[]): AnyActorRef {
+  const { ports, bus, actors, faults, records, notes, source, iterations } = services;
+  const { plans, verdicts, term, lease, sessions, observation, listPods } = services;
+  const { clock, log } = ports;
+  const openQuotes = new UnclosedQuotes();
+  const reportFailure = (component: string, message: string): void => {
+    faults.state(`component:${component}`, [{ object: component, reason: "ComponentFailed", message }]);
+    log.error({ component, message }, "Component failed; restarting it");
+  };
+  const featureComponents = (lifetime: Lifetime): AnyActorLogic =>
+    supervise(
+      components.filter((one) => one.lifetime === lifetime),
+      clock,
+      reportFailure,
+    );
+
+  const machine = onBus(
+    controllerMachine.provide({
+      actors: {
+        configLoader: onBus(
+          configLoaderMachine.provide({
+            actors: { source: source.stream(), assemble: fromPromise(() => Promise.resolve(source.assemble())) },
+          }),
+          [],
+          bus,
+          actors,
+        ),
+        discovery: wireDiscovery(ports.connect, term, bus, actors),
+        leaderElection: wireLeaderElection(lease, bus, actors),
+        trial: fromPromise(async ({ signal }) => {
+          const reply = await iterations.try(signal);
+          listPods();
+          return reply;
+        }),
+        reconciler: onBus(reconcilerMachine.provide({}), reconcilerReads, bus, actors),
+        coordinator: wireCoordinator({ iterations, term, plans, records, notes, observation, log }, bus, actors),
+        scheduler: onBus(schedulerMachine.provide({}), schedulerReads, bus, actors),
+        deployer: onBus(
+          deployerMachine.provide({ actors: { podApply: wirePodApply(sessions, actors) } }),
+          deployerReads,
+          bus,
+          actors,
+        ),
+        renderGate: onBus(
+          renderGateMachine.provide({
+            actors: {
+              check: fromPromise<CheckVerdict, { planId: string }>(({ input, signal }) =>
+                verdicts.judge(input.planId, signal),
+              ),
+            },
+          }),
+          renderGateReads,
+          bus,
+          actors,
+        ),
+        driftMonitor: onBus(driftMonitorMachine.provide({}), driftMonitorReads, bus, actors),
+        processFeatures: featureComponents("process"),
+        termFeatures: featureComponents("term"),
+        warmer: wireWarmer(iterations, plans, bus, actors),
+      },
+      actions: {
+        install: () => {
+          iterations.install();
+        },
+        reportComponent: (_, { component, message }) => {
+          // A failed dry run is reported on the configuration; the active one keeps serving.
+          if (component !== "trial") reportFailure(component, message);
+        },
+      },
+    }),
+    controllerReads,
+    bus,
+    actors,
+    // A configuration that was refused is tried again some seconds after them.
+    { atLeisure: ["RESOURCES.CHANGED"] },
+  );
+
+  return createActor(machine, {
+    clock,
+    input: {
+      backoffMs: services.backoffMs,
+      contestMs: jitteredBackoff(ports.random, 2_000, 120_000),
+      jitter: (ms) => ms * (1 + ports.random() / 5),
+      verdictOf: (planId) => verdicts.of(planId),
+      isRisky: (planId) => {
+        const plan = plans.get(planId);
+        return plan !== undefined && openQuotes.of(plan);
+      },
+    },
+  });
+}

@@ -1,0 +1,224 @@
+/** State that lives as long as the process and is shared by the controller's components. */
+import type { PodRef } from "../../machines/controller/events.ts";
+import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
+import { FaultRegistry } from "../observe/index.ts";
+import { Bus } from "./runtime/bus.ts";
+import { ConfigWarnings } from "./config/warnings.ts";
+import { ConfigSource } from "./config/source.ts";
+import { LeaseLock } from "./leader/election.ts";
+import { PODS_ALIAS } from "./config/iteration.ts";
+import { IterationManager } from "./config/iteration-manager.ts";
+import { livePanels } from "./telemetry/live-panels.ts";
+import { ControllerObserver } from "./telemetry/observer.ts";
+import { PlanCache } from "./reconcile/plan-cache.ts";
+import { PodSessions } from "./deploy/pod-sessions.ts";
+import type { ApplyRecord } from "./deploy/pod-sessions.ts";
+import { API_VERSION, jitteredBackoff } from "./ports.ts";
+import type { ControllerPorts, Log } from "./ports.ts";
+import { createPublisher } from "./status/publication.ts";
+import { FaultReporter } from "./status/fault-reporter.ts";
+import { RunningActors } from "./runtime/actor-registry.ts";
+import { Term } from "./leader/term.ts";
+import { PlanChecker } from "./gate/plan-checker.ts";
+import { WatchPool } from "./config/watch-pool.ts";
+import type { Publisher } from "../publish/index.ts";
+
+export interface ControllerServices {
+  readonly ports: ControllerPorts;
+  readonly bus: Bus;
+  readonly actors: RunningActors;
+  readonly faults: FaultRegistry;
+  readonly records: FaultReporter;
+  readonly notes: ConfigWarnings;
+  readonly source: ConfigSource;
+  readonly pool: WatchPool;
+  readonly iterations: IterationManager;
+  readonly plans: PlanCache;
+  readonly verdicts: PlanChecker;
+  readonly term: Term;
+  readonly lease: LeaseLock;
+  readonly sessions: PodSessions;
+  readonly publishing: Publisher;
+  readonly observation: ControllerObserver;
+  readonly listPods: () => void;
+  readonly backoffMs: (attempt: number) => number;
+}
+
+export function createServices(ports: ControllerPorts): ControllerServices {
+  const { kube, namespace, configName, clock, log } = ports;
+  const faults = new FaultRegistry(
+    () => new Date(ports.wallClock()),
+    ({ object, reason, message }, state) => {
+      if (state === "began") log.warn({ object, reason, message }, "Fault");
+      else log.info({ object, reason }, "Fault mended");
+    },
+  );
+  // A component that runs again has mended what ended it.
+  const actors = new RunningActors((name) => {
+    faults.state(`component:${name}`, []);
+  });
+  const bus = new Bus({
+    now: () => clock.now(),
+    onFailure: (subscriber, event, error) => {
+      log.error({ subscriber, event: event.type, err: error }, "A bus subscriber failed");
+    },
+  });
+  const source = new ConfigSource({
+    kube,
+    namespace,
+    name: configName,
+    onWarnings: (warnings) => {
+      for (const { object, field, message } of warnings) log.warn({ object, field, message }, "Configuration warning");
+    },
+    onWatch: (resource, message) => {
+      const found = message === undefined ? [] : [{ object: resource, reason: "WatchFailed", message }];
+      faults.state(`configWatch:${resource}`, found);
+    },
+  });
+  const records = new FaultReporter({
+    faults,
+    configName: `HAProxyTemplateConfig ${namespace}/${configName}`,
+    subject: () => ({
+      apiVersion: API_VERSION,
+      kind: "HAProxyTemplateConfig",
+      namespace,
+      name: configName,
+      uid: source.config?.metadata.uid ?? "",
+    }),
+    observedGeneration: () => source.config?.status?.observedGeneration,
+    isWatched: (watch) => pool.holds(watch),
+  });
+  const notes = new ConfigWarnings({ faults, log, configName: `HAProxyTemplateConfig ${namespace}/${configName}` });
+  const plans = new PlanCache();
+  const verdicts = new PlanChecker(ports.check, plans, (planId, { passed, tookMs }) => {
+    records.noteCheck(passed);
+    observation.checked(tookMs);
+    log.info({ plan: planId.slice(0, 12), passed, ms: Math.round(tookMs) }, "HAProxy judged a plan");
+  });
+  const pool = new WatchPool({ kube, bus, registry: actors, clock });
+  const term = new Term();
+  const lease = new LeaseLock(ports, term);
+  const sessions = new PodSessions({
+    connect: ports.connect,
+    plans,
+    epoch: () => term.epoch,
+    seq: () => term.seq,
+    now: () => clock.now(),
+    pause: ports.pause,
+    onApply: (record) => {
+      records.noteApply(record);
+      publishing.noteApply(record);
+      if (record.isOwn === true) observation.reloadedItself(record.pod);
+      else observation.applied(record);
+      logApply(log, record);
+    },
+  });
+  let pods: readonly PodRef[] = [];
+  const capabilitiesNow = (): Readonly<Record<string, boolean>> =>
+    capabilitiesOf(
+      lowestVersion(pods.map((pod) => pod.version).filter((version) => version !== "")) ?? ports.haproxyVersion,
+    );
+  let capabilities = capabilitiesNow();
+  const iterations = new IterationManager(
+    source,
+    {
+      pool,
+      namespace,
+      configName,
+      compile: ports.compile,
+      onTypings: (typings) => {
+        notes.noteTypings(typings);
+      },
+      capabilities: () => capabilities,
+      verdicts,
+      plans,
+    },
+    ports.agentPort,
+  );
+  const publishing = createPublisher({ ports, source, iterations, sessions, plans }, bus);
+  const listPods = (): void => {
+    const candidates = iterations.candidates();
+    if (candidates !== undefined) bus.publish({ type: "PODS.LISTED", candidates });
+  };
+
+  const observation = new ControllerObserver(
+    {
+      ports,
+      actors,
+      about: () => ({
+        identity: ports.identity,
+        namespace,
+        config: configName,
+        haproxy: ports.haproxyVersion,
+        version: ports.version ?? "",
+      }),
+      ...livePanels({
+        actors,
+        faults,
+        records,
+        iterations,
+        sessions,
+        term,
+        lease,
+        publishing,
+        lastApplies: () => observation.lastApplies,
+      }),
+    },
+    bus,
+  );
+
+  bus.observe("records", (event) => {
+    records.note(event);
+  });
+  bus.observe("plans", (event) => {
+    if (event.type === "PLAN.RENDERED") plans.hold("candidate", event.planId);
+    // A pod may still wait to send what was scheduled some deployments ago.
+    if (event.type === "DEPLOYMENT.SCHEDULED") plans.hold(`deployment:${event.deployment % 4}`, event.planId);
+    if (event.type === "PLAN.RELEASED") plans.hold("released", event.planId);
+  });
+  bus.observe("pods", (event) => {
+    if (event.type !== "PODS.CHANGED") return;
+    pods = event.pods;
+    capabilities = capabilitiesNow();
+    sessions.follow(pods);
+    observation.follow(pods);
+  });
+  bus.subscribe("podList", ["RESOURCES.CHANGED", "WATCH.SYNCED", "ITERATION.ACCEPTED"], (event) => {
+    if (event.type === "ITERATION.ACCEPTED" || event.alias === PODS_ALIAS) listPods();
+  });
+
+  const backoffMs = jitteredBackoff(ports.random, 250, 15_000);
+  return {
+    ports,
+    bus,
+    actors,
+    faults,
+    records,
+    notes,
+    source,
+    pool,
+    iterations,
+    plans,
+    verdicts,
+    term,
+    lease,
+    sessions,
+    publishing,
+    observation,
+    listPods,
+    backoffMs,
+  };
+}
+
+function logApply(log: Log, { pod, planId, mode, ok, isOwn, reasons, message, tookMs }: ApplyRecord): void {
+  const fields = {
+    pod,
+    plan: planId.slice(0, 12),
+    mode,
+    ms: Math.round(tookMs),
+    ...(reasons.length > 0 && { reasons }),
+  };
+  if (isOwn === true) log.warn(fields, "An agent reloaded HAProxy by itself");
+  else if (ok) log.info(fields, "Applied");
+  else log.warn({ ...fields, message }, "Apply refused");
+}
