@@ -1,4 +1,4 @@
-# The one image of HAPTIC: controller, agent and HAProxy run from it (see docs/install.md).
+# The one image of HAPTIC: controller, agent and HAProxy run from it (see docs/guides/install.md).
 #
 #   docker build -t haptic .          or          buildah bud --isolation chroot -t haptic .
 #

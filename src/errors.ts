@@ -1,5 +1,5 @@
 /**
- * The one catalogue of errors. Each kind is a class with a stable `code`; each code has a row in `docs/errors.md`, and a
+ * The one catalogue of errors. Each kind is a class with a stable `code`; each code has a row in `docs/reference/errors.md`, and a
  * test says so. An error names the object, the field or `template:line:col`, what is wrong (message) and what to do (hint).
  */
 

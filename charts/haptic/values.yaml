@@ -1,4 +1,4 @@
-# Every value is explained in docs/install.md; values.schema.json knows all of them and refuses others.
+# Every value is explained in docs/guides/install.md; values.schema.json knows all of them and refuses others.
 
 nameOverride: ""
 fullnameOverride: ""

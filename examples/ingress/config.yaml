@@ -1,7 +1,7 @@
 # A small, honest Ingress controller, written as a user would write it.
 #
 # It serves networking.k8s.io/v1 Ingresses: hosts, wildcard hosts, exact and prefix paths, TLS from Secrets, endpoints
-# from EndpointSlices. Everything it knows of these kinds stands in this file. docs/examples.md walks through it.
+# from EndpointSlices. Everything it knows of these kinds stands in this file. docs/guides/writing-templates.md walks through it.
 apiVersion: haproxy-haptic.org/v1alpha1
 kind: HAProxyTemplateConfig
 metadata:

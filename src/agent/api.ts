@@ -1,5 +1,5 @@
 /**
- * Wire types of the agent's HTTP API, version 1 (docs/agent.md). JSON names are the contract; both sides import this
+ * Wire types of the agent's HTTP API, version 1 (docs/reference/agent-api.md). JSON names are the contract; both sides import this
  * file and nothing else of each other.
  */
 import type { Op, OpKind } from "../plan/ops.ts";

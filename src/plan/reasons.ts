@@ -5,7 +5,7 @@
 import { RELOAD_RULES, type ReloadRuleName } from "./reload-rules.ts";
 
 export interface ReloadReason {
-  /** The kind of reload: a row of the table of docs/reloads.md; "" for how many more there are. */
+  /** The kind of reload: a row of the table of docs/concepts/reloads.md; "" for how many more there are. */
   readonly rule: ReloadRuleName | "";
   /** A sentence's worth: `backend a changed its balance`. */
   readonly text: string;

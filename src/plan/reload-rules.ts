@@ -1,5 +1,5 @@
 /**
- * Every kind of reload: when it comes, and what would avoid it. The table of docs/reloads.md is made from this. A hint that begins
+ * Every kind of reload: when it comes, and what would avoid it. The table of docs/concepts/reloads.md is made from this. A hint that begins
  * with `nothing` says that nothing would.
  */
 

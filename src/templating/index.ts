@@ -1,5 +1,5 @@
 /**
- * The template engine: the language of docs/template-language.md, compiled to suspendable JavaScript in a bare realm.
+ * The template engine: the language of docs/reference/template-language.md, compiled to suspendable JavaScript in a bare realm.
  *
  *     const set = createEngine({ sources, entries, incremental, globals, hostTypes });
  *     if (set.problems.length > 0) …                       // every problem of everything the entry points reach

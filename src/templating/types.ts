@@ -1,4 +1,4 @@
-/** Public shapes of the template engine (template language: docs/template-language.md). */
+/** Public shapes of the template engine (template language: docs/reference/template-language.md). */
 
 import type { Profile } from "./profile.ts";
 import type { Provenance } from "./provenance.ts";

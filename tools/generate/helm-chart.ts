@@ -1,6 +1,6 @@
 /**
  * The chart's copies of what has its home elsewhere: CRDs and the ingress example (a chart cannot reach out of its folder, and
- * npm packs no links), and that docs/install.md names every value. `npm run chart` renews the copies, `--check` compares.
+ * npm packs no links), and that docs/guides/install.md names every value. `npm run chart` renews the copies, `--check` compares.
  */
 import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -33,12 +33,12 @@ function leaves(value: unknown, path = ""): string[] {
   return Object.entries(value).flatMap(([key, inner]) => leaves(inner, path === "" ? key : `${path}.${key}`));
 }
 
-const page = /^## Values$([\s\S]*?)^## /m.exec(readFileSync(join(root, "docs/install.md"), "utf8"))?.[1] ?? "";
+const page = /^## Values$([\s\S]*?)^## /m.exec(readFileSync(join(root, "docs/guides/install.md"), "utf8"))?.[1] ?? "";
 const named = new Set([...page.matchAll(/^\| `([^|]+)` \|/gm)].flatMap(([, cell]) => expand(cell!)));
 const values = leaves(parse(readFileSync(join(chart, "values.yaml"), "utf8")));
-for (const path of values) if (!named.has(path)) faults.push(`docs/install.md has no row for the value ${path}`);
+for (const path of values) if (!named.has(path)) faults.push(`docs/guides/install.md has no row for the value ${path}`);
 for (const path of named)
-  if (!values.includes(path)) faults.push(`docs/install.md has a row for ${path}, which is no value`);
+  if (!values.includes(path)) faults.push(`docs/guides/install.md has a row for ${path}, which is no value`);
 
 const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
 const { appVersion } = parse(readFileSync(join(chart, "Chart.yaml"), "utf8")) as { appVersion: string };

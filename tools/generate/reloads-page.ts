@@ -1,5 +1,5 @@
 /**
- * Puts the table of all reasons for a reload into docs/reloads.md, between `<!-- reasons -->` and `<!-- end of reasons -->`.
+ * Puts the table of all reasons for a reload into docs/concepts/reloads.md, between `<!-- reasons -->` and `<!-- end of reasons -->`.
  *
  *     node tools/generate/reloads-page.ts            writes
  *     node tools/generate/reloads-page.ts --check    fails where the page says something else
@@ -8,7 +8,7 @@ import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { RELOAD_RULES } from "../../src/plan/index.ts";
 
-const page = resolve(import.meta.dirname, "../../docs/reloads.md");
+const page = resolve(import.meta.dirname, "../../docs/concepts/reloads.md");
 const [begin, end] = ["<!-- reasons -->\n", "<!-- end of reasons -->"];
 const cell = (text: string): string => text.replaceAll("|", String.raw`\|`);
 const rows = Object.entries(RELOAD_RULES).map(
@@ -27,13 +27,14 @@ for (const rule of Object.keys(RELOAD_RULES)) {
 
 const before = readFileSync(page, "utf8");
 const [from, to] = [before.indexOf(begin), before.indexOf(end)];
-if (from < 0 || to < from) throw new Error(`docs/reloads.md: no place for the table (${begin.trim()} … ${end})`);
+if (from < 0 || to < from)
+  throw new Error(`docs/concepts/reloads.md: no place for the table (${begin.trim()} … ${end})`);
 const after = before.slice(0, from + begin.length) + table + before.slice(to);
 if (!process.argv.includes("--check")) {
   if (after !== before) writeFileSync(page, after);
 } else if (after !== before) {
   console.error(
-    "docs/reloads.md: the table of reasons is not that of src/plan/reload-rules.ts; run node tools/generate/reloads-page.ts",
+    "docs/concepts/reloads.md: the table of reasons is not that of src/plan/reload-rules.ts; run node tools/generate/reloads-page.ts",
   );
   process.exitCode = 1;
 }

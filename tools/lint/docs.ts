@@ -9,18 +9,19 @@ const problems: string[] = [];
 /** Every code has exactly one row, every row a code. */
 function checkErrors(): void {
   const inCode = [...read("src/errors.ts").matchAll(/"(HAPTIC_E_[A-Z0-9_]+)"/g)].map(([, code]) => code!);
-  const inDocs = [...read("docs/errors.md").matchAll(/^\| `(HAPTIC_E_[A-Z0-9_]+)` \|(.*)\|$/gm)];
+  const inDocs = [...read("docs/reference/errors.md").matchAll(/^\| `(HAPTIC_E_[A-Z0-9_]+)` \|(.*)\|$/gm)];
   const documented = inDocs.map(([, code]) => code!);
   for (const code of new Set(inCode)) {
-    if (!documented.includes(code)) problems.push(`docs/errors.md: no row for ${code} of src/errors.ts`);
+    if (!documented.includes(code)) problems.push(`docs/reference/errors.md: no row for ${code} of src/errors.ts`);
   }
   for (const code of new Set(documented)) {
-    if (!inCode.includes(code)) problems.push(`docs/errors.md: ${code} is not in src/errors.ts`);
-    if (documented.filter((other) => other === code).length > 1) problems.push(`docs/errors.md: ${code} has two rows`);
+    if (!inCode.includes(code)) problems.push(`docs/reference/errors.md: ${code} is not in src/errors.ts`);
+    if (documented.filter((other) => other === code).length > 1)
+      problems.push(`docs/reference/errors.md: ${code} has two rows`);
   }
   for (const [, code, rest] of inDocs) {
     if (rest!.split(/(?<!\\)\|/).filter((cell) => cell.trim() !== "").length !== 2) {
-      problems.push(`docs/errors.md: the row of ${code} needs a meaning and what to do`);
+      problems.push(`docs/reference/errors.md: the row of ${code} needs a meaning and what to do`);
     }
   }
 }

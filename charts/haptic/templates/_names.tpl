@@ -55,7 +55,7 @@ annotations:
 
 {{- define "haptic.image" -}}
 {{- $image := .Values.image -}}
-{{- $_ := required "image.repository is empty: name the repository that you pushed the image to (docs/install.md)" $image.repository -}}
+{{- $_ := required "image.repository is empty: name the repository that you pushed the image to (docs/guides/install.md)" $image.repository -}}
 {{- if $image.digest -}}
 {{ $image.repository }}@{{ $image.digest }}
 {{- else -}}

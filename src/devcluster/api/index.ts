@@ -1,6 +1,6 @@
 /**
  * The embedded Kubernetes API: an API server in this process, for `haptic dev` and for fast tests. kubectl, helm-like
- * clients and informers work with it; docs/embedded-api.md says what it does and where it is more lenient than a cluster.
+ * clients and informers work with it; docs/development/embedded-api.md says what it does and where it is more lenient than a cluster.
  */
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";

@@ -1,4 +1,4 @@
-/** How a template function is declared; docs/functions.md and the example tests are made from these records. */
+/** How a template function is declared; docs/reference/functions.md and the example tests are made from these records. */
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Type } from "../check/types.ts";
 

@@ -1,4 +1,4 @@
-/** The page docs/functions.md, made from the records of functions and of what a render provides. */
+/** The page docs/reference/functions.md, made from the records of functions and of what a render provides. */
 import { families } from "./registry.ts";
 
 /** What the page says of a function or name. */

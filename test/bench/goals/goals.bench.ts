@@ -1,6 +1,6 @@
 /**
  * The goals that need the whole product: G1 to G4 (a change from its watch bytes to the first answer that shows it), each beside
- * its floor; start, memory and the controller's longest stall. docs/performance.md says how to read it.
+ * its floor; start, memory and the controller's longest stall. docs/reference/performance.md says how to read it.
  */
 // runner: limit 4000 s
 // runner: quick

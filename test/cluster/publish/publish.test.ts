@@ -248,7 +248,7 @@ contract(needing(suite("publishing on a real kube-apiserver"), missingRealPlane(
   const server = `https://${plane.host}:${plane.port}`;
   const admin = createKubeClient(directConnection({ server, ca, token: plane.adminToken ?? "" }));
   await define(admin);
-  const page = readFileSync(new URL("docs/publishing.md", root), "utf8");
+  const page = readFileSync(new URL("docs/concepts/publishing.md", root), "utf8");
   const [, rules = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page.slice(page.indexOf("## Rights"))) ?? [];
   const rbac = "rbac.authorization.k8s.io/v1";
   const account = { kind: "ServiceAccount", name: "controller", namespace: NAMESPACE };

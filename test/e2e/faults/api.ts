@@ -1,6 +1,6 @@
 /**
  * The proof of what a bad API server does to traffic, nothing, and to changes: those that it lets through are served, the others
- * when it is well again. docs/faults.md says the same to people.
+ * when it is well again. docs/guides/troubleshooting.md says the same to people.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Test } from "uvu";

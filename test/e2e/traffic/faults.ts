@@ -61,7 +61,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   test.before(async () => {
     cluster = new Cluster({ api, version: "3.4", pods: 2, prefix: network.prefix });
     await cluster.start();
-    // Served to those whose own certificate is broken, as docs/examples.md tells the user to do.
+    // Served to those whose own certificate is broken, as docs/guides/writing-templates.md tells the user to do.
     const standard = await cluster.authority.issue([DEFAULT_NAME], "server");
     await cluster.apply(secretOf("default-certificate", standard.certificate, standard.key));
     site = new Site(cluster);

@@ -40,8 +40,8 @@ const agentMetrics = (): AgentMetrics =>
     oldWorkers: async () => ({ count: 3, bytes: 4_096 }),
   });
 
-test("docs/metrics.md names every metric with its type and labels, and none that is not there", () => {
-  const page = readFileSync(join(root, "docs/metrics.md"), "utf8");
+test("docs/reference/metrics.md names every metric with its type and labels, and none that is not there", () => {
+  const page = readFileSync(join(root, "docs/reference/metrics.md"), "utf8");
   const documented = [...page.matchAll(/^\| `(haptic_[a-z_]+)` \| (\w+) \| ([^|]*) \|/gm)].map(
     ([, name, type, labels]) =>
       `${name} ${type} ${[...labels!.matchAll(/`([a-z_]+)`/g)].map(([, label]) => label).join(",")}`,
