@@ -1,3 +1,5 @@
+// runner: tier full
+// runner: needs kubernetes
 /** helm does the same and says the same whether it talks to the embedded API or to a real kube-apiserver. */
 // runner: limit 600 s
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";

@@ -1,21 +1,19 @@
 /** A real kube-apiserver with etcd, started by test/parts/kube/start.sh. */
 import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { cacheFolder } from "../../../src/haproxy/locate.ts";
+import { kubernetesFolder, missingPrograms } from "../../parts/index.ts";
 import type { Plane } from "./plane.ts";
 
 const run = promisify(execFile);
 const script = new URL("../../parts/kube/start.sh", import.meta.url).pathname;
-const programs = join(cacheFolder(process.env), "kube-1.37.2", "bin");
+const programs = kubernetesFolder();
 
 /** Why no real API server can be had here, or undefined. */
 export function missingRealPlane(): string | undefined {
-  return existsSync(join(programs, "kube-apiserver")) && existsSync(join(programs, "etcd"))
-    ? undefined
-    : "needs kube-apiserver and etcd: test/parts/kube/build.sh";
+  return missingPrograms("kube-apiserver", "etcd");
 }
 
 /** `address`: a loopback address that no other test uses. */

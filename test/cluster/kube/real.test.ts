@@ -1,3 +1,5 @@
+// runner: tier ci
+// runner: needs kubernetes
 // runner: limit 300 s
 import { test as base } from "uvu";
 import { needing } from "../../support/skip.ts";

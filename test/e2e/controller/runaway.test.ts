@@ -1,3 +1,4 @@
+// runner: needs kubectl
 // runner: beside
 // runner: limit 300 s
 /**

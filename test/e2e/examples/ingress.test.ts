@@ -1,3 +1,4 @@
+// runner: tier fast
 // runner: beside
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

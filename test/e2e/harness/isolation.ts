@@ -13,7 +13,7 @@ import { missingRoot } from "../../support/skip.ts";
 
 const NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"] as const;
 const INSIDE = "HAPTIC_TEST_ISOLATED";
-const runner = resolve(import.meta.dirname, "../../run.ts");
+const runner = resolve(import.meta.dirname, "../../support/runner/child-process.ts");
 
 /** The shell stays as the namespace's first process: it reaps what daemons leave behind. */
 const PREPARE = `ip link set lo up && ip addr add 10.123.0.1/16 dev lo && ip -6 addr add fd00:123::1/64 dev lo
@@ -69,7 +69,7 @@ export async function isolated(file: string): Promise<Network> {
   }
   const missing = missingRoot() ?? missingNamespace();
   if (missing !== undefined) return { prefix: "127.123", missing };
-  const again = process.send === undefined ? [file] : [runner, "--child", file];
+  const again = process.send === undefined ? [file] : [runner, file];
   const child = spawn(
     "unshare",
     [...NAMESPACES, "bash", "-c", PREPARE, "isolated"].concat(process.execPath, process.execArgv, again),

@@ -1,0 +1,66 @@
+/**
+ * Runner directives: `// runner: …` lines in a test file, or the same lines without the prefix in a `.runner` file, which
+ * applies to its folder and all folders below. The nearest directive wins; `needs` and `area` accumulate.
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+
+/** Each tier includes the ones before it. */
+export const TIERS = ["fast", "ci", "full"] as const;
+export type Tier = (typeof TIERS)[number];
+export const PARTS = ["haproxy", "kubectl", "kubernetes", "helm", "node", "aioquic"] as const;
+export type Part = (typeof PARTS)[number];
+
+export interface TestFile {
+  readonly file: string;
+  tier: Tier;
+  alone: boolean;
+  openRealm: boolean;
+  quick: boolean;
+  limitMs: number;
+  readonly needs: Part[];
+  readonly areas: string[];
+}
+
+export function oneOf<T extends string>(allowed: readonly T[], value: string, where: string): T {
+  const found = allowed.find((candidate) => candidate === value);
+  if (found === undefined) throw new Error(`${where}: expected one of ${allowed.join(", ")}, got "${value}"`);
+  return found;
+}
+
+function apply(test: TestFile, directive: string, source: string): void {
+  const [keyword, ...values] = directive.split(/[ ,]+/);
+  if (directive === "alone" || directive === "beside") test.alone = directive === "alone";
+  else if (directive === "open realm") test.openRealm = true;
+  else if (directive === "quick") test.quick = true;
+  else if (/^limit \d+ s$/.test(directive)) test.limitMs = Number(values[0]) * 1_000;
+  else if (keyword === "tier") test.tier = oneOf(TIERS, values.join(" "), source);
+  else if (keyword === "needs") test.needs.push(...values.map((value) => oneOf(PARTS, value, source)));
+  else if (keyword === "area") test.areas.push(...values);
+  else throw new Error(`${source}: unknown runner directive "${directive}"`);
+}
+
+function applyFolder(test: TestFile, folder: string, root: string): void {
+  if (folder.startsWith(`${root}/`)) applyFolder(test, dirname(folder), root);
+  const source = join(folder, ".runner");
+  if (!existsSync(source)) return;
+  for (const [line] of readFileSync(source, "utf8").matchAll(/^[^#\s].*$/gm)) apply(test, line.trim(), source);
+}
+
+export function readDirectives(file: string, root: string): TestFile {
+  const test: TestFile = {
+    file,
+    tier: "fast",
+    alone: false,
+    openRealm: false,
+    quick: false,
+    limitMs: 120_000,
+    needs: [],
+    areas: [],
+  };
+  applyFolder(test, dirname(resolve(file)), root);
+  const text = readFileSync(file, "utf8");
+  for (const [, directive] of text.matchAll(/^\/\/ runner: (.+)$/gm)) apply(test, directive!, file);
+  if (/\b(test|missing)Haproxy\(/.test(text)) test.needs.push("haproxy");
+  return test;
+}

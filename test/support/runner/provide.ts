@@ -1,0 +1,28 @@
+/** Installs the real parts that the selected test files need. A test whose part is unavailable skips itself. */
+import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
+import { provideAioquic } from "../../parts/aioquic.ts";
+import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
+import { provideNode } from "../../parts/real-node.ts";
+import { type HaproxyVersion, testHaproxy } from "../parts.ts";
+import { type Part, PARTS, type Tier } from "./directives.ts";
+
+async function provideHaproxy(versions: readonly HaproxyVersion[]): Promise<void> {
+  for (const version of versions.filter((version) => testHaproxy(version) === undefined)) {
+    await locateHaproxy({ wanted: version, environment: process.env, say: console.log }).catch((error: Error) =>
+      console.log(`HAProxy ${version} is unavailable: ${error.message}`),
+    );
+  }
+}
+
+export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promise<void> {
+  const options = { compile: tier !== "fast" };
+  const providers: Record<Part, () => Promise<unknown>> = {
+    haproxy: () => provideHaproxy(tier === "full" ? installableVersions : ["3.4"]),
+    kubernetes: () => providePrograms(CONTROL_PLANE, options),
+    kubectl: () => providePrograms(["kubectl"], options),
+    helm: () => providePrograms(["helm"], options),
+    node: () => provideNode(),
+    aioquic: () => provideAioquic(console.log),
+  };
+  for (const part of PARTS) if (needed.has(part)) await providers[part]();
+}

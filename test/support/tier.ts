@@ -1,0 +1,8 @@
+/** The tier of the current run, for tests that do more work in `npm run test:full`. */
+export const isFullTier: boolean = process.env["HAPTIC_TEST_TIER"] === "full";
+
+/** The seed of a randomized test: `HAPTIC_SEED` if set, otherwise `fixed`. The runner sets a new one daily in the full tier. */
+export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SEED"] ?? fixed);
+
+/** The HAProxy versions to test against, newest first. */
+export const haproxyVersions: readonly ("3.4" | "3.2" | "3.0")[] = isFullTier ? ["3.4", "3.2", "3.0"] : ["3.4"];
