@@ -37,6 +37,8 @@ export interface Assembled {
   readonly problems: readonly ConfigProblem[];
   /** The configuration's and the libraries' names and revisions, for logs: equal text = equal input. */
   readonly members: readonly string[];
+  /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
+  readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
 
 /** The set is not complete: the last good configuration goes on. */

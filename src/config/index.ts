@@ -29,6 +29,7 @@ export {
   type SourcePosition,
 } from "./problems.ts";
 export { type ConfigTemplate, MAIN_TEMPLATE, NAME_PREFIX, toTemplateSources } from "./sources.ts";
+export { type ApiCatalog, candidateVersions, type Resolution, resolveConfig, type ResolvedConfig } from "./resolve.ts";
 export { checkStructure } from "./structure.ts";
 export type * from "./types.ts";
 export { notBuiltYet } from "./unbuilt.ts";

@@ -1,19 +1,10 @@
 /** Fields of the CRD that this version does not carry out yet. They are refused by name: nothing is ignored silently. */
-import { DATAPLANE_DEFAULTS } from "./defaults.ts";
 import { type ConfigProblem, fieldPath } from "./problems.ts";
 import type { HAProxyTemplateConfigSpec, IncrementalSnippet } from "./types.ts";
 
 /** Effects of an incremental snippet that the render service carries out. */
 const EFFECTS: ReadonlySet<string> = new Set(["backendPlan", "recordEvent"]);
 const INCREMENTAL_FIELDS: ReadonlySet<string> = new Set(["source", "effects"]);
-
-/** Timings that the controller does not set yet; whoever starts the agents gives them the first two. */
-const FIXED_TIMINGS = {
-  minDeploymentInterval: "give the agents --reload-interval-min",
-  reloadVerificationTimeout: "give the agents --reload-timeout",
-  deploymentTimeout: "leave it out",
-  syncTimeout: "leave it out",
-} as const;
 
 /**
  * One problem for each field that asks for something this version does not do (`notBuilt`), and warnings (`ignored`) for
@@ -33,18 +24,6 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
   const NOT_BUILT = "not built yet in this version";
 
   for (const [alias, entry] of Object.entries(spec.watchedResources ?? {})) {
-    if (entry.apiVersions !== undefined)
-      refuse(NOT_BUILT, "name one version with apiVersion", "watchedResources", alias, "apiVersions");
-    if (entry.optional === true)
-      refuse(`the value true is ${NOT_BUILT}`, "leave it out", "watchedResources", alias, "optional");
-    if (entry.store === "on-demand")
-      refuse(
-        `the value on-demand is ${NOT_BUILT}`,
-        "use store: full and ignoreFields",
-        "watchedResources",
-        alias,
-        "store",
-      );
     if (entry.enableValidationWebhook === true) {
       refuse(
         `the value true is ${NOT_BUILT}`,
@@ -55,8 +34,6 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
       );
     }
   }
-  for (const name of Object.keys(spec.k8sResources ?? {}))
-    refuse(NOT_BUILT, "apply the resource yourself", "k8sResources", name);
   for (const [name, snippet] of Object.entries(spec.templateSnippets ?? {})) {
     if (snippet.incremental !== undefined)
       incremental(snippet.incremental, (message, field) =>
@@ -64,13 +41,6 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
       );
   }
   spec.validators?.forEach((_, index) => refuse(NOT_BUILT, undefined, "validators", index));
-  if ((spec.logging?.level ?? "") !== "")
-    refuse(NOT_BUILT, "set LOG_LEVEL in the controller's environment", "logging", "level");
-  for (const [name, hint] of Object.entries(FIXED_TIMINGS)) {
-    const value = spec.dataplane?.[name as keyof typeof FIXED_TIMINGS];
-    if (value === undefined || value === DATAPLANE_DEFAULTS[name as keyof typeof FIXED_TIMINGS]) continue;
-    refuse(`another value than the default is ${NOT_BUILT}`, hint, "dataplane", name);
-  }
 
   const warn = (field: string, message: string): void => {
     problems.push({ kind: "ignored", object, field, message });

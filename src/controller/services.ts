@@ -3,6 +3,7 @@ import type { PodRef } from "../../machines/controller/events.ts";
 import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
 import { FaultRegistry } from "../observe/index.ts";
 import { Bus } from "./runtime/bus.ts";
+import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
 import { ConfigSource } from "./config/source.ts";
 import { LeaseLock } from "./leader/election.ts";
@@ -32,6 +33,7 @@ export interface ControllerServices {
   readonly notes: ConfigWarnings;
   readonly source: ConfigSource;
   readonly pool: WatchPool;
+  readonly resolver: ApiResolver;
   readonly iterations: IterationManager;
   readonly plans: PlanCache;
   readonly verdicts: PlanChecker;
@@ -96,6 +98,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     log.info({ plan: planId.slice(0, 12), passed, ms: Math.round(tookMs) }, "HAProxy judged a plan");
   });
   const pool = new WatchPool({ kube, bus, registry: actors, clock });
+  const resolver = new ApiResolver(kube);
   const term = new Term();
   const lease = new LeaseLock(ports, term);
   const sessions = new PodSessions({
@@ -123,6 +126,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     source,
     {
       pool,
+      resolver,
       namespace,
       configName,
       compile: ports.compile,
@@ -197,6 +201,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     notes,
     source,
     pool,
+    resolver,
     iterations,
     plans,
     verdicts,

@@ -4,7 +4,7 @@ import type { KubeObject } from "../stores/types.ts";
 import type { BackoffOptions } from "./backoff.ts";
 import { systemClock, type Clock } from "./clock.ts";
 import type { KubeConnection } from "./connection.ts";
-import { discover } from "./discovery.ts";
+import { discover, discoverGroupVersion } from "./discovery.ts";
 import { readPages } from "./list.ts";
 import { listWatch } from "./list-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
@@ -150,6 +150,11 @@ class Client implements KubeClient {
 
   discover(signal?: AbortSignal): Promise<readonly ServedResource[]> {
     return discover(this.#transport, () => this.#count("discover"), signal);
+  }
+
+  resources(apiVersion: string, signal?: AbortSignal): Promise<readonly ServedResource[]> {
+    this.#count("discover");
+    return discoverGroupVersion(this.#transport, apiVersion, signal);
   }
 
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiAnswer>> {

@@ -1,4 +1,5 @@
 /** What the server serves: aggregated discovery in two requests, or one request a group version where that is not known. */
+import { KubeError } from "../errors.ts";
 import { groupVersionPath } from "./resource-path.ts";
 import type { KubeTransport } from "./transport.ts";
 import type { ServedResource } from "./types.ts";
@@ -63,17 +64,27 @@ async function discoverRoot(
   const lists = await Promise.allSettled(
     groupVersions.map(async (groupVersion) => {
       counted();
-      const list = await transport.json({
-        method: "GET",
-        path: groupVersionPath(groupVersion),
-        signal,
-        what: `discover ${groupVersion}`,
-      });
-      return fromList(groupVersion, list.body as ResourceListBody);
+      return discoverGroupVersion(transport, groupVersion, signal);
     }),
   );
   signal?.throwIfAborted();
   return lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));
+}
+
+/** Only a 404 means "not served": treating an outage that way would drop optional resources and their routes. */
+export async function discoverGroupVersion(
+  transport: KubeTransport,
+  groupVersion: string,
+  signal?: AbortSignal,
+): Promise<ServedResource[]> {
+  try {
+    const path = groupVersionPath(groupVersion);
+    const { body } = await transport.json({ method: "GET", path, signal, what: `discover ${groupVersion}` });
+    return fromList(groupVersion, body as ResourceListBody);
+  } catch (error) {
+    if (error instanceof KubeError && error.status === 404) return [];
+    throw error;
+  }
 }
 
 function fromAggregated(body: AggregatedBody): ServedResource[] {

@@ -79,6 +79,8 @@ export interface KubeClient {
   listWatch(target: ResourceTarget, options?: WatchOptions): Observable<WatchSignal>;
   /** Everything the server serves now (aggregated discovery with fallback). */
   discover(signal?: AbortSignal): Promise<readonly ServedResource[]>;
+  /** The resources of one group version; none when it is not served. Rejects when the server cannot tell. */
+  resources(apiVersion: string, signal?: AbortSignal): Promise<readonly ServedResource[]>;
   /**
    * What the server's OpenAPI says of these group versions (`v1`, `group/version`); the same document object as long as the server
    * names the same hash. Rejects when aborted only.

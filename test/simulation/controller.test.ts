@@ -178,7 +178,7 @@ test("a configuration refused for an object is tried again when the object chang
 });
 
 for (const [status, what] of [
-  [404, "serves no gadgets of example.com/v1"],
+  [404, "does not serve gadgets in example.com/v1"],
   [403, "may not list and watch"],
   [400, "refuses the request"],
 ] as const) {

@@ -4,7 +4,7 @@ import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { ControllerError } from "../../errors.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
 import type { ConfigSource } from "./source.ts";
-import { tryConfig } from "./iteration.ts";
+import { validateConfig } from "./validate.ts";
 import type { Iteration, IterationDeps } from "./iteration.ts";
 
 export class IterationManager {
@@ -31,10 +31,10 @@ export class IterationManager {
   async try(signal: AbortSignal): Promise<TrialReply> {
     const config = this.#source.loaded;
     if (config === undefined) throw new ControllerError("no configuration is loaded");
-    const { reply, iteration } = await tryConfig(config, this.#deps, signal);
+    const { reply, iteration } = await validateConfig(config, this.#deps, signal);
     if (signal.aborted) {
       iteration?.release();
-      throw new ControllerError("a newer configuration came");
+      throw new ControllerError("superseded by a newer configuration");
     }
     this.#dropTried();
     this.#tried = iteration === undefined ? undefined : { iteration, accepted: reply.kind === "accepted" };

@@ -2,7 +2,13 @@
 import { fromCallback } from "xstate";
 import type { AssembleReply, ConfigLoaderEvent } from "../../../machines/controller/configLoader.ts";
 import { formatProblem, judge } from "../../config/index.ts";
-import type { Assembled, ConfigProblem, HAProxyTemplateConfig, HAProxyTemplateLibrary } from "../../config/index.ts";
+import type {
+  Assembled,
+  ConfigProblem,
+  HAProxyTemplateConfig,
+  HAProxyTemplateLibrary,
+  Resolution,
+} from "../../config/index.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
@@ -14,6 +20,11 @@ export interface LoadedConfig {
   readonly generation: number;
   readonly assembled: Assembled;
   readonly warnings: readonly ConfigProblem[];
+}
+
+/** A loaded configuration after API-version resolution and stripping. */
+export interface EffectiveConfig extends LoadedConfig {
+  readonly resolution: Resolution;
 }
 
 export interface ConfigSourceOptions {

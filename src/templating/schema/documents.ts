@@ -9,6 +9,10 @@ export interface Schemas {
    * (or its kind), `alias` the name templates use. Undefined when there is no schema: the resource is then untyped.
    */
   resource(apiVersion: string, plural: string, alias: string): ObjectType | undefined;
+  /** Whether a document describes the resource in this version, and no CRD marks the version as not served. */
+  serves(apiVersion: string, plural: string): boolean;
+  /** Whether the resource's schema allows a field. Arrays are descended implicitly. Undefined when there is no schema. */
+  hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined;
   /** Documents that held no schema of a resource, by their position: worth a warning where a person named them. */
   readonly unused: readonly number[];
 }
@@ -17,6 +21,7 @@ interface Found {
   readonly schema: Schema;
   readonly resolve: Resolve;
   readonly kind: string;
+  readonly served?: boolean;
 }
 
 type Json = Readonly<Record<string, unknown>>;
@@ -38,6 +43,17 @@ class SchemaTable implements Schemas {
   resource(apiVersion: string, plural: string, alias: string): ObjectType | undefined {
     const found = this.#find(apiVersion, plural);
     return found && resourceType(alias, found.schema, found.resolve, apiVersion, found.kind);
+  }
+
+  serves(apiVersion: string, plural: string): boolean {
+    const found = this.#find(apiVersion, plural);
+    return found !== undefined && found.served !== false;
+  }
+
+  hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined {
+    const found = this.#find(apiVersion, plural);
+    // A CRD does not describe the standard metadata.
+    return found && (path[0] === "metadata" || allowsPath(found.schema, path, found.resolve, new Set()));
   }
 
   #find(apiVersion: string, plural: string): Found | undefined {
@@ -80,6 +96,7 @@ class SchemaTable implements Schemas {
         schema,
         resolve: (reference) => pointer(schema, reference),
         kind: text(own(names, "kind")),
+        served: own(version, "served") !== false,
       };
       this.#byPlural.set(`${apiVersion} ${text(own(names, "plural"))}`, found);
       this.#byKind.set(`${apiVersion} ${found.kind.toLowerCase()}`, found);
@@ -128,6 +145,19 @@ class SchemaTable implements Schemas {
     }
     return used;
   }
+}
+
+/** `visited` holds the schemas already tried for this path segment, because references may form a cycle. */
+function allowsPath(schema: unknown, path: readonly string[], resolve: Resolve, visited: Set<unknown>): boolean {
+  if (!isMap(schema) || visited.has(schema)) return false;
+  visited.add(schema);
+  const [name, ...rest] = path;
+  if (name === undefined) return true;
+  const child = own(schema["properties"], name) ?? schema["additionalProperties"];
+  if (isMap(child)) return allowsPath(child, rest, resolve, new Set());
+  if (child === true || schema["x-kubernetes-preserve-unknown-fields"] === true) return true;
+  const nested = [schema["items"], resolve(text(schema["$ref"])), schema["allOf"]].flat();
+  return nested.some((each) => allowsPath(each, path, resolve, visited));
 }
 
 const unescaped = (part: string): string => decodeURIComponent(part).replaceAll("~1", "/").replaceAll("~0", "~");

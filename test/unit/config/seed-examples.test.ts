@@ -31,10 +31,7 @@ const REFUSED: Readonly<Record<string, readonly string[]>> = {
     "spec.templateSnippets.selected-certificate.incremental.mode",
   ],
   "13-when-any-path-exists.yaml": ["spec.templateSnippets.routed.incremental.whenAnyPathExists"],
-  "17-k8s-resources.yaml": ["spec.k8sResources.edge-service"],
-  "18-create-only-fields.yaml": ["spec.k8sResources.cache"],
   "21-validators.yaml": ["spec.validators[0]"],
-  "24-logging.yaml": ["spec.logging.level"],
 };
 
 const byNamespaceAndName = (resources: string) => ({

@@ -185,19 +185,6 @@ test("the defaults that the API server fills in ask for nothing that is not buil
   assert.equal(fields(filled), []);
 });
 
-test("timings that nobody keeps yet are refused, and who sets the agents' own is said", () => {
-  const { spec } = config({
-    dataplane: { minDeploymentInterval: "5s", syncTimeout: "1m", driftPreventionInterval: "5s" },
-  });
-  assert.equal(
-    notBuiltYet(spec, "o").map(({ field, hint }) => `${field}: ${hint}`),
-    [
-      "spec.dataplane.minDeploymentInterval: give the agents --reload-interval-min",
-      "spec.dataplane.syncTimeout: leave it out",
-    ],
-  );
-});
-
 test("effects are refused one by one", () => {
   const snippet = (effects: string[]) => ({
     templateSnippets: { s: { template: "x", requires: ["routes"], incremental: { source: "routes", effects } } },

@@ -1,0 +1,61 @@
+/** Validates a new configuration while the active one keeps serving. */
+import type { TrialReply } from "../../../machines/controller/controller.ts";
+import type { RefusalReason } from "../../../machines/controller/events.ts";
+import type { TemplateProblem } from "../../templating/types.ts";
+import { Iteration } from "./iteration.ts";
+import type { IterationDeps } from "./iteration.ts";
+import type { LoadedConfig } from "./source.ts";
+import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
+
+export interface Validation {
+  readonly reply: TrialReply;
+  /** Also kept after a rejection: a change of its watched objects may make the configuration valid. */
+  readonly iteration: Iteration | undefined;
+}
+
+const rejected = (reason: RefusalReason, message: string, dependsOnInputs: boolean): TrialReply => ({
+  kind: "refused",
+  reason,
+  message,
+  dependsOnInputs,
+});
+
+const describe = (problems: readonly TemplateProblem[]): string =>
+  problems.length === 0 ? "the templates are invalid" : problems.map((problem) => problem.text).join("\n");
+
+/**
+ * Resolves API versions, compiles, syncs the watches, renders and runs `haproxy -c`. Throws, with all watches released, when a step
+ * could not run: the signal was aborted, a required resource is not served, or HAProxy did not start.
+ */
+export async function validateConfig(
+  loaded: LoadedConfig,
+  deps: IterationDeps,
+  signal: AbortSignal,
+): Promise<Validation> {
+  const object = `HAProxyTemplateConfig ${deps.namespace}/${deps.configName}`;
+  const config = { ...loaded, ...(await deps.resolver.resolve(loaded.assembled, object, signal)) };
+  const { service, problems, typings } = await deps.compile(config.assembled, signal);
+  if (typings !== undefined) deps.onTypings(typings);
+  if (service === undefined) {
+    return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
+  }
+  const watches = deps.pool.acquire(buildWatchRequests(config.assembled.spec, deps.namespace));
+  const iteration = new Iteration(config, service, watches, deps);
+  try {
+    await waitForSync(watches, object, signal);
+    return { reply: await renderAndCheck(iteration, deps, signal), iteration };
+  } catch (error) {
+    iteration.release();
+    throw error;
+  }
+}
+
+async function renderAndCheck(iteration: Iteration, deps: IterationDeps, signal: AbortSignal): Promise<TrialReply> {
+  const outcome = await iteration.render(signal);
+  if (outcome.result === undefined) return rejected("ConfigInvalid", describe(outcome.problems), true);
+  const { plan } = outcome.result;
+  deps.plans.put(plan);
+  const verdict = await deps.verdicts.judgePlan(plan, signal);
+  if (!verdict.passed) return rejected("HAProxyValidationFailed", verdict.message, true);
+  return { kind: "accepted", planId: plan.id, watches: iteration.watchIds, driftIntervalMs: iteration.driftIntervalMs };
+}
