@@ -2,9 +2,9 @@
  * The command table. Each sub-command is a file of its own in cli/, loaded only when it is asked for, so that
  * `haptic version` does not pay for the controller's packages.
  */
-import { errorText } from "./cli/report.ts";
-import { endAtSignals } from "./cli/signals.ts";
-import type { Command } from "./cli/types.ts";
+import { errorText } from "./cli/output/errors.ts";
+import { endAtSignals } from "./cli/program/signals.ts";
+import type { Command } from "./cli/program/command.ts";
 import { UnknownCommandError, UsageError } from "./errors.ts";
 
 interface Entry {

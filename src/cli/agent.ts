@@ -12,9 +12,9 @@ import {
   runAgent,
 } from "../agent/index.ts";
 import { UsageError } from "../errors.ts";
-import { byteCount, milliseconds, readFlags } from "./flags.ts";
-import { stopSignal } from "./signals.ts";
-import type { Command } from "./types.ts";
+import { byteCount, milliseconds, readFlags } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic agent [flags]            serve until SIGTERM, SIGUSR1 or SIGINT
        haptic agent prepare [flags]    before HAProxy starts: make the files whole, check them, print the configuration's path

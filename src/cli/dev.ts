@@ -12,9 +12,9 @@ import {
   startDevCluster,
 } from "../devcluster/index.ts";
 import { HapticError, UsageError } from "../errors.ts";
-import { readFlags, wholeNumber } from "./flags.ts";
-import { stopSignal } from "./signals.ts";
-import type { Command } from "./types.ts";
+import { readFlags, wholeNumber } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic dev [flags]
 

@@ -5,15 +5,15 @@ import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../errors.ts";
 import { createKubeClient, findConnection } from "../kube/index.ts";
 import { diffPlans, type DiffOptions, type PlanDiff, type RenderPlan, WORKER_BEHIND } from "../plan/index.ts";
-import { diffJson, diffText, type VersionDiff } from "./diff-report.ts";
-import { type Side, SideProblems } from "./diff-rendering.ts";
-import { agentSide, ClusterSides, fileSide, type PodSide, stateSide } from "./diff-sides.ts";
-import { readWords } from "./flags.ts";
-import { load, type Loaded } from "./loading.ts";
-import { listing, outputForm, printJson, say } from "./problems.ts";
-import { errorText } from "./report.ts";
-import { schemaPaths, schemasIn } from "./schemas.ts";
-import type { Command } from "./types.ts";
+import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
+import { type Side, SideProblems } from "./diff/rendering.ts";
+import { agentSide, ClusterSides, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
+import { readWords } from "./program/flags.ts";
+import { load, type Loaded } from "./input/loading.ts";
+import { listing, outputForm, printJson, say } from "./output/problems.ts";
+import { errorText } from "./output/errors.ts";
+import { schemaPaths, schemasIn } from "./input/schemas.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic diff OLD NEW [-f PATH…] [flags]           what the files of NEW change against those of OLD
        haptic diff --cluster -f PATH… [flags]           what an edit would change in a cluster

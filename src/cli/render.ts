@@ -21,13 +21,13 @@ import {
   type RenderServiceOptions,
 } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
-import { explained, type ExplainedFile, explainedText } from "./explain-lines.ts";
-import { readFlags } from "./flags.ts";
-import { load, type Loaded, PODS, podsWatch } from "./loading.ts";
-import { listing, ofTemplate, type OutputForm, outputForm, printJson, type ReportedProblem, say } from "./problems.ts";
-import { fillStores } from "./resources.ts";
-import { schemaPaths, schemasIn } from "./schemas.ts";
-import type { Command } from "./types.ts";
+import { explained, type ExplainedFile, explainedText } from "./output/explain-lines.ts";
+import { readFlags } from "./program/flags.ts";
+import { load, type Loaded, PODS, podsWatch } from "./input/loading.ts";
+import { listing, ofTemplate, type OutputForm, outputForm, printJson, type ReportedProblem, say } from "./output/problems.ts";
+import { fillStores } from "./input/resources.ts";
+import { schemaPaths, schemasIn } from "./input/schemas.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic render -f FILE [-f FILE…] [--resources PATH…] [flags]
 

@@ -9,9 +9,9 @@ import { UsageError } from "../errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, findConnection } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
-import { readFlags, wholeNumber } from "./flags.ts";
-import { stopSignal } from "./signals.ts";
-import type { Command } from "./types.ts";
+import { readFlags, wholeNumber } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic run [flags]
 

@@ -12,8 +12,8 @@ import {
   type Schemas,
   type TemplateSource,
 } from "../templating/index.ts";
-import { readFlags } from "./flags.ts";
-import { schemaPaths, schemasIn } from "./schemas.ts";
+import { readFlags } from "./program/flags.ts";
+import { schemaPaths, schemasIn } from "./input/schemas.ts";
 import {
   listing,
   ofFile,
@@ -22,8 +22,8 @@ import {
   outputForm,
   printJson,
   type ReportedProblem,
-} from "./problems.ts";
-import type { Command } from "./types.ts";
+} from "./output/problems.ts";
+import type { Command } from "./program/command.ts";
 
 const usage = `Usage: haptic template -e EXPRESSION [flags]
        haptic template -f FILE [-f FILE…] [flags]

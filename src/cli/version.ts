@@ -1,7 +1,7 @@
 /** `haptic version`: what is running, for bug reports. */
 import manifest from "../../package.json" with { type: "json" };
-import type { Command } from "./types.ts";
-import { readFlags } from "./flags.ts";
+import type { Command } from "./program/command.ts";
+import { readFlags } from "./program/flags.ts";
 
 const usage = `Usage: haptic version [--json]
 

@@ -6,7 +6,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import type { Command } from "../../src/cli/types.ts";
+import type { Command } from "../../src/cli/program/command.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const page = join(root, "docs/reference/cli.md");

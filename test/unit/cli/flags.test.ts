@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { byteCount, milliseconds, readFlags, wholeNumber } from "../../../src/cli/flags.ts";
+import { byteCount, milliseconds, readFlags, wholeNumber } from "../../../src/cli/program/flags.ts";
 import { UsageError } from "../../../src/errors.ts";
 
 function usageErrorOf(act: () => unknown): string {

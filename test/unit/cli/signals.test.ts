@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 
-const source = new URL("../../../src/cli/signals.ts", import.meta.url).href;
+const source = new URL("../../../src/cli/program/signals.ts", import.meta.url).href;
 
 /** A process that runs `body` with both functions at hand, once it has said "up". */
 async function start(body: string): Promise<ChildProcess> {

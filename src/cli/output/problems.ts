@@ -1,7 +1,7 @@
 /** How commands for authors tell what is wrong: text for terminals, one JSON object for tools. */
-import { type ConfigProblem, formatProblem } from "../config/index.ts";
-import { UsageError } from "../errors.ts";
-import type { TemplateProblem } from "../templating/index.ts";
+import { type ConfigProblem, formatProblem } from "../../config/index.ts";
+import { UsageError } from "../../errors.ts";
+import type { TemplateProblem } from "../../templating/index.ts";
 
 export type OutputForm = "text" | "json";
 

@@ -1,6 +1,6 @@
 /** How `haptic diff` tells what a change asks of HAProxy. */
-import { type Op, tellCause, tellHint, tellReason } from "../plan/index.ts";
-import type { PlanDiff, PlanFile } from "../plan/types.ts";
+import { type Op, tellCause, tellHint, tellReason } from "../../plan/index.ts";
+import type { PlanDiff, PlanFile } from "../../plan/types.ts";
 
 /** The difference for one version of HAProxy. */
 export interface VersionDiff {

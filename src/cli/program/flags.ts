@@ -1,6 +1,6 @@
 /** Reading of a sub-command's flags: node's parseArgs, with errors that name the flag and precedence flag > env > default. */
 import { parseArgs, type ParseArgsConfig } from "node:util";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../../errors.ts";
 
 type Options = NonNullable<ParseArgsConfig["options"]>;
 

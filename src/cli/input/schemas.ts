@@ -1,7 +1,7 @@
 /** `--schema-dir`: where schemas of resources are, and what is in them. */
-import { loadSchemaFiles } from "../config/index.ts";
-import { readSchemas, type Schemas } from "../templating/index.ts";
-import { ofConfig, type ReportedProblem } from "./problems.ts";
+import { loadSchemaFiles } from "../../config/index.ts";
+import { readSchemas, type Schemas } from "../../templating/index.ts";
+import { ofConfig, type ReportedProblem } from "../output/problems.ts";
 
 /** What the flags name, or HAPTIC_SCHEMA_DIR. */
 export function schemaPaths(flags: readonly string[] | undefined): readonly string[] {

@@ -1,7 +1,7 @@
 /** The two sides of `haptic diff`: what files, a cluster or a pod say, as plans. */
 import { readFileSync } from "node:fs";
-import type { AgentState } from "../agent/api.ts";
-import { type AgentClientOptions, createAgentClient } from "../agent/client.ts";
+import type { AgentState } from "../../agent/api.ts";
+import { type AgentClientOptions, createAgentClient } from "../../agent/client.ts";
 import {
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
@@ -9,18 +9,18 @@ import {
   toTemplateSources,
   watchSpecs,
   type WatchSpec,
-} from "../config/index.ts";
-import { type PodState, podStateOf, readResourceSchemas } from "../controller/index.ts";
-import { AgentClientError, KubeError, UsageError } from "../errors.ts";
-import type { KubeClient } from "../kube/index.ts";
-import { decodePlan } from "../plan/index.ts";
-import { CONFIG_LABEL, PLAN_ANNOTATION } from "../publish/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore } from "../stores/index.ts";
-import type { Schemas } from "../templating/index.ts";
-import { RenderedSide, type Side, SideProblems } from "./diff-rendering.ts";
-import { type Loaded, PODS, podsWatch } from "./loading.ts";
-import { ofConfig } from "./problems.ts";
-import { fillStores } from "./resources.ts";
+} from "../../config/index.ts";
+import { type PodState, podStateOf, readResourceSchemas } from "../../controller/index.ts";
+import { AgentClientError, KubeError, UsageError } from "../../errors.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { decodePlan } from "../../plan/index.ts";
+import { CONFIG_LABEL, PLAN_ANNOTATION } from "../../publish/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
+import type { Schemas } from "../../templating/index.ts";
+import { RenderedSide, type Side, SideProblems } from "./rendering.ts";
+import { type Loaded, PODS, podsWatch } from "../input/loading.ts";
+import { ofConfig } from "../output/problems.ts";
+import { fillStores } from "../input/resources.ts";
 
 const API_VERSION = "haproxy-haptic.org/v1alpha1";
 const never = new AbortController().signal;

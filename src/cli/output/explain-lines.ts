@@ -1,5 +1,5 @@
 /** `haptic render --explain-lines`: beside each line of a rendered file, what made it. */
-import type { ExplainedLine } from "../templating/index.ts";
+import type { ExplainedLine } from "../../templating/index.ts";
 
 export interface ExplainedFile {
   readonly path: string;

@@ -8,9 +8,9 @@ import {
   objectName,
   toTemplateSources,
   type WatchSpec,
-} from "../config/index.ts";
-import type { KubeObject } from "../stores/index.ts";
-import { ofConfig, ofFile, type ReportedProblem } from "./problems.ts";
+} from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { ofConfig, ofFile, type ReportedProblem } from "../output/problems.ts";
 
 const CONFIG = "HAProxyTemplateConfig";
 const LIBRARY = "HAProxyTemplateLibrary";

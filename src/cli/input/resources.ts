@@ -1,6 +1,6 @@
 /** Objects of files in the stores of a configuration, as its watches would have filled them from a cluster. */
-import type { WatchSpec } from "../config/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../stores/index.ts";
+import type { WatchSpec } from "../../config/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
 
 export interface FilledStores {
   readonly stores: StoreSet;

@@ -2,15 +2,15 @@
  * Sides of `haptic diff` that are rendered. Where both have the same configuration, the second one is rendered as a controller
  * would: its objects replace those of the first, so that reasons name the objects that changed.
  */
-import { dataplaneOf, type WatchSpec } from "../config/index.ts";
-import { capabilitiesOf } from "../haproxy/index.ts";
-import { canonicalJson, type RenderPlan } from "../plan/index.ts";
-import { createRenderService, type RenderService } from "../render/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../stores/index.ts";
-import type { Schemas } from "../templating/index.ts";
-import type { Loaded } from "./loading.ts";
-import { PODS } from "./loading.ts";
-import { ofTemplate, type ReportedProblem } from "./problems.ts";
+import { dataplaneOf, type WatchSpec } from "../../config/index.ts";
+import { capabilitiesOf } from "../../haproxy/index.ts";
+import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
+import { createRenderService, type RenderService } from "../../render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
+import type { Schemas } from "../../templating/index.ts";
+import type { Loaded } from "../input/loading.ts";
+import { PODS } from "../input/loading.ts";
+import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
 
 /** One side: how it is called, and what it comes to for a version of HAProxy. */
 export interface Side {

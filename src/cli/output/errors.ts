@@ -1,5 +1,5 @@
 /** How an error that ended a command is told. */
-import { HapticError } from "../errors.ts";
+import { HapticError } from "../../errors.ts";
 
 /** One line for an error of ours (with its hint); the stack only for what nobody foresaw. */
 export function errorText(error: unknown): string {
