@@ -8,7 +8,6 @@ export { drain, type Drained } from "./lifecycle/drain.ts";
 export {
   type AgentOptions,
   type AgentSettings,
-  drainDefaults,
   type DrainTiming,
   prepareStart,
   runAgent,

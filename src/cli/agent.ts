@@ -1,120 +1,100 @@
-/** `haptic agent`: the container beside HAProxy; `prepare` is the start wrapper's step, `state` and `health` look inside. */
+/** `haptic agent`: runs or queries the HAProxy sidecar. */
 import {
   type AgentIdentity,
   agentPaths,
   askAgent,
   chosenBasic,
   drain,
-  drainDefaults,
   type DrainTiming,
   type PathFlags,
   prepareStart,
   runAgent,
 } from "../agent/index.ts";
 import { UsageError } from "../errors.ts";
-import { byteCount, milliseconds, readFlags } from "./program/flags.ts";
+import { byteCount, milliseconds } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
-import type { Command } from "./program/command.ts";
+import { defineCommand, type FlagValues } from "./program/command.ts";
 
-const usage = `Usage: haptic agent [flags]            serve until SIGTERM, SIGUSR1 or SIGINT
-       haptic agent prepare [flags]    before HAProxy starts: make the files whole, check them, print the configuration's path
-       haptic agent state [flags]      what the pod holds and runs, as JSON
-       haptic agent health [flags]     exit code 0 when the agent answers
-       haptic agent drain [flags]      before HAProxy is stopped: wait until nobody opens connections to it any more
+const TLS_DIR = "/etc/haptic/agent-tls/..data";
 
-  --base-dir DIR               the tree that the agent owns            (/etc/haproxy)
-  --config FILE                HAProxy's configuration inside it       (haproxy.cfg)
-  --master-socket PATH         relative to the base directory          (haproxy-master.sock)
-  --worker-socket PATH         stats socket, level admin               (haproxy-worker.sock)
-  --local-socket PATH          the agent's own unix socket             (.haptic/agent.sock)
-  --drain-socket PATH          answers GET /drain; "" = none           (haptic-drain.sock)
-  --state-file PATH            a link to the agent's state in the set in force; "" = none (.haptic-agent.json)
-  --drain-quiet-period TIME    no new connection for so long = drained (5s)
-  --drain-max-wait TIME        drained or not, it ends after this      (45s)
-  --drain-ignore-frontend NAME its connections do not count; repeatable
-  --listen HOST:PORT           the API                                 (:5555)
-  --tls-dir DIR                tls.crt, tls.key, ca.crt                (/etc/haptic/agent-tls/..data)
-  --tls-client-name NAME       DNS name in the controller's certificate; needed to serve
-  --no-tls                     legacy, in place of the two: HTTP Basic in the clear, with the variables
-                               DATAPLANE_USERNAME and DATAPLANE_PASSWORD
-  --metrics-listen HOST:PORT   Prometheus metrics; "" = none           (:9101)
-  --reload-interval-min TIME   least time between two reloads, to 60s; 0s = reloads never wait (5s)
-  --reload-interval-max TIME   what HAProxy's old workers stretch it to (10m)
-  --old-workers-memory SIZE    and at once, where one more would exceed it (512Mi)
-  --reload-timeout TIME        time for HAProxy's verdict, to 60s      (60s)
-  --removal-grace TIME         for running requests of removed servers, to 60s (10s)
-  --haproxy PATH               prepare: the haproxy binary             (haproxy)
-  --verify                     state: hash the files and ask the worker again
-  --plan                       state: with the stored plan, for \`haptic diff --state\`
-`;
-
-const flagTypes = {
-  "base-dir": { type: "string" },
-  config: { type: "string" },
-  "master-socket": { type: "string" },
-  "worker-socket": { type: "string" },
-  "local-socket": { type: "string" },
-  "drain-socket": { type: "string" },
-  "state-file": { type: "string" },
-  "drain-quiet-period": { type: "string" },
-  "drain-max-wait": { type: "string" },
-  "drain-ignore-frontend": { type: "string", multiple: true },
-  listen: { type: "string" },
-  "tls-dir": { type: "string" },
-  "tls-client-name": { type: "string" },
-  "no-tls": { type: "boolean" },
-  "metrics-listen": { type: "string" },
-  "reload-interval-min": { type: "string" },
-  "reload-interval-max": { type: "string" },
-  "old-workers-memory": { type: "string" },
-  "reload-timeout": { type: "string" },
-  "removal-grace": { type: "string" },
-  haproxy: { type: "string" },
-  verify: { type: "boolean" },
-  plan: { type: "boolean" },
+const flagSpecs = {
+  "base-dir": { value: "dir", default: "/etc/haproxy", help: "Directory that the agent manages" },
+  config: { value: "file", default: "haproxy.cfg", help: "HAProxy configuration file, relative to the base directory" },
+  "master-socket": { value: "path", default: "haproxy-master.sock", help: "HAProxy master socket" },
+  "worker-socket": { value: "path", default: "haproxy-worker.sock", help: "HAProxy stats socket with level admin" },
+  "local-socket": { value: "path", default: ".haptic/agent.sock", help: "The agent's control socket" },
+  "drain-socket": {
+    value: "path",
+    default: "haptic-drain.sock",
+    help: 'Socket that serves GET /drain; "" disables it',
+  },
+  "state-file": {
+    value: "path",
+    default: ".haptic-agent.json",
+    help: 'Symlink to the active state file; "" disables it',
+  },
+  "drain-quiet-period": {
+    value: "duration",
+    default: "5s",
+    parse: milliseconds,
+    help: "Time without new connections that completes a drain",
+  },
+  "drain-max-wait": { value: "duration", default: "45s", parse: milliseconds, help: "Maximum duration of a drain" },
+  "drain-ignore-frontend": { value: "name", multiple: true, help: "Frontend to ignore while draining" },
+  listen: { value: "host:port", default: ":5555", help: "API listen address" },
+  "tls-dir": { value: "dir", help: `Directory with tls.crt, tls.key and ca.crt (default: ${TLS_DIR})` },
+  "tls-client-name": { value: "name", help: "DNS name in the controller's certificate; required with TLS" },
+  "no-tls": {
+    help: "Use unencrypted HTTP Basic authentication with DATAPLANE_USERNAME and DATAPLANE_PASSWORD (legacy)",
+  },
+  "metrics-listen": { value: "host:port", default: ":9101", help: 'Prometheus listen address; "" disables it' },
+  "reload-interval-min": {
+    value: "duration",
+    default: "5s",
+    parse: upToAMinute,
+    help: "Minimum time between reloads, 0s to 60s",
+  },
+  "reload-interval-max": {
+    value: "duration",
+    default: "10m",
+    parse: milliseconds,
+    help: "Maximum time between reloads while old workers are running",
+  },
+  "old-workers-memory": {
+    value: "size",
+    default: "512Mi",
+    parse: byteCount,
+    help: "Memory budget of old workers; beyond it, reloads wait the maximum interval",
+  },
+  "reload-timeout": { value: "duration", default: "60s", parse: upToAMinute, help: "Reload timeout, at most 60s" },
+  "removal-grace": {
+    value: "duration",
+    default: "10s",
+    parse: upToAMinute,
+    help: "Grace period for requests to removed servers, at most 60s",
+  },
+  haproxy: { value: "path", default: "haproxy", help: "prepare: HAProxy binary" },
+  verify: { help: "state: hash the files and query the worker again" },
+  plan: { help: "state: include the stored plan, for `haptic diff --state`" },
 } as const;
 
-const MINUTE = 60_000;
-
-function upToAMinute(name: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined;
+function upToAMinute(name: string, text: string): number {
   const value = milliseconds(name, text);
-  if (value > MINUTE) throw new UsageError(`${name}: ${text} is more than 60s`);
+  if (value > 60_000) throw new UsageError(`${name}: ${text} is more than 60s`);
   return value;
 }
 
-function drainTiming(flags: {
-  readonly "drain-quiet-period"?: string | undefined;
-  readonly "drain-max-wait"?: string | undefined;
-  readonly "drain-ignore-frontend"?: readonly string[] | undefined;
-}): DrainTiming {
-  const { quietMs, limitMs, ignoredFrontends } = drainDefaults;
-  const [quiet, limit] = [flags["drain-quiet-period"], flags["drain-max-wait"]];
-  return {
-    quietMs: quiet === undefined ? quietMs : milliseconds("--drain-quiet-period", quiet),
-    limitMs: limit === undefined ? limitMs : milliseconds("--drain-max-wait", limit),
-    ignoredFrontends: flags["drain-ignore-frontend"] ?? ignoredFrontends,
-  };
-}
-
-/** By certificates, or by a password where that was chosen; never both. */
-function readIdentity(
-  flags: {
-    readonly "no-tls"?: boolean | undefined;
-    readonly "tls-dir"?: string | undefined;
-    readonly "tls-client-name"?: string | undefined;
-  },
-  env: NodeJS.ProcessEnv,
-): AgentIdentity {
+/** Mutual TLS or HTTP Basic, never both. */
+function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEnv): AgentIdentity {
   const { "tls-dir": tlsDir, "tls-client-name": tlsClientName } = flags;
-  const isTlsOff = flags["no-tls"] === true;
+  const isTlsOff = flags["no-tls"];
   if (isTlsOff && (tlsDir ?? tlsClientName) !== undefined)
     throw new UsageError("--no-tls excludes --tls-dir and --tls-client-name: give one or the other");
   const basic = chosenBasic(isTlsOff, env, "--no-tls");
   if (basic !== undefined) return { basic };
   if (tlsClientName === undefined)
     throw new UsageError("--tls-client-name is missing", "e.g. haptic-controller-tls.haptic.svc");
-  return { tlsDir: tlsDir ?? "/etc/haptic/agent-tls/..data", tlsClientName };
+  return { tlsDir: tlsDir ?? TLS_DIR, tlsClientName };
 }
 
 async function ask(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
@@ -127,21 +107,27 @@ async function ask(paths: ReturnType<typeof agentPaths>, target: string): Promis
   return 0;
 }
 
-export const command: Command = {
-  summary: "own one HAProxy's files and runtime sockets",
-  usage,
-  async run(argv) {
-    const [verb = ""] = argv;
-    const named = ["prepare", "state", "health", "drain"].includes(verb);
-    const flags = readFlags("agent", named ? argv.slice(1) : argv, flagTypes);
+export const command = defineCommand({
+  description:
+    "Manage the files and runtime sockets of one HAProxy. Without an action, serve until SIGTERM, SIGUSR1 or SIGINT.",
+  args: [{ name: "[action]", help: "See below", choices: ["prepare", "state", "health", "drain"] }],
+  flags: flagSpecs,
+  epilog: `Actions:
+  prepare  Recover and validate the files before HAProxy starts, then print the configuration path
+  state    Print the pod's state as JSON
+  health   Exit with 0 if the agent responds
+  drain    Wait until HAProxy receives no new connections
+
+Socket and state file paths are relative to the base directory.`,
+  async run(flags, [verb]) {
     const pathFlags: PathFlags = {
-      ...(flags["base-dir"] === undefined ? {} : { baseDir: flags["base-dir"] }),
-      ...(flags.config === undefined ? {} : { config: flags.config }),
-      ...(flags["master-socket"] === undefined ? {} : { masterSocket: flags["master-socket"] }),
-      ...(flags["worker-socket"] === undefined ? {} : { workerSocket: flags["worker-socket"] }),
-      ...(flags["local-socket"] === undefined ? {} : { localSocket: flags["local-socket"] }),
-      ...(flags["drain-socket"] === undefined ? {} : { drainSocket: flags["drain-socket"] }),
-      ...(flags["state-file"] === undefined ? {} : { stateFile: flags["state-file"] }),
+      baseDir: flags["base-dir"],
+      config: flags.config,
+      masterSocket: flags["master-socket"],
+      workerSocket: flags["worker-socket"],
+      localSocket: flags["local-socket"],
+      drainSocket: flags["drain-socket"],
+      stateFile: flags["state-file"],
     };
     const paths = agentPaths(pathFlags);
     if (verb === "state") {
@@ -149,7 +135,11 @@ export const command: Command = {
       return ask(paths, `/state?${asked.map((name) => `${name}=1`).join("&")}`);
     }
     if (verb === "health") return ask(paths, "/health");
-    const timing = drainTiming(flags);
+    const timing: DrainTiming = {
+      quietMs: flags["drain-quiet-period"],
+      limitMs: flags["drain-max-wait"],
+      ignoredFrontends: flags["drain-ignore-frontend"],
+    };
     if (verb === "drain") {
       const asked = paths.drainSocket === undefined ? undefined : await askAgent(paths.drainSocket, "GET", "/drain");
       // Without an agent traffic still has to end before HAProxy does.
@@ -160,7 +150,7 @@ export const command: Command = {
     if (verb === "prepare") {
       const prepared = await prepareStart({
         ...paths,
-        haproxy: flags.haproxy ?? "haproxy",
+        haproxy: flags.haproxy,
         now: () => performance.timeOrigin + performance.now(),
       });
       for (const refusal of prepared.refusals) process.stderr.write(`HAProxy refused a set: ${refusal}\n`);
@@ -168,28 +158,21 @@ export const command: Command = {
       return 0;
     }
     const identity = readIdentity(flags, process.env);
-    const interval = upToAMinute("--reload-interval-min", flags["reload-interval-min"]);
-    const [most, memory] = [flags["reload-interval-max"], flags["old-workers-memory"]];
-    const timeout = upToAMinute("--reload-timeout", flags["reload-timeout"]);
-    const grace = upToAMinute("--removal-grace", flags["removal-grace"]);
     const agent = await runAgent({
       ...pathFlags,
       ...identity,
       drain: timing,
       now: () => performance.timeOrigin + performance.now(),
       monotonic: () => performance.now(),
-      ...(flags.listen === undefined ? {} : { listen: flags.listen }),
-      metricsListen: flags["metrics-listen"] ?? ":9101",
-      ...(interval === undefined ? {} : { reloadIntervalMs: interval }),
-      pacing: {
-        ...(most === undefined ? {} : { mostMs: milliseconds("--reload-interval-max", most) }),
-        ...(memory === undefined ? {} : { memoryBytes: byteCount("--old-workers-memory", memory) }),
-      },
-      ...(timeout === undefined ? {} : { reloadTimeoutMs: timeout }),
-      ...(grace === undefined ? {} : { removalGraceMs: grace }),
+      listen: flags.listen,
+      metricsListen: flags["metrics-listen"],
+      reloadIntervalMs: flags["reload-interval-min"],
+      pacing: { mostMs: flags["reload-interval-max"], memoryBytes: flags["old-workers-memory"] },
+      reloadTimeoutMs: flags["reload-timeout"],
+      removalGraceMs: flags["removal-grace"],
     });
     await stopSignal();
     await agent.close();
     return 0;
   },
-};
+});

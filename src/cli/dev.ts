@@ -12,42 +12,33 @@ import {
   startDevCluster,
 } from "../devcluster/index.ts";
 import { HapticError, UsageError } from "../errors.ts";
-import { readFlags, wholeNumber } from "./program/flags.ts";
+import { haproxyFlag, integer } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
-import type { Command } from "./program/command.ts";
+import { defineCommand } from "./program/command.ts";
 
-const usage = `Usage: haptic dev [flags]
-
-Starts a Kubernetes API, HAProxy pods (each an agent and a real HAProxy on a loopback address of its own), sample
-backends and the controller, and serves a folder of manifests until Ctrl-C. Nothing is left behind.
-
-  --manifests DIR          YAML and JSON to serve, followed as it changes (the ingress example)
-  --crd-name NAME          which HAProxyTemplateConfig, where the folder holds several
-  --haproxy PATH|VERSION   the HAProxy to run: a binary, or 3.4, 3.2, 3.0; default: HAPTIC_HAPROXY, PATH,
-                           the cache folder, else 3.4 is installed there (nothing else on the system changes)
-  --pods N                 HAProxy pods, 1 to 8 (2)
-  --controllers N          controllers, 1 to 3 (1); one of them leads, kill -9 of it lets another lead within 8 s
-  --port PORT              of the Kubernetes API (6443)
-  --http-port PORT         of the frontend in the manifests that tells a pod ready (8080)
-  --once                   prove itself in under 50 s and end: traffic, a scaling, a new host. The last line is JSON:
-                           {ok, haproxy, requests, failed, reloads, inForceMs: {endpoint, host}, startMs}
-  --json                   tell everything as JSON, one object a line
-  --keep                   keep the folder with configuration, certificates and kubeconfig
-  --verbose                every line that any part prints
-`;
-
-const flagTypes = {
-  manifests: { type: "string" },
-  "crd-name": { type: "string" },
-  haproxy: { type: "string" },
-  pods: { type: "string" },
-  controllers: { type: "string" },
-  port: { type: "string" },
-  "http-port": { type: "string" },
-  once: { type: "boolean" },
-  json: { type: "boolean" },
-  keep: { type: "boolean" },
-  verbose: { type: "boolean" },
+const flagSpecs = {
+  manifests: {
+    value: "dir",
+    help: "Directory of YAML and JSON manifests to serve and watch (default: the ingress example)",
+  },
+  "crd-name": { value: "name", help: "HAProxyTemplateConfig to use if the directory has several" },
+  haproxy: {
+    ...haproxyFlag,
+    help: "HAProxy binary, or 3.4, 3.2 or 3.0 (default: HAPTIC_HAPROXY, PATH, else 3.4 installed in the cache)",
+  },
+  pods: { value: "count", default: "2", parse: integer(1, 8), help: "Number of HAProxy pods, 1 to 8" },
+  controllers: { value: "count", default: "1", parse: integer(1, 3), help: "Number of controller replicas, 1 to 3" },
+  port: { value: "port", default: "6443", parse: integer(1, 65_535), help: "Port of the Kubernetes API" },
+  "http-port": {
+    value: "port",
+    default: "8080",
+    parse: integer(1, 65_535),
+    help: "Frontend port for readiness probes",
+  },
+  once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s" },
+  json: { help: "Print one JSON object per line" },
+  keep: { help: "Keep the temporary directory with the configuration, certificates and kubeconfig" },
+  verbose: { help: "Print the output of all processes" },
 } as const;
 
 /** The proof gives up, with what it has, before the promised 50 s are over. */
@@ -131,27 +122,28 @@ async function prove(cluster: DevCluster, outlet: Outlet, stopped: Promise<unkno
   return proof.ok ? 0 : 1;
 }
 
-export const command: Command = {
-  summary: "the whole product on this machine, with no cluster",
-  usage,
-  async run(argv) {
-    const flags = readFlags("dev", argv, flagTypes);
-    const outlet = outletOf(flags.json === true);
+export const command = defineCommand({
+  description:
+    "Run an embedded Kubernetes API, the controller, HAProxy pods and sample backends on this machine until Ctrl-C. Each pod is an agent and a real HAProxy on its own loopback address.",
+  flags: flagSpecs,
+  epilog: `With --once, the last line is JSON: {ok, haproxy, requests, failed, reloads, inForceMs: {endpoint, host}, startMs}`,
+  async run(flags) {
+    const outlet = outletOf(flags.json);
     const stopped = stopSignal();
     const cluster = startDevCluster(
       {
         manifests: manifestFolder(flags.manifests),
-        pods: wholeNumber("--pods", flags.pods ?? "2", { min: 1, max: 8 }),
-        controllers: wholeNumber("--controllers", flags.controllers ?? "1", { min: 1, max: 3 }),
+        pods: flags.pods,
+        controllers: flags.controllers,
         haproxy: flags.haproxy,
-        apiPort: wholeNumber("--port", flags.port ?? "6443", { min: 1, max: 65_535 }),
-        httpPort: wholeNumber("--http-port", flags["http-port"] ?? "8080", { min: 1, max: 65_535 }),
-        keep: flags.keep === true,
+        apiPort: flags.port,
+        httpPort: flags["http-port"],
+        keep: flags.keep,
         configName: flags["crd-name"],
         environment: process.env,
       },
       outlet,
-      flags.verbose === true,
+      flags.verbose,
     );
     let wanted = false;
     void stopped.then(() => {
@@ -164,15 +156,15 @@ export const command: Command = {
       if (!wanted) explain(cluster);
       await cluster.ended;
       if (wanted) return 0;
-      if (flags.once === true) {
+      if (flags.once) {
         const message = error instanceof Error ? error.message : String(error);
         process.stdout.write(`${JSON.stringify({ ok: false, problems: [message], startMs: Math.round(age()) })}\n`);
       }
       throw error instanceof HapticError ? error : new Error(String(error), { cause: error });
     }
-    if (flags.once === true) return prove(cluster, outlet, stopped);
+    if (flags.once) return prove(cluster, outlet, stopped);
     const lines = introduction(cluster.session);
-    if (flags.json === true) outlet.line(lines.join("\n"), { type: "live", startMs: Math.round(age()) });
+    if (flags.json) outlet.line(lines.join("\n"), { type: "live", startMs: Math.round(age()) });
     else process.stdout.write(`\n${lines.join("\n")}\n`);
     // Requests that are not answered yet are no reason to wait once somebody wants the end.
     const said = await Promise.race([traffic(cluster), stopped.then(() => undefined)]);
@@ -182,4 +174,4 @@ export const command: Command = {
     outlet.line("stopped, nothing is left behind", { type: "stopped" });
     return 0;
   },
-};
+});

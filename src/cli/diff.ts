@@ -8,61 +8,52 @@ import { diffPlans, type DiffOptions, type PlanDiff, type RenderPlan, WORKER_BEH
 import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { type Side, SideProblems } from "./diff/rendering.ts";
 import { agentSide, ClusterSides, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
-import { readWords } from "./program/flags.ts";
+import { kubeconfigFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { load, type Loaded } from "./input/loading.ts";
-import { listing, outputForm, printJson, say } from "./output/problems.ts";
-import { errorText } from "./output/errors.ts";
-import { schemaPaths, schemasIn } from "./input/schemas.ts";
-import type { Command } from "./program/command.ts";
+import { listing, printJson, say } from "./output/problems.ts";
+import { schemasIn } from "./input/schemas.ts";
+import { defineCommand, type FlagValues } from "./program/command.ts";
 
-const usage = `Usage: haptic diff OLD NEW [-f PATH…] [flags]           what the files of NEW change against those of OLD
-       haptic diff --cluster -f PATH… [flags]           what an edit would change in a cluster
-       haptic diff --state FILE|--agent URL -f PATH…    what would change in a pod
-
-Says for each version of HAProxy whether a change is taken at run time or by a reload, by which operations, and of each
-reload why it is needed, which object and field it comes from, and what would avoid it. Nothing is changed.
-
-  OLD, NEW                a file or folder: what differs between the sides, be it the configuration or resources
-  -f, --file PATH         files that both sides have; with --cluster, --state and --agent: the new configuration and its
-                          libraries, with --state and --agent the resources, too. Repeatable
-      --cluster           resources are those of the cluster, and libraries that no file has. Before: the configuration as
-                          it is there
-      --kubeconfig FILE   default: KUBECONFIG, the pod's service account, ~/.kube/config
-      --namespace NAME    of the configuration in the cluster              (its file's; the connection's)
-      --crd-name NAME     the configuration in the cluster                 (its file's)
-      --state FILE        before: a pod, as \`haptic agent state --plan\` prints it; - = standard input
-      --agent URL         before: a pod, asked at https://ADDRESS:5555 with a controller's certificate, or at http://… with
-                          DATAPLANE_USERNAME and DATAPLANE_PASSWORD
-      --agent-tls-dir DIR tls.crt, tls.key, ca.crt towards the agent       (/etc/haptic/controller-tls/..data)
-      --agent-tls-name NAME  DNS name in the agent's certificate           (haptic-agent.NAMESPACE.svc)
-      --haproxy-version VERSION  3.0, 3.2 or 3.4; repeatable               (all three; a pod's own)
-      --schema-dir PATH   schemas of resources, as for \`haptic render\`. Repeatable (HAPTIC_SCHEMA_DIR)
-  -o, --output text|json  how it is told                                   (text)
-      --json              the same as -o json
-
-Exit codes: 0 = nothing changes, 1 = something does, 2 = there is no answer: the command line, a file, a template, the cluster
-or the pod is at fault.
-`;
-
-const flagTypes = {
-  file: { type: "string", short: "f", multiple: true },
-  cluster: { type: "boolean" },
-  kubeconfig: { type: "string" },
-  namespace: { type: "string" },
-  "crd-name": { type: "string" },
-  state: { type: "string" },
-  agent: { type: "string" },
-  "agent-tls-dir": { type: "string" },
-  "agent-tls-name": { type: "string" },
-  "haproxy-version": { type: "string", multiple: true },
-  "schema-dir": { type: "string", multiple: true },
-  output: { type: "string", short: "o" },
-  json: { type: "boolean" },
+const flagSpecs = {
+  file: {
+    value: "path",
+    short: "f",
+    multiple: true,
+    help: "Files common to both sides; with --cluster, --state or --agent, the new files",
+  },
+  cluster: { help: "Compare with the cluster's configuration, using its resources and libraries" },
+  kubeconfig: kubeconfigFlag,
+  namespace: {
+    value: "name",
+    help: "Namespace of the cluster's configuration (default: from the file, else the current namespace)",
+  },
+  "crd-name": { value: "name", help: "Name of the cluster's configuration (default: from the file)" },
+  state: { value: "file", help: "Compare with the output of `haptic agent state --plan`; - reads standard input" },
+  agent: {
+    value: "url",
+    help: "Compare with a pod: https://ADDRESS:5555, or http:// with DATAPLANE_USERNAME and DATAPLANE_PASSWORD",
+  },
+  "agent-tls-dir": {
+    value: "dir",
+    help: "Directory with tls.crt, tls.key and ca.crt (default: /etc/haptic/controller-tls/..data)",
+  },
+  "agent-tls-name": {
+    value: "name",
+    help: "DNS name in the agent's certificate (default: haptic-agent.NAMESPACE.svc)",
+  },
+  "haproxy-version": {
+    value: "version",
+    multiple: true,
+    help: "3.0, 3.2 or 3.4 (default: all three, or the pod's version)",
+  },
+  "schema-dir": schemaDirFlag,
+  output: outputFlag,
+  json: { help: "Same as -o json" },
 } as const;
 
 const VERSIONS = ["3.4", "3.2", "3.0"];
 
-type Flags = ReturnType<typeof readWords<typeof flagTypes>>["values"];
+type Flags = FlagValues<typeof flagSpecs>;
 
 interface Sides {
   readonly before: Side | PodSide;
@@ -80,27 +71,24 @@ function loaded(
 }
 
 async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
-  const common = flags.file ?? [];
+  const common = flags.file;
   const pod = await podOf(flags);
-  const folders = schemaPaths(flags["schema-dir"]);
+  const folders = flags["schema-dir"];
   const typed = folders.length === 0 ? undefined : schemasIn(folders);
   if (typed !== undefined && typed.problems.length > 0) throw new SideProblems(typed.problems);
-  if (flags.cluster === true || pod !== undefined) {
+  if (flags.cluster || pod !== undefined) {
     if (words.length > 0)
       throw new UsageError(
         `${words.join(" ")}: OLD and NEW do not go with --cluster, --state and --agent`,
         "give the new files with -f",
       );
-    if (flags.cluster === true) return clusterSides(flags, common, pod);
+    if (flags.cluster) return clusterSides(flags, common, pod);
     if (common.length === 0) throw new UsageError("give the new configuration and resources with -f, or --cluster");
     return { before: pod!, after: fileSide(common.join(", "), loaded(common, []), typed?.schemas) };
   }
-  const [old, now, ...more] = words;
-  if (old === undefined || now === undefined || more.length > 0)
-    throw new UsageError(
-      words.length > 2 ? `${more.join(" ")}: there are two sides only` : "give two sides, OLD and NEW",
-      "`haptic help diff` shows how; files of both sides go with -f",
-    );
+  const [old, now] = words;
+  if (old === undefined || now === undefined)
+    throw new UsageError("give two sides, OLD and NEW", "`haptic help diff` shows how; files of both sides go with -f");
   return {
     before: fileSide(old, loaded([old], common), typed?.schemas),
     after: fileSide(now, loaded([now], common), typed?.schemas),
@@ -182,11 +170,11 @@ function optionsOf(before: Side | PodSide, version: string): DiffOptions {
 function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
   const wanted = flags["haproxy-version"];
   const own = "state" in before && before.state.haproxyVersion !== "" ? [before.state.haproxyVersion] : VERSIONS;
-  for (const version of wanted ?? []) {
+  for (const version of wanted) {
     if (!/^3\.(0|2|4)(\.\d+)?$/.test(version))
       throw new UsageError(`--haproxy-version: ${JSON.stringify(version)} is none of ${VERSIONS.join(", ")}`);
   }
-  return wanted ?? own;
+  return wanted.length > 0 ? wanted : own;
 }
 
 /** As the controller would see it: a worker that is behind what its pod was given is reloaded in any case. */
@@ -224,21 +212,25 @@ async function compare(flags: Flags, words: readonly string[], json: boolean): P
   return changes ? 1 : 0;
 }
 
-export const command: Command = {
-  summary: "what a change would ask of HAProxy: at run time, or a reload and why",
-  usage,
-  async run(argv) {
-    let json = argv.includes("--json");
+export const command = defineCommand({
+  description:
+    "Show, per HAProxy version, whether a change applies at runtime or needs a reload. Lists the runtime operations, the cause of each reload and how to avoid it. Changes nothing.",
+  args: [
+    { name: "[old]", help: "File or directory before the change" },
+    { name: "[new]", help: "File or directory after the change" },
+  ],
+  errorExitCode: 2,
+  flags: flagSpecs,
+  epilog: `Exit codes: 0 no changes; 1 changes; 2 error.`,
+  async run(flags, args) {
+    const json = flags.json || flags.output === "json";
     try {
-      const { values: flags, words } = readWords("diff", argv, flagTypes);
-      json ||= outputForm(flags.output) === "json";
-      return await compare(flags, words, json);
+      return await compare(flags, args, json);
     } catch (error) {
-      const problems = error instanceof SideProblems ? error.problems : undefined;
-      if (problems === undefined) process.stderr.write(errorText(error));
-      else if (json) printJson({ ok: false, problems });
-      else process.stderr.write(listing(problems));
+      if (!(error instanceof SideProblems)) throw error;
+      if (json) printJson({ ok: false, problems: error.problems });
+      else process.stderr.write(listing(error.problems));
       return 2;
     }
   },
-};
+});

@@ -22,51 +22,32 @@ import {
 } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
 import { explained, type ExplainedFile, explainedText } from "./output/explain-lines.ts";
-import { readFlags } from "./program/flags.ts";
+import { haproxyFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { load, type Loaded, PODS, podsWatch } from "./input/loading.ts";
-import { listing, ofTemplate, type OutputForm, outputForm, printJson, type ReportedProblem, say } from "./output/problems.ts";
+import { listing, ofTemplate, type OutputForm, printJson, type ReportedProblem, say } from "./output/problems.ts";
 import { fillStores } from "./input/resources.ts";
-import { schemaPaths, schemasIn } from "./input/schemas.ts";
-import type { Command } from "./program/command.ts";
+import { schemasIn } from "./input/schemas.ts";
+import { defineCommand } from "./program/command.ts";
 
-const usage = `Usage: haptic render -f FILE [-f FILE…] [--resources PATH…] [flags]
-
-Renders a HAProxyTemplateConfig (and the HAProxyTemplateLibrary objects it refers to) over objects of files, as the
-controller renders it over a cluster's.
-
-  -f, --file PATH         YAML: the configuration and its libraries, several documents a file or several files; other
-                          objects in them are resources. A folder stands for its *.yaml, *.yml and *.json
-      --resources PATH    more objects that templates see: a file or a folder. Repeatable
-      --schema-dir PATH   schemas of resources: CustomResourceDefinitions, OpenAPI v3 documents, single schemas, in a file or
-                          a folder (and below); fields of these resources are checked then. Repeatable (HAPTIC_SCHEMA_DIR)
-      --namespace NAME    of objects that name none (the configuration's; default)
-      --snippet NAME      render this snippet alone, in the place of haproxy.cfg
-      --output-dir DIR    write all files there, by their paths; without it they are printed
-      --haproxy PATH|VERSION  whose abilities templates see and which --check asks (HAPTIC_HAPROXY, PATH, the cache folder)
-      --check             let haproxy -c judge the result; without an HAProxy on this machine a note says so
-      --profile           how often and how long each template ran, on standard error
-      --trace             each template's begin and end, on standard error
-      --explain-lines     before each line that is printed: the place of the template that made it, and the object it was
-                          made for
-  -o, --output text|json  how files, notes and errors are told (text)
-
-Exit codes: 0 = rendered (and accepted), 1 = something is wrong: the files, a template, one object, or HAProxy refuses;
-2 = the command line is wrong.
-`;
-
-const flagTypes = {
-  file: { type: "string", short: "f", multiple: true },
-  resources: { type: "string", multiple: true },
-  "schema-dir": { type: "string", multiple: true },
-  namespace: { type: "string" },
-  snippet: { type: "string" },
-  "output-dir": { type: "string" },
-  haproxy: { type: "string" },
-  check: { type: "boolean" },
-  profile: { type: "boolean" },
-  trace: { type: "boolean" },
-  "explain-lines": { type: "boolean" },
-  output: { type: "string", short: "o" },
+const flagSpecs = {
+  file: {
+    value: "path",
+    short: "f",
+    multiple: true,
+    required: true,
+    help: "File or directory with the configuration, libraries and resources",
+  },
+  resources: { value: "path", multiple: true, help: "File or directory with more resources" },
+  "schema-dir": schemaDirFlag,
+  namespace: { value: "name", help: "Namespace for objects without one (default: the configuration's namespace)" },
+  snippet: { value: "name", help: "Render only this snippet instead of haproxy.cfg" },
+  "output-dir": { value: "dir", help: "Write the files to this directory instead of printing them" },
+  haproxy: haproxyFlag,
+  check: { help: "Validate the result with haproxy -c; skipped with a note if HAProxy is not installed" },
+  profile: { help: "Print call counts and timings per template to standard error" },
+  trace: { help: "Print the start and end of each template to standard error" },
+  "explain-lines": { help: "Prefix each line with its template location and source object" },
+  output: outputFlag,
 } as const;
 
 /** Rows of a profile that are printed. */
@@ -242,32 +223,28 @@ function tell(report: Report): number {
   return ok ? 0 : 1;
 }
 
-export const command: Command = {
-  summary: "render a configuration from files, without a cluster",
-  usage,
-  async run(argv) {
-    const flags = readFlags("render", argv, flagTypes);
-    const form = outputForm(flags.output);
-    const paths = flags.file ?? [];
-    if (paths.length === 0)
-      throw new UsageError("give the configuration with -f FILE", "`haptic help render` shows how");
+export const command = defineCommand({
+  description: "Render a HAProxyTemplateConfig and its libraries with resources from files.",
+  flags: flagSpecs,
+  epilog: `Exit codes: 0 success; 1 invalid file, template or object, or rejected by HAProxy; 2 usage error.`,
+  async run(flags) {
+    const form = flags.output;
+    const paths = flags.file;
     const fail = (problems: readonly ReportedProblem[]): number => {
       if (form === "json") printJson({ ok: false, problems });
       else process.stderr.write(listing(problems));
       return 1;
     };
-    const loaded = load(paths, flags.resources ?? []);
+    const loaded = load(paths, flags.resources);
     if (!("config" in loaded)) return fail(loaded);
     const { config } = loaded;
     const { spec, sources } = flags.snippet === undefined ? loaded : onlySnippet(loaded, flags.snippet);
-    const haproxy = flags.check === true || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy) : undefined;
+    const haproxy = flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy) : undefined;
 
     // oxlint-disable-next-line haptic/no-ambient-time -- handed on: what is rendered does not depend on it
     const profile =
-      flags.profile === true || flags.trace === true
-        ? new Profile(() => performance.now(), flags.trace === true ? say : undefined)
-        : undefined;
-    const folders = schemaPaths(flags["schema-dir"]);
+      flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;
+    const folders = flags["schema-dir"];
     const typed = folders.length === 0 ? undefined : schemasIn(folders);
     if (typed !== undefined && typed.problems.length > 0) return fail(typed.problems);
     const options: RenderServiceOptions = {
@@ -292,12 +269,12 @@ export const command: Command = {
     const outcome = await service.render(context, new AbortController().signal);
     const files = [...(outcome.result?.plan.files.entries() ?? [])].map(([, file]) => file);
     const told =
-      flags["explain-lines"] === true && outcome.result !== undefined
+      flags["explain-lines"] && outcome.result !== undefined
         ? await explain(files, { ...options, spec: withoutProcessors(spec) }, context)
         : undefined;
     const directory = flags["output-dir"];
     if (directory !== undefined) write(files, directory);
-    const checked = flags.check === true && haproxy !== undefined && outcome.result !== undefined;
+    const checked = flags.check && haproxy !== undefined && outcome.result !== undefined;
     const verdict = checked ? await check(files, haproxy) : undefined;
     const single = flags.snippet !== undefined && files.length === 1;
     const { warnings } = loaded;
@@ -308,10 +285,10 @@ export const command: Command = {
       warnings,
       notes,
       verdict,
-      profile: flags.profile === true ? profile : undefined,
+      profile: flags.profile ? profile : undefined,
       directory,
       single,
       explained: told,
     });
   },
-};
+});

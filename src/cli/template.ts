@@ -12,47 +12,28 @@ import {
   type Schemas,
   type TemplateSource,
 } from "../templating/index.ts";
-import { readFlags } from "./program/flags.ts";
-import { schemaPaths, schemasIn } from "./input/schemas.ts";
-import {
-  listing,
-  ofFile,
-  ofTemplate,
-  type OutputForm,
-  outputForm,
-  printJson,
-  type ReportedProblem,
-} from "./output/problems.ts";
-import type { Command } from "./program/command.ts";
+import { outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { schemasIn } from "./input/schemas.ts";
+import { listing, ofFile, ofTemplate, type OutputForm, printJson, type ReportedProblem } from "./output/problems.ts";
+import { defineCommand } from "./program/command.ts";
 
-const usage = `Usage: haptic template -e EXPRESSION [flags]
-       haptic template -f FILE [-f FILE…] [flags]
-
-Evaluates the template language without a cluster: an expression, or a file whose output it prints.
-
-  -e, --expression EXPR   what would stand between {{ and }}
-  -f, --file FILE         a template; - reads standard input. The first is rendered, the others are there for render,
-                          render_glob and import, by their paths from the first one's folder
-      --values FILE       YAML or JSON: each key of its map is a name in the template. Repeatable; later files win
-      --schema-dir PATH   schemas of resources, as \`haptic render\` takes them: a value that is an object with apiVersion and
-                          kind, or a list of such objects, has its fields checked then. Repeatable (HAPTIC_SCHEMA_DIR)
-      --check             only say what is wrong
-      --emit              print the JavaScript that the templates become
-  -o, --output text|json  how output and errors are told (text)
-
-Templates of a configuration see more (resources, pathResolver, …): \`haptic render --snippet NAME\` renders those.
-
-Exit codes: 0 = done, 1 = the template or the values are wrong, 2 = the command line is wrong.
-`;
-
-const flagTypes = {
-  expression: { type: "string", short: "e" },
-  file: { type: "string", short: "f", multiple: true },
-  values: { type: "string", multiple: true },
-  "schema-dir": { type: "string", multiple: true },
-  check: { type: "boolean" },
-  emit: { type: "boolean" },
-  output: { type: "string", short: "o" },
+const flagSpecs = {
+  expression: { value: "expression", short: "e", help: "Expression to evaluate, without {{ and }}" },
+  file: {
+    value: "file",
+    short: "f",
+    multiple: true,
+    help: "Template file, or - for standard input. The first is rendered; it can render or import the others by relative path",
+  },
+  values: {
+    value: "file",
+    multiple: true,
+    help: "YAML or JSON map of template variables; later files take precedence",
+  },
+  "schema-dir": schemaDirFlag,
+  check: { help: "Compile without rendering" },
+  emit: { help: "Print the generated JavaScript" },
+  output: outputFlag,
 } as const;
 
 /** Templates cannot call a value by another name than this. */
@@ -158,46 +139,47 @@ function render(set: CompiledSet, { sources, values }: Input): string {
   return out;
 }
 
-export const command: Command = {
-  summary: "evaluate an expression or a file of the template language",
-  usage,
-  run(argv) {
-    const flags = readFlags("template", argv, flagTypes);
-    const form = outputForm(flags.output);
-    const files = flags.file ?? [];
+export const command = defineCommand({
+  description:
+    "Evaluate a template expression (-e) or file (-f). For templates that use resources, pathResolver or other globals of a configuration, use `haptic render --snippet`.",
+  flags: flagSpecs,
+  epilog: `Exit codes: 0 success; 1 invalid template or values; 2 usage error.`,
+  run(flags) {
+    const form = flags.output;
+    const files = flags.file;
     if ((flags.expression === undefined) === (files.length === 0))
       throw new UsageError("give either -e EXPRESSION or -f FILE", "`haptic help template` shows both");
     const problems: ReportedProblem[] = [];
-    const values = valuesOf(flags.values ?? [], problems);
-    const typed = schemasIn(schemaPaths(flags["schema-dir"]));
+    const values = valuesOf(flags.values, problems);
+    const typed = schemasIn(flags["schema-dir"]);
     problems.push(...typed.problems);
     const input: Input = {
       sources: sourcesOf(flags.expression, files, problems),
       values,
       types: typesOf(values, typed.schemas),
     };
-    if (problems.length > 0) return Promise.resolve(report(form, problems));
+    if (problems.length > 0) return report(form, problems);
     const set = compile(input);
-    if (set.problems.length > 0) return Promise.resolve(report(form, set.problems.map(ofTemplate)));
-    if (flags.emit === true) {
+    if (set.problems.length > 0) return report(form, set.problems.map(ofTemplate));
+    if (flags.emit) {
       const units = set.emitted();
       if (form === "json") printJson({ ok: true, emitted: units });
       else for (const { key, text } of units) process.stdout.write(`// ${key}\n${text}`);
-      return Promise.resolve(0);
+      return 0;
     }
-    if (flags.check === true) {
+    if (flags.check) {
       if (form === "json") printJson({ ok: true });
-      return Promise.resolve(0);
+      return 0;
     }
     try {
       const output = render(set, input);
       if (form === "json") printJson({ ok: true, output });
       // An expression has no line end of its own; a file's output is what it is.
       else process.stdout.write(flags.expression === undefined || output.endsWith("\n") ? output : `${output}\n`);
-      return Promise.resolve(0);
+      return 0;
     } catch (error) {
       if (!(error instanceof TemplateError)) throw error;
-      return Promise.resolve(report(form, [ofTemplate(error.problem)]));
+      return report(form, [ofTemplate(error.problem)]);
     }
   },
-};
+});

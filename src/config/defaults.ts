@@ -1,5 +1,5 @@
 /** Values that hold where a specification is silent (CRD reference). */
-import { parseDuration } from "./durations.ts";
+import { parseDuration } from "../durations.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /** `dataplane` with every field set. Durations as text, as templates see them. */

@@ -17,7 +17,7 @@ export {
   leaseNameOf,
   logLevelOf,
 } from "./defaults.ts";
-export { parseDuration } from "./durations.ts";
+export { parseDuration } from "../durations.ts";
 export { type LoadedFiles, type LoadedObject, loadFiles, parseObjects } from "./files.ts";
 export { loadSchemaFiles, type SchemaFiles } from "./schemas.ts";
 export {

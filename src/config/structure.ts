@@ -4,7 +4,7 @@ import { JsonPathError } from "../errors.ts";
 import { type JsonPath, parseFieldSelector, parseJsonPath, trims } from "../stores/index.ts";
 import type { Assembled } from "./assemble.ts";
 import { DATAPLANE_DURATIONS, dataplaneOf, LEADER_ELECTION_DEFAULTS } from "./defaults.ts";
-import { parseDuration } from "./durations.ts";
+import { parseDuration } from "../durations.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { MAIN_TEMPLATE, NAME_PREFIX } from "./sources.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, TemplateSnippet, WatchedResource } from "./types.ts";

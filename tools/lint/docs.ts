@@ -1,9 +1,12 @@
 /** Checks that the pages and the code say the same: error codes, links, commands. `npm run docs:check`. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { commands } from "../../src/cli/program/commands.ts";
+import { buildProgram } from "../../src/cli/program/program.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const program = await buildProgram(commands);
 const problems: string[] = [];
 
 /** Every code has exactly one row, every row a code. */
@@ -61,17 +64,18 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   const code = [...text.matchAll(/^```[a-z]*\n([\s\S]*?)^```/gm), ...text.matchAll(/`([^`\n]+)`/g)].map(
     ([, body]) => body!,
   );
-  const main = read("src/main.ts");
   for (const [, command, flags] of code
     .join("\n")
     .matchAll(/(?:^|[\s/])(?:haptic|bin\/haptic\.mjs) ([a-z][a-z-]*)([^\n|;&#]*)/gm)) {
-    if (command !== "help" && !main.includes(`import("./cli/${command}.ts")`)) {
+    if (command === "help") continue;
+    const found = program.commands.find((each) => each.name() === command);
+    if (found === undefined) {
       problems.push(`${page}: there is no command \`haptic ${command}\``);
       continue;
     }
-    const source = command === "help" ? "" : read(`src/cli/${command}.ts`);
+    const known = new Set([found, ...found.commands].flatMap(({ options }) => options.map(({ long }) => long)));
     for (const [, flag] of flags!.matchAll(/--([a-z][a-z-]*)/g)) {
-      if (!source.includes(`--${flag}`) && flag !== "help")
+      if (!known.has(`--${flag}`) && flag !== "help")
         problems.push(`${page}: \`haptic ${command}\` has no flag --${flag}`);
     }
   }

@@ -3,11 +3,6 @@ import { loadSchemaFiles } from "../../config/index.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
 import { ofConfig, type ReportedProblem } from "../output/problems.ts";
 
-/** What the flags name, or HAPTIC_SCHEMA_DIR. */
-export function schemaPaths(flags: readonly string[] | undefined): readonly string[] {
-  return flags ?? [process.env["HAPTIC_SCHEMA_DIR"] ?? ""].filter((path) => path !== "");
-}
-
 /** Schemas of resources from files; what holds none is told as a note. */
 export function schemasIn(paths: readonly string[]): {
   readonly schemas: Schemas;

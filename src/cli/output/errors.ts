@@ -1,9 +1,32 @@
-/** How an error that ended a command is told. */
+/** Reports the error that ended a command. */
 import { HapticError } from "../../errors.ts";
 
-/** One line for an error of ours (with its hint); the stack only for what nobody foresaw. */
-export function errorText(error: unknown): string {
+/** Only unexpected errors get a stack trace. System errors already name the path and the cause. */
+function formatError(error: unknown): string {
   if (error instanceof HapticError)
-    return `haptic: ${error.message} (${error.code})\n${error.hint === undefined ? "" : `  ${error.hint}\n`}`;
-  return `haptic: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`;
+    return `${error.message} (${error.code})${error.hint === undefined ? "" : `\n  ${error.hint}`}`;
+  if (!(error instanceof Error)) return String(error);
+  return "syscall" in error ? error.message : (error.stack ?? error.message);
+}
+
+/** With `json`, standard output also gets the error, so that it always holds one JSON object. */
+export function reportError(error: unknown, json: boolean): void {
+  const text = formatError(error);
+  process.stderr.write(`haptic: ${text}\n`);
+  if (!json) return;
+  const { code = "UNKNOWN", message = text, hint } = error as Partial<HapticError>;
+  process.stdout.write(`${JSON.stringify({ ok: false, problems: [{ code, message, hint, text }] }, null, 2)}\n`);
+}
+
+/** A closed pipe (`| head`) discards the remaining output and keeps the exit code. Other write errors are fatal. */
+export function handleOutputErrors(): void {
+  process.stderr.on("error", () => undefined);
+  process.stdout.on("error", (error: NodeJS.ErrnoException) => {
+    if (error.code !== "EPIPE") {
+      process.stderr.write(`haptic: cannot write to standard output: ${error.message}\n`);
+      process.exit(1);
+    }
+    // Long-running commands handle SIGTERM: shut them down cleanly.
+    process.emit("SIGTERM", "SIGTERM");
+  });
 }

@@ -1,15 +1,8 @@
 /** How commands for authors tell what is wrong: text for terminals, one JSON object for tools. */
 import { type ConfigProblem, formatProblem } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
 import type { TemplateProblem } from "../../templating/index.ts";
 
 export type OutputForm = "text" | "json";
-
-export function outputForm(given: string | undefined): OutputForm {
-  if (given === undefined || given === "text") return "text";
-  if (given === "json") return "json";
-  throw new UsageError(`-o: ${JSON.stringify(given)} is none of text, json`);
-}
 
 /** One problem as tools get it. `file` and `fileLine` are where to look; `text` is what a terminal shows. */
 export interface ReportedProblem {

@@ -458,7 +458,7 @@ test("half of HTTP Basic is an error at the start, on both sides, which names wh
     [["agent", "--no-tls", "--tls-client-name", "x"], both, /--no-tls excludes --tls-dir and --tls-client-name/],
     [["agent", "--tls-client-name", "x"], both, /with TLS nobody asks for them/],
     [["run", "--agent-no-tls"], {}, /--secret-name \(SECRET_NAME\) is missing/],
-    [["run", "--secret-name", "s"], {}, /with TLS nobody asks/],
+    [["run", "--secret-name", "s"], {}, /requires --agent-no-tls/],
     [["run", "--agent-no-tls", "--secret-name", "s", "--agent-tls-name", "x"], {}, /excludes --agent-tls-dir/],
   ] as const) {
     const said = haptic(args, env);

@@ -157,7 +157,7 @@ test("where there is no answer the exit code is 2: files, templates, the command
     [["--agent", "https://u:pw-secret@10.0.0.1", "-f", "config.yaml"], /does not belong into it/],
     [["--agent", "https://u:pw-secret@10.0.0.1/x", "-f", "config.yaml"], /does not belong into it/],
     [["--agent", "http://10.0.0.1", "--agent-tls-dir", ".", "-f", "config.yaml"], /belong to https/],
-    [["--bogus"], /lists its flags/],
+    [["--bogus"], /haptic diff --help/],
   ] as const) {
     const { code, err } = await folder.haptic(["diff", ...args]);
     assert.is(code, 2, args.join(" "));

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { byteCount, milliseconds, readFlags, wholeNumber } from "../../../src/cli/program/flags.ts";
+import { byteCount, milliseconds, integer } from "../../../src/cli/program/flags.ts";
 import { UsageError } from "../../../src/errors.ts";
 
 function usageErrorOf(act: () => unknown): string {
@@ -13,31 +13,11 @@ function usageErrorOf(act: () => unknown): string {
   return assert.unreachable("no error") as never;
 }
 
-test("a flag is read in both spellings", () => {
-  const options = { port: { type: "string" } } as const;
-  assert.is(readFlags("dev", ["--port", "1"], options).port, "1");
-  assert.is(readFlags("dev", ["--port=2"], options).port, "2");
-});
-
-test("an unknown flag is named in the error, with the help to look at", () => {
-  assert.match(
-    usageErrorOf(() => readFlags("dev", ["--prot", "1"], { port: { type: "string" } })),
-    "--prot",
-  );
-});
-
-test("a stray word is refused", () => {
-  assert.match(
-    usageErrorOf(() => readFlags("dev", ["stray"], {})),
-    "stray",
-  );
-});
-
 test("a whole number outside its range is refused by the flag's name", () => {
-  assert.is(wholeNumber("--pods", "2", { min: 1, max: 9 }), 2);
+  assert.is(integer(1, 9)("--pods", "2"), 2);
   for (const wrong of ["0", "10", "2.5", "", "two"]) {
     assert.match(
-      usageErrorOf(() => wholeNumber("--pods", wrong, { min: 1, max: 9 })),
+      usageErrorOf(() => integer(1, 9)("--pods", wrong)),
       "--pods",
     );
   }

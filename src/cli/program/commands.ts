@@ -1,0 +1,12 @@
+/** The command table. Commands load on demand, so the agent does not pay for the controller's modules. */
+import type { CommandTable } from "./command.ts";
+
+export const commands: CommandTable = {
+  run: { summary: "Run the controller", load: () => import("../run.ts") },
+  agent: { summary: "Run or query the HAProxy sidecar agent", load: () => import("../agent.ts") },
+  dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
+  render: { summary: "Render a configuration from files", load: () => import("../render.ts") },
+  diff: { summary: "Show whether a change needs a reload, and why", load: () => import("../diff.ts") },
+  template: { summary: "Evaluate a template expression or file", load: () => import("../template.ts") },
+  version: { summary: "Print the version", load: () => import("../version.ts") },
+};

@@ -1,0 +1,130 @@
+/** Builds the commander program from the command table and maps its outcome to an exit code. */
+import { Argument, CommanderError, Option, Command as Program } from "commander";
+import { UnknownCommandError, UsageError } from "../../errors.ts";
+import { reportError } from "../output/errors.ts";
+import type { Command, CommandTable, Flag, Flags, FlagValues } from "./command.ts";
+
+const USAGE_EXIT_CODE = 2;
+
+/** For example `haptic config view`. */
+export function commandPath(program: Program): string {
+  return program.parent === null ? program.name() : `${commandPath(program.parent)} ${program.name()}`;
+}
+
+function createOption(name: string, flag: Flag): Option {
+  const short = flag.short === undefined ? "" : `-${flag.short}, `;
+  const value = flag.value === undefined ? "" : ` <${flag.value}>`;
+  const option = new Option(`${short}--${name}${value}`, flag.multiple ? `${flag.help}; repeatable` : flag.help);
+  // --no-x is a switch of its own, not the negation of --x.
+  option.negate = false;
+  if (flag.choices !== undefined) option.choices(flag.choices);
+  if (flag.default !== undefined) option.default(flag.default, flag.default);
+  if (flag.env !== undefined) option.env(flag.env);
+  if (flag.required) option.makeOptionMandatory();
+  if (flag.multiple) {
+    const check = option.parseArg;
+    option.argParser((text, previous: string[] = []) => [...previous, check?.(text, "") ?? text]);
+  }
+  return option;
+}
+
+function readFlag(program: Program, option: Option, flag: Flag): unknown {
+  const key = option.attributeName();
+  const value = program.getOptionValue(key) as string | string[] | true | undefined;
+  if (flag.value === undefined) return value === true;
+  const source = program.getOptionValueSource(key);
+  const parse = (text: string): unknown => {
+    const name = source === "env" ? flag.env! : option.long!;
+    if (source === "cli" && program.options.some(({ long }) => long === text))
+      throw new UsageError(`${name} requires a value, but is followed by ${text}`);
+    return flag.parse === undefined ? text : flag.parse(name, text);
+  };
+  if (flag.multiple) return ((value ?? []) as string[]).filter((text) => source !== "env" || text !== "").map(parse);
+  return value === undefined ? undefined : parse(value as string);
+}
+
+function configure(program: Program, command: Command, onExit: BuildOptions["onExit"]): void {
+  program.description(command.description);
+  for (const { name, help, choices } of command.args ?? []) {
+    const argument = new Argument(name, help);
+    program.addArgument(choices === undefined ? argument : argument.choices(choices));
+  }
+  const options = Object.entries(command.flags).map(([name, flag]) => ({
+    name,
+    flag,
+    option: createOption(name, flag),
+  }));
+  for (const { option } of options) program.addOption(option);
+  if (command.epilog !== undefined) program.addHelpText("after", `\n${command.epilog}`);
+  program.action(async () => {
+    const flags = Object.fromEntries(options.map(({ name, flag, option }) => [name, readFlag(program, option, flag)]));
+    try {
+      const code = await command.run(flags as FlagValues<Flags>, program.args);
+      onExit?.(code);
+    } catch (error) {
+      if (error instanceof UsageError) throw error;
+      reportError(error, "output" in flags && (flags["output"] === "json" || flags["json"] === true));
+      onExit?.(command.errorExitCode ?? 1);
+    }
+  });
+}
+
+function throwAsUsageError(program: Program): Program {
+  return program.exitOverride((error) => {
+    if (error.code.startsWith("commander.help")) throw error;
+    const message = error.message.replace(/^error: /, "").replace("\n", " ");
+    const hint = `Run \`${commandPath(program)} --help\` for usage.`;
+    throw error.code === "commander.unknownCommand"
+      ? new UnknownCommandError(message, hint)
+      : new UsageError(message, hint);
+  });
+}
+
+interface BuildOptions {
+  /** Load only the command that these arguments select. Default: load all. */
+  readonly argv?: readonly string[] | undefined;
+  readonly onExit?: ((code: number) => void) | undefined;
+}
+
+async function addCommands(parent: Program, table: CommandTable, { argv, onExit }: BuildOptions): Promise<void> {
+  parent.helpCommand("help [command]", "Show help for a command");
+  const selected = argv?.[0] === "help" ? argv.slice(1) : argv;
+  for (const [name, entry] of Object.entries(table)) {
+    const program = throwAsUsageError(parent.command(name).summary(entry.summary));
+    if (selected !== undefined && selected[0] !== name) continue;
+    if ("load" in entry) configure(program, (await entry.load()).command, onExit);
+    else await addCommands(program.description(entry.summary), entry.commands, { argv: selected?.slice(1), onExit });
+  }
+}
+
+export async function buildProgram(table: CommandTable, options: BuildOptions = {}): Promise<Program> {
+  const program = throwAsUsageError(new Program("haptic"))
+    .description("Template-driven HAProxy ingress and gateway controller for Kubernetes")
+    .helpOption("-h, --help", "Show help")
+    .configureHelp({ subcommandTerm: (command) => command.name(), ...(!process.stdout.isTTY && { helpWidth: 120 }) })
+    .configureOutput({ outputError: () => undefined });
+  await addCommands(program, table, options);
+  return program;
+}
+
+/** Expands the shorthands for `version` and `help`. */
+function normalize(table: CommandTable, [first = "help", ...rest]: readonly string[]): readonly string[] {
+  if (first === "--version" || first === "-v") return ["version", ...rest];
+  if (!["help", "--help", "-h"].includes(first)) return [first, ...rest];
+  if (rest[0] === undefined || rest[0] === "help") return ["--help"];
+  return Object.hasOwn(table, rest[0]) ? [...rest, "--help"] : rest;
+}
+
+export async function runProgram(table: CommandTable, args: readonly string[]): Promise<number> {
+  const argv = normalize(table, args);
+  let exitCode = 0;
+  try {
+    const program = await buildProgram(table, { argv, onExit: (code) => (exitCode = code) });
+    await program.parseAsync(argv, { from: "user" });
+    return exitCode;
+  } catch (error) {
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : USAGE_EXIT_CODE;
+    reportError(error, false);
+    return error instanceof UnknownCommandError || error instanceof UsageError ? USAGE_EXIT_CODE : 1;
+  }
+}
