@@ -1,5 +1,5 @@
 /** Public shapes of the render service. */
-import type { AliasView, KubeObject, StoreSnapshot } from "../stores/types.ts";
+import type { AliasView, EntryChange, KubeObject, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow } from "../templating/index.ts";
 import type { HttpAuth } from "./globals/http.ts";
@@ -90,6 +90,48 @@ export interface CallNotice {
   readonly template: string;
   /** `http.Fetch https://…: recorded, not carried out yet`. */
   readonly message: string;
+}
+
+/** The merged `statusPatch` calls for one object. */
+export interface StatusPatch {
+  readonly object: ObjectReference;
+  /** Content below `.status`, by outcome. */
+  readonly variants: Readonly<Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>>>;
+  /** The third argument of `statusPatch`: which list entries this controller owns. */
+  readonly ownership?: Readonly<Record<string, unknown>>;
+}
+
+/** One document of a `k8sResources` template. */
+export interface RenderedResource {
+  /** The key in `spec.k8sResources`. */
+  readonly template: string;
+  readonly object: KubeObject;
+  readonly createOnlyFields: readonly string[];
+}
+
+/** A read of content outside the stores. */
+export interface ExternalRead {
+  /** The key in `RenderContext.external`. */
+  readonly source: string;
+  readonly key: string;
+  readonly request: unknown;
+}
+
+/** An immutable table of effects. Keys are opaque and stable across renders and configurations. */
+export interface EffectTable<T> {
+  readonly size: number;
+  get(key: string): T | undefined;
+  values(): readonly T[];
+  /** Entries whose content differs from `other`; all entries when it is undefined. O(difference). */
+  changesSince(other: EffectTable<T> | undefined): readonly EntryChange<T>[];
+}
+
+/** Everything a render produces besides its plan. */
+export interface RenderEffects {
+  readonly events: EffectTable<TemplateEvent>;
+  readonly statusPatches: EffectTable<StatusPatch>;
+  readonly resources: EffectTable<RenderedResource>;
+  readonly externalReads: EffectTable<ExternalRead>;
 }
 
 export interface RenderResult {

@@ -1,5 +1,6 @@
 /** Stores: trimmed, indexed copies of watched objects with immutable snapshots. A pure library. */
-export type { AliasView, KubeObject, StoreChange, StoreOptions, StoreSnapshot } from "./types.ts";
+export { type EntryChange, OrderedTree } from "./ordered-tree.ts";
+export type * from "./types.ts";
 export {
   allValues,
   firstValue,
@@ -11,6 +12,6 @@ export {
 } from "./json-path.ts";
 export { parseFieldSelector, type FieldSelector } from "./field-selector.ts";
 export { deepFreeze, sameContent, sameJson } from "./content.ts";
-export { CHANGE_LOG_LIMIT, ObjectStore, objectId } from "./object-store.ts";
-export { createStoreSet, type StoreSet } from "./store-set.ts";
+export { ObjectStore, objectId } from "./object-store.ts";
+export { changesBetween, createStoreSet, type StoreSet } from "./store-set.ts";
 export { storeKey, streamKey, type Shared, type StreamIdentity } from "./sharing.ts";

@@ -1,13 +1,9 @@
 /** The full store of one watched resource: trimmed, indexed, frozen objects in immutable versions. */
-import { ChangeLog } from "./change-log.ts";
 import { deepFreeze, sameContent } from "./content.ts";
 import { parseFieldSelector, scalarText, type FieldSelector } from "./field-selector.ts";
 import { firstValue, parseJsonPath, withoutPath, type JsonPath } from "./json-path.ts";
 import { OrderedTree, type TreeVersion } from "./ordered-tree.ts";
-import type { KubeObject, StoreChange, StoreOptions } from "./types.ts";
-
-/** How many changes `changesSince` reaches back, at least. */
-export const CHANGE_LOG_LIMIT = 32_768;
+import type { KubeObject, ObjectLoader, OverlayEntry, StoreChange, StoreOptions } from "./types.ts";
 
 /** `namespace/name`; `/name` for a cluster-scoped object. */
 export function objectId(object: {
@@ -67,21 +63,42 @@ export class StoreVersion {
     return place === undefined ? undefined : this.#ordered.get(place);
   }
 
-  /** Objects that differ from `older`; undefined when that is not known (another store, or too long ago). */
-  changesSince(older: StoreVersion): Omit<StoreChange, "alias">[] | undefined {
-    if (older === this) return [];
-    if (older.#store !== this.#store) return undefined;
-    const logged = this.#store.log.between(older.revision, this.revision);
-    if (logged === undefined) return undefined;
-    const changes: Omit<StoreChange, "alias">[] = [];
-    for (const change of logged.values()) {
-      // An object may have come and gone, or be what it was again.
-      if (change.before === undefined && change.after === undefined) continue;
-      const before = older.get(change.id);
-      const after = this.get(change.id);
-      if (before === undefined || after === undefined || !sameContent(before, after)) changes.push(change);
+  get loader(): ObjectLoader | undefined {
+    return this.#store.loader;
+  }
+
+  /** Objects that differ from `other`. Costs O(difference) when both versions descend from the same store. */
+  changesSince(other: StoreVersion | undefined): Omit<StoreChange, "alias">[] {
+    if (other === this) return [];
+    const changes = new Map<string, Omit<StoreChange, "alias">>();
+    for (const { before, after } of this.#ordered.differences(other && other.#ordered)) {
+      if (before !== undefined && after !== undefined && sameContent(before, after)) continue;
+      const id = objectId((after ?? before)!);
+      // An object whose index key changed differs in two places.
+      const moved = changes.get(id);
+      changes.set(id, {
+        id,
+        before: before === undefined ? moved?.before : (other!.#store.keysOf(before) as string[]),
+        after: after === undefined ? moved?.after : (this.#store.keysOf(after) as string[]),
+      });
     }
-    return changes;
+    return [...changes.values()];
+  }
+
+  /** A version with these objects replaced, added or removed. The store is not changed. */
+  overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): StoreVersion {
+    const ordered = new OrderedTree(this.#ordered);
+    const places = new OrderedTree(this.#places);
+    for (const { id, object, stored } of entries) {
+      const oldPlace = places.get(id);
+      const kept = object === undefined || stored === true ? object : this.#store.admit(object);
+      const keys = kept && this.#store.keysOf(kept);
+      const place = keys?.every((key) => key !== undefined) === true ? placeOf(keys as string[], kept!) : undefined;
+      if (oldPlace !== undefined && oldPlace !== place) ordered.delete(oldPlace);
+      if (place !== undefined) ordered.set(place, deepFreeze(kept!));
+      places.put(id, place);
+    }
+    return new StoreVersion(this.#store, this.revision, ordered.version(), places.version());
   }
 }
 
@@ -92,8 +109,8 @@ export class StoreVersion {
 export class ObjectStore {
   readonly apiVersion: string;
   readonly indexBy: readonly string[];
-  /** For StoreVersion only. */
-  readonly log: ChangeLog;
+  /** Set on an on-demand store, which holds stubs instead of whole objects. */
+  loader: ObjectLoader | undefined;
   readonly #index: readonly JsonPath[];
   readonly #ignored: readonly JsonPath[];
   readonly #selector: FieldSelector;
@@ -103,15 +120,14 @@ export class ObjectStore {
   readonly #places = new OrderedTree<string>();
   readonly #unindexed = new Map<string, string>();
   #version: StoreVersion | undefined;
-  #handedOut = false;
+  #revision = 0;
   /** Ids seen since beginReplace(). */
   #seen: Set<string> | undefined;
 
   /** Throws JsonPathError for an expression that is not of the supported form. */
-  constructor(options: Omit<StoreOptions, "alias">, apiVersion: string, logLimit = CHANGE_LOG_LIMIT) {
+  constructor(options: Omit<StoreOptions, "alias">, apiVersion: string) {
     this.apiVersion = apiVersion;
     this.indexBy = options.indexBy;
-    this.log = new ChangeLog(logLimit);
     this.#index = options.indexBy.map(parseJsonPath);
     this.#ignored = options.ignoreFields.map(parseJsonPath);
     this.#selector = parseFieldSelector(options.fieldSelector);
@@ -123,7 +139,7 @@ export class ObjectStore {
 
   /** Grows by one with each effective change. */
   get revision(): number {
-    return this.log.revision;
+    return this.#revision;
   }
 
   /** Objects kept out because an indexed field has no value: id → the first such expression. */
@@ -133,7 +149,6 @@ export class ObjectStore {
 
   /** The present content for good. */
   version(): StoreVersion {
-    this.#handedOut = true;
     return (this.#version ??= new StoreVersion(this, this.revision, this.#ordered.version(), this.#places.version()));
   }
 
@@ -144,15 +159,14 @@ export class ObjectStore {
   upsert(object: KubeObject): boolean {
     const id = objectId(object);
     this.#seen?.add(id);
-    if (!this.#selector.matches(object)) {
+    const kept = this.admit(object);
+    if (kept === undefined) {
       this.#unindexed.delete(id);
       return this.#drop(id);
     }
-    let kept = object;
-    for (const path of this.#ignored) kept = withoutPath(kept, path);
     const old = this.#objects.get(id);
     if (old !== undefined && sameContent(old, kept)) return false;
-    const keys = this.#keysOf(kept);
+    const keys = this.keysOf(kept);
     const lacking = keys.indexOf(undefined);
     if (lacking >= 0) {
       this.#unindexed.set(id, this.#index[lacking]!.text);
@@ -161,7 +175,7 @@ export class ObjectStore {
     if (this.#unindexed.size > 0) this.#unindexed.delete(id);
     const after = keys as readonly string[];
     const place = placeOf(after, kept);
-    const before = old && (this.#keysOf(old) as readonly string[]);
+    const before = old && (this.keysOf(old) as readonly string[]);
     const oldPlace = old && placeOf(before!, old);
     if (oldPlace !== place) {
       if (oldPlace !== undefined) this.#ordered.delete(oldPlace);
@@ -169,7 +183,7 @@ export class ObjectStore {
     }
     this.#ordered.set(place, deepFreeze(kept));
     this.#objects.set(id, kept);
-    this.#changed(id, before, oldPlace === place ? before : after);
+    this.#changed();
     return true;
   }
 
@@ -203,26 +217,33 @@ export class ObjectStore {
     return changes;
   }
 
+  /** The object without its ignored fields; undefined when the field selector excludes it. */
+  admit(object: KubeObject): KubeObject | undefined {
+    if (!this.#selector.matches(object)) return undefined;
+    let kept = object;
+    for (const path of this.#ignored) kept = withoutPath(kept, path);
+    return kept;
+  }
+
   /** The index key; undefined in the place of a field that has no value. */
-  #keysOf(object: KubeObject): (string | undefined)[] {
+  keysOf(object: KubeObject): (string | undefined)[] {
     return this.#index.map((path) => scalarText(firstValue(path, object)));
   }
 
   #drop(id: string): boolean {
     const old = this.#objects.get(id);
     if (old === undefined) return false;
-    const keys = this.#keysOf(old) as readonly string[];
+    const keys = this.keysOf(old) as readonly string[];
     const place = placeOf(keys, old);
     this.#objects.delete(id);
     this.#ordered.delete(place);
     this.#places.delete(id);
-    this.#changed(id, keys, undefined);
+    this.#changed();
     return true;
   }
 
-  #changed(id: string, before: readonly string[] | undefined, after: readonly string[] | undefined): void {
+  #changed(): void {
     this.#version = undefined;
-    if (this.#handedOut) this.log.append({ id, before, after });
-    else this.log.skip();
+    this.#revision++;
   }
 }

@@ -25,18 +25,29 @@ interface Branch<V> {
 
 type Node<V> = Leaf<V> | Branch<V>;
 
-/** One immutable version. */
-export class TreeVersion<V> {
-  readonly #root: Node<V>;
-  readonly size: number;
+/** An entry that differs between two trees. */
+export interface EntryChange<V> {
+  readonly key: string;
+  readonly before: V | undefined;
+  readonly after: V | undefined;
+}
 
-  constructor(root: Node<V>, size: number) {
-    this.#root = root;
-    this.size = size;
+/** The read side of a tree. */
+export class TreeVersion<V> {
+  protected root: Node<V>;
+  protected count: number;
+
+  constructor(from?: TreeVersion<V>) {
+    this.root = from?.root ?? { leaf: true, owner: {}, keys: [], values: [] };
+    this.count = from?.count ?? 0;
+  }
+
+  get size(): number {
+    return this.count;
   }
 
   get(key: string): V | undefined {
-    let node = this.#root;
+    let node = this.root;
     while (!node.leaf) node = node.values[childOf(node.keys, key)]!;
     const at = lowerBound(node.keys, key);
     return node.keys[at] === key ? node.values[at] : undefined;
@@ -45,19 +56,59 @@ export class TreeVersion<V> {
   /** Every value in the order of the keys. */
   values(): V[] {
     const leaves: V[][] = [];
-    collectLeaves(this.#root, leaves);
-    let out: V[] = [];
-    // concat() of arrays is one copy of memory each; pushing 50,000 values takes four times as long.
-    for (let i = 0; i < leaves.length; i += MOST_ARGUMENTS) out = out.concat(...leaves.slice(i, i + MOST_ARGUMENTS));
+    collectLeaves(this.root, leaves);
+    return concatAll(leaves);
+  }
+
+  /** The first `limit` values whose key begins with `prefix`, in order. */
+  withPrefix(prefix: string, limit = Infinity): V[] {
+    const out: V[] = [];
+    collectPrefix(this.root, prefix, out, limit);
     return out;
   }
 
-  /** The values whose key begins with `prefix`, in order. */
-  withPrefix(prefix: string): V[] {
-    const out: V[] = [];
-    collectPrefix(this.#root, prefix, out);
-    return out;
+  /** Entries whose values are not identical to those of `other`, in key order. Nodes that both trees share are skipped. */
+  differences(other: TreeVersion<V> = new TreeVersion()): EntryChange<V>[] {
+    const [old, now] = unsharedLeaves(other.root, this.root).map((leaves) => ({
+      keys: concatAll(leaves.map((leaf) => leaf.keys)),
+      values: concatAll(leaves.map((leaf) => leaf.values)),
+    })) as [Leaf<V>, Leaf<V>];
+    const changes: EntryChange<V>[] = [];
+    for (let i = 0, j = 0; i < old.keys.length || j < now.keys.length;) {
+      const a = old.keys[i];
+      const b = now.keys[j];
+      const key = a === b || b === undefined || (a !== undefined && a < b) ? a! : b;
+      const before = a === key ? old.values[i++] : undefined;
+      const after = b === key ? now.values[j++] : undefined;
+      if (before !== after) changes.push({ key, before, after });
+    }
+    return changes;
   }
+}
+
+const heightOf = <V>(node: Node<V>): number => (node.leaf ? 0 : 1 + heightOf(node.values[0]!));
+
+/** Descends both trees level by level, dropping the nodes that they share. */
+function unsharedLeaves<V>(a: Node<V>, b: Node<V>): Leaf<V>[][] {
+  const children = (nodes: Node<V>[]): Node<V>[] => concatAll(nodes.map((node) => (node as Branch<V>).values));
+  const [heightA, heightB] = [heightOf(a), heightOf(b)];
+  let [left, right] = [[a], [b]];
+  for (let level = Math.max(heightA, heightB); ; level--) {
+    const inLeft = new Set(left);
+    const shared = new Set(right.filter((node) => inLeft.has(node)));
+    left = left.filter((node) => !shared.has(node));
+    right = right.filter((node) => !shared.has(node));
+    if (level === 0) return [left, right] as Leaf<V>[][];
+    if (heightA >= level) left = children(left);
+    if (heightB >= level) right = children(right);
+  }
+}
+
+function concatAll<T>(lists: readonly T[][]): T[] {
+  let out: T[] = [];
+  // concat() of arrays is one copy of memory each; pushing 50,000 values takes four times as long.
+  for (let i = 0; i < lists.length; i += MOST_ARGUMENTS) out = out.concat(...lists.slice(i, i + MOST_ARGUMENTS));
+  return out;
 }
 
 function collectLeaves<V>(node: Node<V>, out: V[][]): void {
@@ -66,16 +117,16 @@ function collectLeaves<V>(node: Node<V>, out: V[][]): void {
 }
 
 /** Returns false when a key beyond the prefix was seen, so that the caller stops. */
-function collectPrefix<V>(node: Node<V>, prefix: string, out: V[]): boolean {
+function collectPrefix<V>(node: Node<V>, prefix: string, out: V[], limit: number): boolean {
   if (node.leaf) {
     for (let i = lowerBound(node.keys, prefix); i < node.keys.length; i++) {
       if (!node.keys[i]!.startsWith(prefix)) return false;
-      out.push(node.values[i]!);
+      if (out.push(node.values[i]!) >= limit) return false;
     }
     return true;
   }
   for (let i = childOf(node.keys, prefix); i < node.values.length; i++) {
-    if (!collectPrefix(node.values[i]!, prefix, out)) return false;
+    if (!collectPrefix(node.values[i]!, prefix, out, limit)) return false;
   }
   return true;
 }
@@ -105,20 +156,19 @@ function childOf(keys: readonly string[], key: string): number {
 }
 
 /** The writable head of the versions. */
-export class OrderedTree<V> {
+export class OrderedTree<V> extends TreeVersion<V> {
   #owner: object = {};
-  #root: Node<V> = { leaf: true, owner: this.#owner, keys: [], values: [] };
-  #size = 0;
   #version: TreeVersion<V> | undefined;
 
-  get size(): number {
-    return this.#size;
+  /** Starts empty, or as an independent copy of `from`. O(1). */
+  constructor(from?: TreeVersion<V>) {
+    super(from instanceof OrderedTree ? (from as OrderedTree<V>).version() : from);
   }
 
   /** The present content for good; later writes are not seen in it. O(1). */
   version(): TreeVersion<V> {
     if (this.#version === undefined) {
-      this.#version = new TreeVersion(this.#root, this.#size);
+      this.#version = new TreeVersion(this);
       this.#owner = {};
     }
     return this.#version;
@@ -126,20 +176,26 @@ export class OrderedTree<V> {
 
   set(key: string, value: V): void {
     this.#version = undefined;
-    const root = this.#owned(this.#root);
+    const root = this.#owned(this.root);
     const right = this.#insert(root, key, value);
-    this.#root =
+    this.root =
       right === undefined
         ? root
         : { leaf: false, owner: this.#owner, keys: ["", right.keys[0]!], values: [root, right] };
   }
 
+  /** Sets the entry, or deletes it when `value` is undefined. */
+  put(key: string, value: V | undefined): void {
+    if (value !== undefined) this.set(key, value);
+    else if (this.get(key) !== undefined) this.delete(key);
+  }
+
   delete(key: string): boolean {
     this.#version = undefined;
-    let root = this.#owned(this.#root);
+    let root = this.#owned(this.root);
     const found = this.#remove(root, key);
     while (!root.leaf && root.values.length === 1) root = this.#owned(root.values[0]!);
-    this.#root = root;
+    this.root = root;
     return found;
   }
 
@@ -163,7 +219,7 @@ export class OrderedTree<V> {
       }
       node.keys.splice(at, 0, key);
       node.values.splice(at, 0, value);
-      this.#size++;
+      this.count++;
     } else {
       const at = childOf(node.keys, key);
       const child = this.#owned(node.values[at]!);
@@ -189,7 +245,7 @@ export class OrderedTree<V> {
       if (node.keys[at] !== key) return false;
       node.keys.splice(at, 1);
       node.values.splice(at, 1);
-      this.#size--;
+      this.count--;
       return true;
     }
     const at = childOf(node.keys, key);

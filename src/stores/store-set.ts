@@ -1,6 +1,6 @@
 /** All aliases of one configuration, read together. */
 import type { ObjectStore, StoreVersion } from "./object-store.ts";
-import type { AliasView, KubeObject, StoreChange, StoreSnapshot } from "./types.ts";
+import type { AliasView, KubeObject, ObjectLoader, OverlayEntry, StoreChange, StoreSnapshot } from "./types.ts";
 
 class View implements AliasView {
   readonly alias: string;
@@ -32,6 +32,26 @@ class View implements AliasView {
   get(id: string): KubeObject | undefined {
     return this.version.get(id);
   }
+
+  get loader(): ObjectLoader | undefined {
+    return this.version.loader;
+  }
+
+  changesSince(other: AliasView | undefined): StoreChange[] {
+    const { alias } = this;
+    return this.version.changesSince((other as View | undefined)?.version).map((change) => ({ alias, ...change }));
+  }
+
+  overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): View {
+    return new View(this.alias, this.apiVersion, this.version.overlay(entries));
+  }
+}
+
+/** Objects that differ between two views; a missing view counts as empty. */
+export function changesBetween(from: AliasView | undefined, to: AliasView | undefined): readonly StoreChange[] {
+  if (from === to) return [];
+  if (to !== undefined) return to.changesSince(from);
+  return from!.changesSince(undefined).map((change) => ({ ...change, before: change.after, after: undefined }));
 }
 
 class Snapshot implements StoreSnapshot {
@@ -51,17 +71,18 @@ class Snapshot implements StoreSnapshot {
     return this.#views.get(name);
   }
 
-  changesSince(older: StoreSnapshot): readonly StoreChange[] | undefined {
-    if (older === this) return [];
-    if (!(older instanceof Snapshot) || older.#views.size !== this.#views.size) return undefined;
-    const all: StoreChange[] = [];
-    for (const [alias, view] of this.#views) {
-      const before = older.#views.get(alias);
-      const changes = before === undefined ? undefined : view.version.changesSince(before.version);
-      if (changes === undefined) return undefined;
-      for (const { id, before: from, after } of changes) all.push({ alias, id, before: from, after });
+  changesSince(other: StoreSnapshot): readonly StoreChange[] {
+    const aliases = new Set([...this.aliases(), ...other.aliases()]);
+    return [...aliases].flatMap((alias) => changesBetween(other.alias(alias), this.alias(alias)));
+  }
+
+  overlay(entries: Iterable<OverlayEntry>): StoreSnapshot {
+    const views = new Map(this.#views);
+    for (const [alias, own] of Map.groupBy(entries, (entry) => entry.alias)) {
+      const view = views.get(alias);
+      if (view !== undefined) views.set(alias, view.overlay(own));
     }
-    return all;
+    return new Snapshot(this.revision, views);
   }
 }
 

@@ -39,6 +39,29 @@ export interface StoreChange {
   readonly after: readonly string[] | undefined;
 }
 
+/** Identifies an object of a watched resource. */
+export interface ObjectKey {
+  readonly alias: string;
+  /** `namespace/name` (or `/name` of a cluster-scoped object). */
+  readonly id: string;
+}
+
+/** Replaces one object in an overlay. */
+export interface OverlayEntry extends ObjectKey {
+  /** Undefined = absent. The overlay freezes it. */
+  readonly object: KubeObject | undefined;
+  /** The object was read from this store, so it is not selected and trimmed again. */
+  readonly stored?: boolean;
+}
+
+/** Resolves the stubs of an on-demand store. */
+export interface ObjectLoader {
+  /** The cached object, or undefined when it must be loaded. An argument that is not a stub is returned as it is. */
+  peek(stub: KubeObject): KubeObject | undefined;
+  /** One frozen object per stub, in order; undefined for an object that no longer exists. */
+  load(stubs: readonly KubeObject[], signal: AbortSignal): Promise<readonly (KubeObject | undefined)[]>;
+}
+
 /** Read side of one alias at one revision. Immutable: later writes to the store are not seen. */
 export interface AliasView {
   readonly alias: string;
@@ -53,6 +76,12 @@ export interface AliasView {
   fetch(keys: readonly string[]): readonly KubeObject[];
   /** The object with this `namespace/name` id. */
   get(id: string): KubeObject | undefined;
+  /** Present when the view holds stubs. */
+  readonly loader: ObjectLoader | undefined;
+  /** Objects that differ from `other`; all objects when it is undefined. */
+  changesSince(other: AliasView | undefined): readonly StoreChange[];
+  /** A view with these objects replaced. It keeps this view's `revision`. */
+  overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): AliasView;
 }
 
 /** All aliases at one instant. Making one copies and sorts nothing. */
@@ -61,9 +90,8 @@ export interface StoreSnapshot {
   readonly revision: number;
   aliases(): readonly string[];
   alias(name: string): AliasView | undefined;
-  /**
-   * Objects that differ between `older` (a snapshot of the same set) and this one, each once; undefined when the change
-   * log no longer reaches back that far, which means: compare nothing, render everything.
-   */
-  changesSince(older: StoreSnapshot): readonly StoreChange[] | undefined;
+  /** Objects that differ from `other`, each once. `other` may be older, newer or an overlay. O(difference). */
+  changesSince(other: StoreSnapshot): readonly StoreChange[];
+  /** A snapshot with these objects replaced, at O(log n) each. It keeps this `revision`; unknown aliases are ignored. */
+  overlay(entries: Iterable<OverlayEntry>): StoreSnapshot;
 }

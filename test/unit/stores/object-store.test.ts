@@ -163,7 +163,7 @@ test("After any sequence of writes and relists the store equals a naive model, a
             const [a, b] = [older.ids.get(id), newer.ids.get(id)];
             if (a === undefined || b === undefined || !sameContent(a as KubeObject, b as KubeObject)) differing.add(id);
           }
-          const changes = newer.snapshot.changesSince(older.snapshot)!;
+          const changes = newer.snapshot.changesSince(older.snapshot);
           assert.equal(changes.map((change) => change.id).toSorted(), [...differing].toSorted());
           for (const { id, before, after } of changes) {
             const keysOf = (object: unknown): string[] | undefined =>
@@ -305,23 +305,27 @@ test("An object nested deeper than calls can go is stored, compared and trimmed"
   assert.ok(store.upsert(deep(2)));
 });
 
-test("Beyond its bound the change log says that it does not know", () => {
-  const store = new ObjectStore({ indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" }, "v1", 10);
+test("An overlay replaces, moves, adds and hides objects without changing the store", () => {
+  const store = new ObjectStore(OPTIONS, "demo.io/v1");
   const set = createStoreSet([["things", store]]);
-  const s0 = set.snapshot();
-  const put = (n: number): boolean => store.upsert({ apiVersion: "v1", kind: "Thing", metadata: { name: `o${n}` } });
-  for (let i = 0; i < 10; i++) put(i);
-  const s1 = set.snapshot();
-  assert.is(s1.changesSince(s0)?.length, 10);
-  for (let i = 10; i < 21; i++) put(i);
-  assert.is(set.snapshot().changesSince(s0), undefined);
-  assert.is(set.snapshot().changesSince(s1), undefined);
-  const s2 = set.snapshot();
-  put(30);
-  assert.is(set.snapshot().changesSince(s2)?.length, 1);
+  const empty = set.snapshot();
+  for (let i = 0; i < 5000; i++) store.upsert(objectOf("n", `o${i}`, { key: "k", on: "yes", value: i }));
+  const base = set.snapshot();
+  const overlay = base.overlay([
+    { alias: "things", id: "n/o1", object: objectOf("n", "o1", { key: "moved", on: "yes", value: 1 }) },
+    { alias: "things", id: "n/o2", object: undefined },
+    { alias: "things", id: "n/o3", object: objectOf("n", "o3", { key: "k", on: "no", value: 3 }) },
+    { alias: "things", id: "n/p", object: objectOf("n", "p", { key: "k", on: "yes", value: 0 }) },
+  ]);
+  const diff = (from: typeof base, to: typeof base) =>
+    to.changesSince(from).map(({ id, before, after }) => `${id} ${before?.[1] ?? "-"} ${after?.[1] ?? "-"}`);
+  assert.equal(diff(base, overlay), ["n/o1 k moved", "n/o2 k -", "n/o3 k -", "n/p - k"]);
+  assert.equal(diff(overlay, base), ["n/o1 moved k", "n/o2 - k", "n/o3 - k", "n/p k -"]);
+  assert.equal([diff(empty, overlay).length, diff(set.snapshot(), empty).length], [4999, 5000]);
+  assert.is(overlay.alias("things")!.fetch(["n", "moved"])[0], overlay.alias("things")!.get("n/o1"));
 });
 
-test("A snapshot of a set is the same one until something changes, and a replaced store is not compared", () => {
+test("A snapshot of a set is the same one until something changes, and replaced stores are compared by content", () => {
   const options = { indexBy: ["metadata.name"], ignoreFields: [], fieldSelector: "" };
   const store = new ObjectStore(options, "v1");
   const set = createStoreSet([["things", store]]);
@@ -331,10 +335,10 @@ test("A snapshot of a set is the same one until something changes, and a replace
   set.attach("things", new ObjectStore(options, "v2"));
   const s1 = set.snapshot();
   assert.ok(s1.revision > s0.revision);
-  assert.is(s1.changesSince(s0), undefined);
+  assert.equal(s1.changesSince(s0), []);
   assert.is(s1.alias("things")!.apiVersion, "v2");
   set.attach("others", store);
-  assert.is(set.snapshot().changesSince(s1), undefined);
+  assert.equal(set.snapshot().changesSince(s1), []);
   set.detach("others");
   assert.equal(set.snapshot().changesSince(s1), []);
 });
