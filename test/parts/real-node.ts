@@ -1,23 +1,23 @@
 /**
- * A real node: containerd, kubelet, kube-proxy and a control plane in a box of their own (parts/node/node.sh), real helm, and
- * the image built by buildah. Where one of them cannot be had, the caller gets the reason.
+ * A real node: containerd, kubelet, kube-proxy and a control plane in private namespaces (node/node.sh), and helm.
+ * If a part is unavailable, the caller gets the reason.
  */
 import { execFile, spawn } from "node:child_process";
 import type { ChildProcess } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
-import { cp, mkdtemp, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
+import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
-import { buildKubernetes, cacheFolder, goFault, isMissing, kubernetesFolder, type Missing } from "./index.ts";
+import { programImage } from "./images.ts";
+import { cacheFolder, goFault, kubernetesFolder, type Missing, providePrograms } from "./index.ts";
 
 const run = promisify(execFile);
 const here = import.meta.dirname;
-const root = resolve(here, "../..");
 const script = join(here, "node/node.sh");
 
-const HELM = "4.3.1";
 const PAUSE = "1";
+const COREDNS = "1.12.2";
 const PROGRAMS = [
   "etcd",
   "kube-apiserver",
@@ -26,6 +26,7 @@ const PROGRAMS = [
   "kubelet",
   "kube-proxy",
   "kubectl",
+  "helm",
 ];
 const HAPROXY = join(cacheFolder("haproxy", "3.4"), "sbin/haproxy");
 /** What a node needs of the system, and the Debian package that brings it. */
@@ -69,13 +70,7 @@ export function nodeObstacle(): string | undefined {
 }
 
 /** Builds one Go program of parts/node/tools into the cache, unless it is there. */
-async function tool(
-  name: string,
-  version: string,
-  source: string,
-  target: string,
-  flags = "",
-): Promise<Missing | string> {
+async function tool(name: string, version: string, source: string, target: string): Promise<Missing | string> {
   const folder = cacheFolder(name, version);
   const program = join(folder, name);
   if (existsSync(program)) return program;
@@ -83,17 +78,7 @@ async function tool(
   if (fault !== undefined) return { reason: fault };
   process.stderr.write(`building ${name} ${version} into ${folder} (once)\n`);
   mkdirSync(folder, { recursive: true });
-  const args = [
-    "go",
-    "build",
-    "-trimpath",
-    "-buildvcs=false",
-    "-ldflags",
-    `-s -w ${flags}`,
-    "-o",
-    `${program}.new`,
-    target,
-  ];
+  const args = ["go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", `${program}.new`, target];
   try {
     const env = { ...process.env, CGO_ENABLED: "0" };
     await run("nice", args, { cwd: join(here, "node/tools", source), env, maxBuffer: 1 << 26 });
@@ -104,57 +89,14 @@ async function tool(
   }
 }
 
-export const helmProgram = (): Promise<Missing | string> =>
-  tool("helm", HELM, "helm4", "helm.sh/helm/v4/cmd/helm", `-X helm.sh/helm/v4/internal/version.version=v${HELM}`);
-
 /** Everything that takes minutes the first time. */
 export async function provideNode(): Promise<Missing | undefined> {
   const obstacle = nodeObstacle();
   if (obstacle !== undefined) return { reason: obstacle };
-  const kubernetes = await buildKubernetes(PROGRAMS);
+  const kubernetes = await providePrograms(PROGRAMS);
   if (kubernetes !== undefined) return kubernetes;
-  for (const built of [await tool("pause", PAUSE, "pause", "."), await helmProgram()])
-    if (isMissing(Object(built))) return built as Missing;
-  return undefined;
-}
-
-export interface Image {
-  /** Name and tag that the node knows it by. */
-  readonly name: string;
-  readonly archive: string;
-}
-
-/** Builds the Dockerfile without a daemon, from bases made of Debian's packages; the archive lies in `folder`. */
-export async function buildImage(folder: string): Promise<Image> {
-  const name = "localhost/haptic:test";
-  // A store of our own: what a build leaves behind can be cleared away without asking whose it is.
-  const images = cacheFolder("images", "1");
-  const { stdout } = await run(
-    join(here, "image/bases.sh"),
-    [resolve(HAPROXY, "../.."), resolve(process.execPath, "../..")],
-    {
-      env: { ...process.env, ROOTFS: cacheFolder("debian", "bookworm"), IMAGES: images },
-      maxBuffer: 1 << 26,
-    },
-  );
-  const bases = stdout.trim().split("\n");
-  const buildah = (...args: readonly string[]): Promise<unknown> =>
-    run("buildah", ["--root", join(images, "root"), "--runroot", join(images, "run"), ...args], { maxBuffer: 1 << 26 });
-  const build = (tag: string, ...more: readonly string[]): Promise<unknown> =>
-    buildah(
-      ..."bud --isolation chroot --layers --pull-never --timestamp 0 --tag".split(" "),
-      tag,
-      ...more,
-      ...bases.flatMap((base) => ["--build-arg", base]),
-      root,
-    );
-  // Tagged, the packages outlive the clearing: they change seldom and take longest.
-  await build("localhost/haptic-packages", "--target", "packages");
-  await build(name);
-  await buildah("rmi", "--prune", "--force");
-  const archive = join(folder, "haptic.tar");
-  await buildah("push", "--quiet", name, `oci-archive:${archive}:${name}`);
-  return { name, archive };
+  const pause = await tool("pause", PAUSE, "pause", ".");
+  return typeof pause === "string" ? undefined : pause;
 }
 
 export interface RealNode {
@@ -168,19 +110,30 @@ export interface RealNode {
   stop(): Promise<void>;
 }
 
-/** Starts a node with these images. */
-export async function realNode(images: readonly string[]): Promise<RealNode> {
+export interface NodeOptions {
+  /** Runs CoreDNS as the cluster DNS. */
+  readonly dns?: boolean;
+  /** Gives each LoadBalancer Service an address that is reachable through `exec` and `spawn`. */
+  readonly loadBalancer?: boolean;
+}
+
+/** Starts a node and imports these image archives. */
+export async function realNode(images: readonly string[], options: NodeOptions = {}): Promise<RealNode> {
   const folder = await mkdtemp(join(tmpdir(), "haptic-node-"));
-  const helm = (await helmProgram()) as string;
   const environment = {
     ...process.env,
     KUBE_BIN: kubernetesFolder(),
     HELM_CACHE_HOME: folder,
     HELM_CONFIG_HOME: folder,
+    CLUSTER_DNS: options.dns ? "10.255.0.10" : "",
   };
-  const pause = join(folder, "pause.tar");
-  await cp(join(cacheFolder("pause", PAUSE), "pause"), join(folder, "pause/pause"), { recursive: true });
-  await run(join(here, "node/make-image.sh"), ["localhost/pause:1", pause, join(folder, "pause"), "/pause"]);
+  const system = [await programImage(folder, "localhost/pause:1", join(cacheFolder("pause", PAUSE), "pause"))];
+  if (options.dns) {
+    const coredns = await tool("coredns", COREDNS, "coredns", "github.com/coredns/coredns");
+    if (typeof coredns !== "string") throw new Error(coredns.reason);
+    system.push(await programImage(folder, "localhost/coredns:1", coredns));
+  }
+  const archives = [...system.map(({ archive }) => archive), ...images];
   const box = (command: readonly string[]): ChildProcess =>
     spawn(script, ["exec", folder, ...command], { env: environment, stdio: "pipe" });
   const node: RealNode = {
@@ -206,7 +159,7 @@ export async function realNode(images: readonly string[]): Promise<RealNode> {
         child.stdin!.end(input ?? "");
       }),
     kubectl: (...args) => node.exec(["kubectl", ...args]),
-    helm: (...args) => node.exec([helm, ...args]),
+    helm: (...args) => node.exec(["helm", ...args]),
     stop: async () => {
       await run(script, ["stop", folder]).catch(() => undefined);
       await rm(folder, { recursive: true, force: true, maxRetries: 5 });
@@ -216,7 +169,7 @@ export async function realNode(images: readonly string[]): Promise<RealNode> {
     // Its children outlive it and must not keep our pipes open.
     await new Promise<void>((done, failed) => {
       const log = join(folder, "start.log");
-      const child = spawn("sh", ["-c", `exec "$0" "$@" > ${log} 2>&1`, script, "start", folder, pause, ...images], {
+      const child = spawn("sh", ["-c", `exec "$0" "$@" > ${log} 2>&1`, script, "start", folder, ...archives], {
         env: environment,
         stdio: "ignore",
       });
@@ -228,6 +181,8 @@ export async function realNode(images: readonly string[]): Promise<RealNode> {
         return failed(new Error(`the node did not start (${code}): ${said}`));
       });
     });
+    if (options.dns) await node.kubectl("apply", "-f", join(here, "node/coredns.yaml"));
+    if (options.loadBalancer) box(["bash", join(here, "node/lb.sh")]).stdout!.resume();
   } catch (error) {
     await node.stop();
     throw error;

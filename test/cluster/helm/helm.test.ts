@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { isMissing, kubernetesFolder, realControlPlane } from "../../parts/index.ts";
-import { helmProgram } from "../../parts/real-node.ts";
+import { programPath, providePrograms } from "../../parts/programs.ts";
 import { needing } from "../../support/skip.ts";
 import { kubectl as run } from "../contract/kubectl.ts";
 import type { Target } from "../contract/kubectl.ts";
@@ -18,7 +18,7 @@ import { commands } from "./commands.ts";
 import type { HelmCommand } from "./commands.ts";
 import { mask } from "./mask.ts";
 
-const helm = await helmProgram();
+const helm = (await providePrograms(["helm"])) ?? programPath("helm");
 const plane =
   typeof helm === "string"
     ? await realControlPlane({

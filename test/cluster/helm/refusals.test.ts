@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { helmProgram } from "../../parts/real-node.ts";
+import { programPath, providePrograms } from "../../parts/programs.ts";
 import { needing } from "../../support/skip.ts";
 
-const helm = await helmProgram();
+const helm = (await providePrograms(["helm"])) ?? programPath("helm");
 const test = needing(suite("values that do not go together"), typeof helm === "string" ? undefined : helm.reason);
 
 const chart = join(import.meta.dirname, "../../../charts/haptic");

@@ -1,0 +1,95 @@
+/** Container images for the real node, built without a daemon or a registry. */
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { cp, mkdir, mkdtemp, readFile, rename } from "node:fs/promises";
+import { basename, join, resolve } from "node:path";
+import { promisify } from "node:util";
+import { cacheFolder } from "./index.ts";
+
+const run = promisify(execFile);
+const here = import.meta.dirname;
+const root = resolve(here, "../..");
+/** A private buildah store, so that pruning affects no other images. */
+const store = cacheFolder("images", "1");
+const TEST_IMAGE = "localhost/haptic:test";
+
+export interface Image {
+  /** Repository and tag. */
+  readonly name: string;
+  /** Path of the OCI archive. */
+  readonly archive: string;
+}
+
+async function buildah(...args: readonly string[]): Promise<string> {
+  const storage = ["--root", join(store, "root"), "--runroot", join(store, "run")];
+  return (await run("buildah", [...storage, ...args], { maxBuffer: 1 << 26 })).stdout.trim();
+}
+
+/** Builds the Dockerfile of `source` on base images made from Debian packages. */
+async function buildDockerfile(source: string, name: string): Promise<void> {
+  const { stdout } = await run(
+    join(here, "image/bases.sh"),
+    [cacheFolder("haproxy", "3.4"), resolve(process.execPath, "../..")],
+    { env: { ...process.env, ROOTFS: cacheFolder("debian", "bookworm"), IMAGES: store }, maxBuffer: 1 << 26 },
+  );
+  const bases = stdout
+    .trim()
+    .split("\n")
+    .map((base) => `--build-arg=${base}`);
+  const build = ["bud", "--isolation=chroot", "--layers", "--pull-never", "--timestamp=0", ...bases];
+  // The tag protects the slow `npm ci` layer from pruning.
+  await buildah(...build, "--tag=localhost/haptic-packages", "--target=packages", source);
+  await buildah(...build, `--tag=${name}`, source);
+  await buildah("rmi", "--prune", "--force");
+}
+
+/** Builds the working tree's Dockerfile. The archive is written to `folder`. */
+export async function buildImage(folder: string): Promise<Image> {
+  const archive = join(folder, "haptic.tar");
+  await buildDockerfile(root, TEST_IMAGE);
+  await buildah("push", "--quiet", TEST_IMAGE, `oci-archive:${archive}:${TEST_IMAGE}`);
+  return { name: TEST_IMAGE, archive };
+}
+
+/** Like `buildImage`, in seconds: bundles on the host and replaces the program in the last full build. */
+export async function rebuildImage(folder: string): Promise<Image> {
+  const container = await buildah("from", "--pull-never", TEST_IMAGE).catch(() => undefined);
+  if (container === undefined) return buildImage(folder);
+  const archive = join(folder, "haptic.tar");
+  try {
+    await run(process.execPath, [join(root, "tools/bundle.ts")]);
+    const program = join(await buildah("mount", container), "usr/local/lib/haptic");
+    const { files } = JSON.parse(await readFile(join(root, "package.json"), "utf8")) as { files: string[] };
+    await run("find", [program, "-mindepth", "1", "-delete"]);
+    for (const name of [...files, "package.json"])
+      if (existsSync(join(root, name))) await cp(join(root, name), join(program, name), { recursive: true });
+    await buildah("commit", "--quiet", "--disable-compression", container, `oci-archive:${archive}:${TEST_IMAGE}`);
+  } finally {
+    await buildah("rm", container);
+  }
+  return { name: TEST_IMAGE, archive };
+}
+
+/** The image and chart of an earlier commit, built once into the cache. */
+export async function buildRelease(commit: string): Promise<Image & { readonly chart: string }> {
+  const folder = cacheFolder("release", commit);
+  const [source, archive] = [join(folder, "source"), join(folder, "haptic.tar")];
+  const name = `localhost/haptic:${commit}`;
+  if (!existsSync(archive)) {
+    await mkdir(source, { recursive: true });
+    await run("git", ["-C", root, "archive", `--output=${source}.tar`, commit]);
+    await run("tar", ["-xf", `${source}.tar`, "-C", source]);
+    await buildDockerfile(source, name);
+    await buildah("push", "--quiet", name, `oci-archive:${archive}.new:${name}`);
+    await rename(`${archive}.new`, archive);
+  }
+  return { name, archive, chart: join(source, "charts/haptic") };
+}
+
+/** An image whose only file and entry point is the statically linked `program`. */
+export async function programImage(folder: string, name: string, program: string): Promise<Image> {
+  const rootfs = await mkdtemp(join(folder, "image-"));
+  await cp(program, join(rootfs, basename(program)), { dereference: true });
+  await run(join(here, "node/make-image.sh"), [name, `${rootfs}.tar`, rootfs, `/${basename(program)}`]);
+  return { name, archive: `${rootfs}.tar` };
+}
