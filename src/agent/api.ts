@@ -10,8 +10,8 @@ export const IDENTITY_VERSION = 1;
 export const PLAN_SCHEMA_VERSION = 1;
 
 export const LIMITS = {
-  applyBodyBytes: 64 * 1024 * 1024,
-  files: 4096,
+  applyBodyBytes: 256 * 1024 * 1024,
+  files: 32_768,
   planBlobBytes: 8 * 1024 * 1024,
   pathBytes: 255,
   opsPerBatch: 1000,
@@ -24,6 +24,9 @@ export const LIMITS = {
   pendingBackendDeletes: 100,
   mapDelRepeat: 64,
 } as const;
+
+/** Limits of one request to an agent without the feature `large_sets`. */
+export const SMALL_SET_LIMITS = { applyBodyBytes: 64 * 1024 * 1024, files: 4096 } as const;
 
 /** Fencing token: the term of the leader and the number of its render. Compared as (epoch, seq). */
 export interface Token {
@@ -88,6 +91,8 @@ export interface Manifest {
   in_place_ops: Op[];
   /** Up to seven batches more, for agents with the feature `runtime_batches`; they run in their order after `ops`. */
   op_batches?: Op[][];
+  /** The inventory generation that the controller has; allows `runtime_inventory_delta` in the response. */
+  inventory_generation?: number;
   mode: ApplyMode;
 }
 
@@ -134,6 +139,8 @@ export interface ApplyResult {
   haproxy?: HaproxyIdentity;
   /** Only when what the worker has loaded is another than the answer before said. */
   runtime_inventory?: RuntimeInventory;
+  /** Instead of `runtime_inventory`: the changes since the manifest's `inventory_generation`, in order. */
+  runtime_inventory_delta?: { generation: number; changes: InventoryChange[] };
   at: string;
   timing: { stage_ms: number; admit_ms: number; write_ms: number; ops_ms: number; finish_ms: number; total_ms: number };
 }
@@ -164,6 +171,12 @@ export interface RuntimeInventory {
   ca_files: string[];
   crl_files: string[];
   crt_lists: string[];
+}
+
+export interface InventoryChange {
+  list: "certs" | "ca_files";
+  path: string;
+  loaded: boolean;
 }
 
 export interface AgentState {

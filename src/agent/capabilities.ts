@@ -25,6 +25,7 @@ export const AGENT_OPS_30: readonly OpKind[] = [
   "ca_del",
   "crtlist_add",
   "crtlist_set",
+  "crtlist_del_names",
   "crtlist_del",
 ];
 
@@ -46,5 +47,6 @@ export function agentOpsBeside(version: string): readonly OpKind[] {
 /**
  * `file_patch`: splices of blocks. `worker_fence`: operations only onto the expected baseline of the worker. `runtime_batches`: more than
  * one batch of operations in an apply.
+ * `large_sets`: more than 4,096 files and 64 MiB in one request.
  */
-export const FEATURES = ["file_patch", "worker_fence", "runtime_batches"] as const;
+export const FEATURES = ["file_patch", "worker_fence", "runtime_batches", "large_sets"] as const;

@@ -2,14 +2,16 @@
  * A folder that holds a plan's files as a pod would, for `haproxy -c`. It is kept between checks and only files that
  * differ are written again. On tmpfs where there is one, since it holds keys.
  */
-import { accessSync, constants } from "node:fs";
-import { mkdir, open, rm } from "node:fs/promises";
+import { accessSync, constants, mkdirSync, writeFileSync } from "node:fs";
+import { open, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, normalize } from "node:path";
 import type { Block, PlanFile } from "../plan/types.ts";
 import { claimScratch } from "./scratch.ts";
 
 const CONFIG = "haproxy.cfg";
+/** Small files written between two turns of the event loop. */
+const SLICE = 64;
 
 /** `default-path origin DIR` of the global section, with its blanks. */
 const ORIGIN = /^([ \t]*default-path[ \t]+origin[ \t]+)(\S+)/m;
@@ -30,12 +32,14 @@ export async function createMirror(parent: string = defaultParent()): Promise<Mi
 
   const update = async (files: Iterable<PlanFile>): Promise<void> => {
     const wanted = new Set<string>();
+    let written = 0;
     for (const file of files) {
       wanted.add(file.path);
       if (held.get(file.path) === file.digest) continue;
       held.delete(file.path);
       await write(directory, file);
       held.set(file.path, file.digest);
+      if (++written % SLICE === 0) await new Promise((resolve) => setImmediate(resolve));
     }
     for (const path of held.keys()) {
       if (wanted.has(path)) continue;
@@ -69,7 +73,10 @@ function inside(directory: string, path: string): string {
 
 async function write(directory: string, file: PlanFile): Promise<void> {
   const path = inside(directory, file.path);
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+  mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+  // For a certificate, three trips through the thread pool cost several times the write itself.
+  if (file.path !== CONFIG && file.blocks.length === 1)
+    return writeFileSync(path, file.blocks[0]!.bytes, { mode: 0o600 });
   const handle = await open(path, "w", 0o600);
   try {
     // At most 512 blocks a call: IOV_MAX is 1,024.

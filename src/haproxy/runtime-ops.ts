@@ -159,13 +159,7 @@ function replaceInCrtList(op: Op, context: OpsContext): Step {
   const line = safePayloadText("crt-list line", crtListLine(op, context));
   return {
     talk: async (session) => {
-      const entries = async (): Promise<{ readonly number: number; readonly line: string }[]> =>
-        (await session.command(`show ssl crt-list -n ${list}`)).text.split("\n").flatMap((shown) => {
-          const [, number, rest = ""] = shown.startsWith(`${cert}:`)
-            ? (/^:(\d+)(.*)$/.exec(shown.slice(cert.length)) ?? [])
-            : [];
-          return number === undefined ? [] : [{ number: Number(number), line: `${cert}${rest}`.trim() }];
-        });
+      const entries = (): Promise<ListedEntry[]> => listedEntries(session, list, cert);
       // Done before, perhaps, but for the former entries.
       const made = context.redo ? (await entries()).filter((entry) => entry.line === line) : [];
       if (made.length === 0) {
@@ -175,10 +169,51 @@ function replaceInCrtList(op: Op, context: OpsContext): Step {
       const there = await entries();
       const kept = Math.max(...(made.length === 0 ? there : made).map(({ number }) => number));
       const former = there.filter(({ number }) => number !== kept);
-      if (former.length === 0) return done;
-      const replies = await session.batch(former.map(({ number }) => `del ssl crt-list ${list} ${cert}:${number}`));
-      const outcomes = replies.map((reply) => outcome(/deleted in crtlist/.test(reply.text), reply));
-      return outcomes.find(({ ok }) => !ok) ?? done;
+      return deleteEntries(session, list, cert, former);
+    },
+  };
+}
+
+interface ListedEntry {
+  readonly number: number;
+  readonly line: string;
+}
+
+async function listedEntries(session: RuntimeSession, list: string, cert: string): Promise<ListedEntry[]> {
+  const { text } = await session.command(`show ssl crt-list -n ${list}`);
+  return text.split("\n").flatMap((shown) => {
+    const match = shown.startsWith(`${cert}:`) ? /^:(\d+)(.*)$/.exec(shown.slice(cert.length)) : null;
+    return match === null ? [] : [{ number: Number(match[1]), line: `${cert}${match[2]}`.trim() }];
+  });
+}
+
+async function deleteEntries(
+  session: RuntimeSession,
+  list: string,
+  cert: string,
+  entries: readonly ListedEntry[],
+): Promise<OpOutcome> {
+  if (entries.length === 0) return done;
+  const replies = await session.batch(entries.map(({ number }) => `del ssl crt-list ${list} ${cert}:${number}`));
+  return replies.map((reply) => outcome(/deleted in crtlist/.test(reply.text), reply)).find(({ ok }) => !ok) ?? done;
+}
+
+/** Removes those entries of a certificate whose SNI filters are all among the operation's. */
+function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
+  const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
+  const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
+  const names = new Set(op.sni_filters);
+  return {
+    talk: async (session) => {
+      const entries = (await listedEntries(session, list, cert)).filter(({ line }) => {
+        const filters = line
+          .replace(/ ?\[.*\]/, "")
+          .split(" ")
+          .slice(1);
+        return filters.length > 0 && filters.every((filter) => names.has(filter));
+      });
+      if (entries.length === 0 && !context.redo) return { ok: false, output: `${list} has no such entry of ${cert}` };
+      return deleteEntries(session, list, cert, entries);
     },
   };
 }
@@ -286,6 +321,8 @@ function compile(op: Op, context: OpsContext): Step {
     }
     case "crtlist_add":
       return addToCrtList(op, context);
+    case "crtlist_del_names":
+      return deleteNamesFromCrtList(op, context);
     case "crtlist_set":
       return replaceInCrtList(op, context);
     case "crtlist_del":

@@ -1,7 +1,8 @@
 /** What a changed crt-list asks of a running HAProxy: entries that come and go. */
 import { X509Certificate } from "node:crypto";
 import { joinBlocks } from "./chunks.ts";
-import { type CrtListEntry, parseCrtList } from "./crt-list.ts";
+import { affectedEntries } from "./crt-list-changes.ts";
+import type { CrtListEntry } from "./crt-list.ts";
 import type { Ledger } from "./ledger.ts";
 import type { Op } from "./ops.ts";
 import { isTooLong } from "./payloads.ts";
@@ -30,11 +31,9 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
       object: object(),
     }));
   if (ledger.holds("crtLists", after.path) === false) return;
-  const readable = before.blocks.every((block) => block.bytes.length === block.size);
-  const old = readable ? parseCrtList(joinBlocks(before.blocks).toString("utf8")) : undefined;
-  const now = parseCrtList(joinBlocks(after.blocks).toString("utf8"));
-  if (old === undefined || now === undefined)
-    return refuse("crt-list-lines", " changed in a way that cannot be compared");
+  const affected = affectedEntries(before.blocks, after.blocks);
+  if (affected === undefined) return refuse("crt-list-lines", " changed in a way that cannot be compared");
+  const [old, now] = affected;
   const grown = grownEntries(old, now);
   // An entry that only gained names counts as kept; the gain is added as one more entry of its certificate.
   const lineOf = (entry: CrtListEntry): string => grown.get(entry)?.line ?? entry.line;
@@ -56,17 +55,22 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
     const moved = keptOld.findIndex((entry, i) => entry.line !== (keptNew[i] && lineOf(keptNew[i])));
     return refuse("crt-list-order", " changed its order", `entries, from ${keptOld[moved]?.cert ?? "the first"} on`);
   }
-  const repeated = repeatedCerts(old);
-  const certs = new Set(keptOld.map((entry) => entry.cert));
-  const twice = repeatedCerts(now);
-  const left = new Set(gone.map((entry) => entry.cert));
-  for (const entry of [...gone, ...added]) {
-    if (repeated.has(entry.cert) || certs.has(entry.cert) || (left.has(entry.cert) && twice.has(entry.cert)))
-      return refuse(
-        "crt-list-lines",
-        ` changed an entry of ${entry.cert}, which it names several times`,
-        `entry ${entry.cert}`,
-      );
+  const remaining = Map.groupBy(now, (entry) => entry.cert);
+  const kept = new Set(keptOld.map((entry) => entry.cert));
+  /** Certificates whose entries are all replaced by one new entry. */
+  const replaced = new Set<string>();
+  const removals: Op[] = [];
+  for (const [cert, entries] of Map.groupBy(gone, (entry) => entry.cert)) {
+    const rest = remaining.get(cert) ?? [];
+    const filters = new Set(entries.flatMap((entry) => entry.filters));
+    if (rest.length === 0) removals.push({ kind: "crtlist_del", path: after.path, cert });
+    else if (rest.length === 1 && !kept.has(cert)) replaced.add(cert);
+    else if (
+      entries.every((entry) => entry.filters.length > 0) &&
+      !rest.some((entry) => entry.filters.some((name) => filters.has(name)))
+    )
+      removals.push({ kind: "crtlist_del_names", path: after.path, cert, sni_filters: [...filters] });
+    else return refuse("crt-list-lines", ` changed an entry of ${cert}, which it names several times`, `entry ${cert}`);
   }
   const obstacle = orderObstacle(now, new Set(added), grown, next);
   if (obstacle !== undefined) return refuse("crt-list-order", `: ${obstacle}`);
@@ -81,7 +85,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
     return refuse("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
   const add = (entry: CrtListEntry, filters: readonly string[]): Op => ({
     // Other options, or fewer names, of an entry that stays.
-    kind: left.has(entry.cert) ? "crtlist_set" : "crtlist_add",
+    kind: replaced.has(entry.cert) ? "crtlist_set" : "crtlist_add",
     path: after.path,
     cert: entry.cert,
     options: entry.options.map((option) => ({ name: option.name, args: [...option.args] })),
@@ -89,12 +93,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
   });
   const gains = [...grown].map(([entry, was]) => add(entry, gainedNames(entry, was)));
   ledger.add("crtAdd", [...gains, ...added.map((entry) => add(entry, entry.filters))]);
-  ledger.add(
-    "crtDel",
-    gone
-      .filter(({ cert }) => !added.some((entry) => entry.cert === cert))
-      .map((entry): Op => ({ kind: "crtlist_del", path: after.path, cert: entry.cert })),
-  );
+  ledger.add("crtDel", removals);
 }
 
 /** Entries that kept certificate, options and all names, and gained names; with what they were. */

@@ -27,6 +27,7 @@ export type OpKind =
   | "ca_del"
   | "crtlist_add"
   | "crtlist_set"
+  | "crtlist_del_names"
   | "crtlist_del";
 
 export interface Op {

@@ -154,8 +154,8 @@ export const RELOAD_RULES = {
     hint: "sort entries by something that does not change, and let no two answer for one name",
   },
   "crt-list-lines": {
-    when: "a crt-list holds lines that cannot be compared, or a changed certificate several times",
-    hint: "use plain lines, CERT [OPTIONS] NAMES, one for each certificate",
+    when: "a crt-list holds lines that cannot be compared, or edits one of several lines of a certificate",
+    hint: "use plain lines, CERT [OPTIONS] NAMES, one for each certificate or for each host",
   },
   "crt-list-file": {
     when: "a new entry of a crt-list names a certificate that HAProxy has not loaded and that is not registered",

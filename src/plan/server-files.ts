@@ -24,18 +24,23 @@ export function loadServerFiles(ops: readonly Op[], next: RenderPlan, ledger: Le
   return undefined;
 }
 
-/** Files that servers of the plan name; who looks for them walks over all backends. */
+const filesIn = (text = ""): string[] =>
+  Array.from(text.matchAll(/(?:^|\s)(?:crt|ca-file|crl-file)\s+(\S+)/g), (match) => match[1] as string);
+
+const filesByChunk = new WeakMap<object, readonly string[]>();
+
+/** Files that the plan's servers refer to. Only backend chunks that no earlier plan had are searched. */
 export function namedByServers(plan: RenderPlan): ReadonlySet<string> {
-  const paths = new Set<string>();
-  const collect = (text: string | undefined): void => {
-    if (text === undefined) return;
-    for (const match of text.matchAll(/(?:^|\s)(?:crt|ca-file|crl-file)\s+(\S+)/g)) paths.add(match[1] as string);
-  };
-  for (const [, { text }] of plan.profiles.entries()) collect(text);
-  for (const [, { record }] of plan.backends.entries()) {
-    collect(record.defaultServer);
-    collect(record.body);
-    for (const { extra } of record.servers) collect(extra);
+  const paths = new Set([...plan.profiles.values()].flatMap(({ text }) => filesIn(text)));
+  for (const chunk of plan.backends.chunks) {
+    let files = filesByChunk.get(chunk);
+    if (files === undefined) {
+      files = chunk.values
+        .flatMap(({ record }) => [record.defaultServer, record.body, ...record.servers.map(({ extra }) => extra)])
+        .flatMap((text) => filesIn(text));
+      filesByChunk.set(chunk, files);
+    }
+    for (const path of files) paths.add(path);
   }
   return paths;
 }

@@ -1,4 +1,5 @@
 /** What a published file's object holds. */
+import { type Bundle, bundleData } from "./bundles.ts";
 import { storedBytes, storedContent } from "./content.ts";
 import { CHECKSUM_ANNOTATION, COMPRESSED_ANNOTATION, type FileList } from "./names.ts";
 import type { FileObject } from "./published-set.ts";
@@ -43,5 +44,7 @@ async function secretOf({ path, checksum, file }: FileObject, metadata: object, 
 }
 
 /** The object without its apiVersion and kind. Throws PublishError where the file is too large for one. */
-export const bodyOf = (file: FileObject, metadata: object, threshold: number): Promise<object> =>
-  file.carrier.kind === "Secret" ? secretOf(file, metadata, threshold) : fileOf(file, metadata, threshold);
+export async function bodyOf(file: FileObject | Bundle, metadata: object, threshold: number): Promise<object> {
+  if ("members" in file) return { metadata, type: "Opaque", immutable: true, data: bundleData(file) };
+  return file.carrier.kind === "Secret" ? secretOf(file, metadata, threshold) : fileOf(file, metadata, threshold);
+}

@@ -2,3 +2,4 @@
 export { Publisher, type PublisherOptions, type PublishUpdate } from "./publisher.ts";
 export { CFG_LABEL, CONFIG_LABEL, PLAN_ANNOTATION } from "./names.ts";
 export { troubleOf } from "./publish-error.ts";
+export { readPublished } from "./read.ts";

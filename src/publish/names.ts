@@ -36,7 +36,7 @@ const own = (kind: string, list: FileList, prefix: string): Carrier => ({
   list,
   prefix,
 });
-const secret = (list: FileList, prefix: string): Carrier => ({
+export const secretCarrier = (list: FileList, prefix: string): Carrier => ({
   apiVersion: "v1",
   kind: "Secret",
   resource: "secrets",
@@ -48,14 +48,14 @@ const CARRIERS: Readonly<Record<Exclude<FileKind, "config">, Carrier>> = {
   map: own("HAProxyMapFile", "mapFiles", "haproxy-map"),
   general: own("HAProxyGeneralFile", "generalFiles", "haproxy-file"),
   crtlist: own("HAProxyCRTListFile", "crtListFiles", "haproxy-crtlist"),
-  cert: secret("sslCertificates", "haproxy-cert"),
-  ca: secret("sslCaFiles", "haproxy-ca"),
+  cert: secretCarrier("sslCertificates", "haproxy-cert"),
+  ca: secretCarrier("sslCaFiles", "haproxy-ca"),
 };
 
 /** What carries a file. Whatever holds key material goes into a Secret, whichever kind it is. */
 export function carrierOf(kind: Exclude<FileKind, "config">, isSecret: boolean): Carrier {
   const carrier = CARRIERS[kind];
-  return isSecret && carrier.kind !== "Secret" ? secret(carrier.list, carrier.prefix) : carrier;
+  return isSecret && carrier.kind !== "Secret" ? secretCarrier(carrier.list, carrier.prefix) : carrier;
 }
 
 /** Every resource that files are published as. */

@@ -3,15 +3,12 @@ import { sha256 } from "../plan/index.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { FileReference, HAProxyCfgStatus } from "../config/index.ts";
 import { PublishError } from "../errors.ts";
+import { type Bundle, bundleFiles, type PublishedFile } from "./bundles.ts";
 import { assertReadable, checksumOf } from "./content.ts";
-import { carrierOf, type Carrier, type FileList, fileObjectName } from "./names.ts";
+import { carrierOf, type FileList, fileObjectName } from "./names.ts";
 
-export interface FileObject {
-  readonly carrier: Carrier;
+export interface FileObject extends PublishedFile {
   readonly name: string;
-  readonly path: string;
-  readonly checksum: string;
-  readonly file: PlanFile;
 }
 
 export interface PublishedSet {
@@ -21,7 +18,7 @@ export interface PublishedSet {
   readonly checksum: string;
   /** Of all other files: their uses, paths and checksums. */
   readonly setId: string;
-  readonly files: readonly FileObject[];
+  readonly files: readonly (FileObject | Bundle)[];
   readonly totalBytes: number;
 }
 
@@ -63,7 +60,7 @@ export async function describeSet(
   checksums: Checksums,
   pause: Pause,
 ): Promise<PublishedSet> {
-  const files: FileObject[] = [];
+  const files: PublishedFile[] = [];
   const cfg = mainFile(plan);
   let totalBytes = 0;
   let sinceHashing = 0;
@@ -75,15 +72,19 @@ export async function describeSet(
     if (file.kind === "config") continue;
     const carrier = carrierOf(file.kind, file.secret);
     const checksum = await checksums.of(file, pause);
-    files.push({ carrier, path, checksum, file, name: fileObjectName(carrier, path, checksum, parent) });
+    files.push({ carrier, path, checksum, file });
   }
-  const lines = files.map(({ carrier, path, checksum }) => `${carrier.list} ${carrier.kind} ${path} ${checksum}`);
+  const { singles, bundles } = bundleFiles(files, parent);
+  await pause();
+  const named = singles.map((one) => ({ ...one, name: fileObjectName(one.carrier, one.path, one.checksum, parent) }));
+  const lines = singles.map(({ carrier, path, checksum }) => `${carrier.list} ${carrier.kind} ${path} ${checksum}`);
+  lines.push(...bundles.map(({ carrier, checksum }) => `${carrier.list} bundle ${checksum}`));
   return {
     planId: plan.id,
     cfg,
     checksum: await checksums.of(cfg, pause),
     setId: `content-sha256:${sha256(lines.sort().join("\n"))}`,
-    files,
+    files: [...named, ...bundles],
     totalBytes,
   };
 }

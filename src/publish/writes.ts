@@ -3,6 +3,7 @@ import type { HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
 import { KubeError, PublishError } from "../errors.ts";
 import type { KubeClient, ResourceTarget } from "../kube/types.ts";
 import type { KubeObject } from "../stores/types.ts";
+import type { Bundle } from "./bundles.ts";
 import { storedContent } from "./content.ts";
 import { bodyOf, SECRET_TYPES } from "./file-body.ts";
 import {
@@ -226,8 +227,8 @@ export class PublishedObjects {
     return orphans.length;
   }
 
-  async #createFile(found: Found, file: FileObject, threshold: number, signal: AbortSignal): Promise<void> {
-    const { carrier, name, path, checksum } = file;
+  async #createFile(found: Found, file: FileObject | Bundle, threshold: number, signal: AbortSignal): Promise<void> {
+    const { carrier, name, checksum } = file;
     const { apiVersion, kind, resource } = carrier;
     const target: ResourceTarget = { apiVersion, resource, namespace: this.#namespace };
     const key = keyOf(resource, name);
@@ -259,7 +260,8 @@ export class PublishedObjects {
       throw new PublishError("Conflict", `${what} is there already`, `delete it if nobody else needs it`, error);
     });
     const { uid = "", resourceVersion: version = "" } = made.metadata;
-    const told = kind === "Secret" ? undefined : toldOf({ path, checksum, status: undefined });
+    const told =
+      kind === "Secret" || "members" in file ? undefined : toldOf({ path: file.path, checksum, status: undefined });
     found.files.set(key, { target, kind, name, uid, intact: true, version, told });
   }
 

@@ -9,7 +9,7 @@ import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
 import { admit } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { inventoryView } from "../worker/inventory.ts";
+import { reportInventory } from "../worker/inventory.ts";
 import { tellRefusal } from "../reload/rejection-cache.ts";
 import type { ApplyBody } from "../http/multipart.ts";
 import { RecoveryReloads } from "../reload/recovery-reloads.ts";
@@ -42,8 +42,6 @@ export class ApplyHandler {
   readonly ownReloads: RecoveryReloads;
   #formerWorker: { pid: number; startMicros: number } | undefined;
   #verdict: ApplyContext["verdict"];
-  /** Generation of the inventory that an answer told last. */
-  #toldInventory = 0;
 
   constructor(options: ApplyHandlerOptions) {
     this.#options = options;
@@ -284,10 +282,7 @@ export class ApplyHandler {
     const times = { now: this.#options.monotonic(), at: this.#options.now() };
     const result = resultOf(this.#holding, ticket, mode, times, error, scheduledAt);
     const { inventory, options } = this.#holding;
-    if (inventory.generation > this.#toldInventory) {
-      result.runtime_inventory = inventoryView(options.baseDir, inventory);
-      this.#toldInventory = inventory.generation;
-    }
+    Object.assign(result, reportInventory(options.baseDir, inventory, ticket.manifest.inventory_generation));
     // It is told once, so not to a promotion: nothing is published of its answer.
     const own = mode === "noop" ? undefined : this.ownReloads.tell();
     if (own !== undefined) result.own_reload = own;

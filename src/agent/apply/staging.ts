@@ -4,6 +4,7 @@ import { AgentRequestError } from "../../errors.ts";
 import { totalSize } from "../../plan/index.ts";
 import type { BlockRef, Manifest, ManifestFile } from "../api.ts";
 import { rootDigest, sha256 } from "../state/digests.ts";
+import { mayCollide } from "../state/file-index.ts";
 import type { JournalFile } from "../state/journal.ts";
 import { spliceBlocks, type StoredBlock, type StoredFile } from "../state/model.ts";
 import { checkPathSet } from "../manifest/validate-paths.ts";
@@ -64,7 +65,7 @@ export async function stage(
   const removed = removals(files, manifest);
   for (const path of removed) changes.set(path, null);
   // The manifest's own paths were judged together; those of a difference have to fit the held ones too.
-  if (manifest.files === undefined && [...changes.keys()].some((path) => !files.has(path)))
+  if (manifest.files === undefined && [...changes.keys()].some((path) => mayCollide(files, path)))
     checkPathSet([...files.keys(), ...changes.keys()].filter((path) => changes.get(path) !== null));
   large ||= blocks.reduce((sum, block) => sum + block.length, 0) > JOURNAL_LIMIT;
   return { ok: true, set: { changes, journal, blocks, removed, large } };

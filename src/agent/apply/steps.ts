@@ -15,7 +15,8 @@ import type { EntryRecord } from "../state/journal.ts";
 import type { Refusal } from "../reload/rejection-cache.ts";
 import { snapshotOf, underWay, type StoredFile } from "../state/model.ts";
 import { noteRemoved } from "../worker/removals.ts";
-import { proofAfter, proofOf } from "../state/plan-checksums.ts";
+import { proofOfFiles } from "../state/file-index.ts";
+import { proofOf } from "../state/plan-checksums.ts";
 import { stage, type Part, type StagedSet } from "./staging.ts";
 
 export type StageOutcome =
@@ -49,7 +50,7 @@ export async function stageApply(
   const outcome = await stage(holding.model.files, manifest, parts);
   if (!outcome.ok) return { kind: "missing", missing: outcome.missing };
   const { set } = outcome;
-  const proof = proofAfter(holding.model, set.changes);
+  const proof = proofOfFiles(holding.model.files, set.changes);
   if ((manifest.plan_proof ?? "") !== "" && manifest.plan_proof !== proof) {
     if (manifest.files !== undefined)
       throw new AgentRequestError("manifest: plan_proof is not what its files amount to");

@@ -9,7 +9,7 @@ export interface BodyTimeouts {
   readonly totalMs: number;
 }
 
-/** 64 MiB in a minute is a megabyte a second. */
+/** The largest body needs about 4 MiB/s. */
 export const BODY_TIMES: BodyTimeouts = { idleMs: 10_000, totalMs: 60_000 };
 
 export interface BodyTimeout {

@@ -16,6 +16,8 @@ export interface BootstrapOptions {
 export function bootstrapConfig(options: BootstrapOptions): string {
   return `# Written by \`haptic agent\` before the first apply. Nothing public listens.
 global
+    # Without it HAProxy sizes its tables from the open-file limit, which can be a million in a container.
+    maxconn 100
     stats socket "${options.workerSocket}" mode 600 level admin
 
 defaults

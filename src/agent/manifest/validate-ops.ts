@@ -34,6 +34,7 @@ const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {
   ca_del: FILE,
   crtlist_add: ["path", "cert"],
   crtlist_set: ["path", "cert"],
+  crtlist_del_names: ["path", "cert"],
   crtlist_del: ["path", "cert"],
 };
 

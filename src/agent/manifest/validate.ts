@@ -54,7 +54,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   const { changed = [], removed = [] } = manifest;
   const files = manifest.files === undefined ? changed : manifest.files;
   need(Array.isArray(files) && Array.isArray(removed), "files, changed and removed are not lists");
-  need(files.length + removed.length <= LIMITS.files, `more than ${LIMITS.files} files`);
+  need(Math.max(files.length, removed.length) <= LIMITS.files, `more than ${LIMITS.files} files`);
   for (const file of files) checkFile(file, reserved);
   for (const path of removed) checkPath(path, reserved);
   const paths = [...files.map((file) => file.path), ...removed];

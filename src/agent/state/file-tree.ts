@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -23,10 +24,12 @@ import { sha256 } from "./digests.ts";
 import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
 import { discard, linkTarget, readLink, turnLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
-import { proofOfFiles } from "./plan-checksums.ts";
+import { proofOfFiles } from "./file-index.ts";
 
 /** Links or small files made between two turns of the event loop. */
 const SLICE = 128;
+/** From this many files on, updating an obsolete directory is much cheaper than linking every file into a new one. */
+const REUSE_FROM = 256;
 const COPY_BYTES = 512 * 1024;
 
 const breathe = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -53,6 +56,10 @@ export class Tree {
   #lkg: { name: string; planId: string; proof: string } | undefined;
   /** Sets that were in force since HAProxy began to read; undefined while it does not. */
   #read: Set<string | undefined> | undefined;
+  /** Contents of the large sets that this process wrote, by name. */
+  readonly #reusable = new Map<string, ReadonlyMap<string, StoredFile>>();
+  /** Obsolete sets whose directories the next folds reuse. */
+  #obsolete: string[] = [];
   #counter = 0;
   #staged = 0;
   /** What stays of a file passes through here. Fresh memory for each piece costs more than the copy, and has V8 collect its whole heap. */
@@ -109,6 +116,7 @@ export class Tree {
     mkdirSync(this.#private("staging"), { recursive: true, mode: 0o700 });
     this.#counter = Math.max(0, ...readdirSync(this.#private("sets")).map((name) => Number(name) || 0));
     this.#lkg = undefined;
+    this.#reusable.clear();
     const lkgName = readLink(this.#private("lkg"));
     if (lkgName !== undefined) {
       const document = readState(join(this.#private("sets"), lkgName));
@@ -154,6 +162,7 @@ export class Tree {
 
   /** These folded files are not what they were: none of their content is used again. */
   forget(paths: readonly string[]): void {
+    this.#reusable.clear();
     if (this.#folded === undefined) return;
     const files = new Map(this.#folded.files);
     for (const path of paths) files.delete(path);
@@ -166,9 +175,10 @@ export class Tree {
     this.#counter += 1;
     const name = String(this.#counter);
     const foldedAt = Math.round(this.#now() * 1000);
+    const topNames = topLevel(snapshot.files.keys());
     try {
       await this.#writeSet(name, snapshot, foldedAt);
-      this.#linkTopLevel(snapshot.files.keys());
+      this.#linkTopLevel(topNames);
       turnLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
       // What a full disk left of it would take the room that the next attempt needs.
@@ -177,6 +187,7 @@ export class Tree {
     }
     this.#folded = { name, seq: snapshot.seq, planId: snapshot.planId, foldedAt, files: snapshot.files };
     this.#read?.add(name);
+    if (snapshot.files.size >= REUSE_FROM) this.#reusable.set(name, snapshot.files);
     for (const file of snapshot.files.values()) {
       for (const block of file.blocks) if (block.bytes !== undefined) delete block.bytes;
       if (file.staged !== undefined) {
@@ -186,7 +197,7 @@ export class Tree {
     }
     // The set is in force: what follows is tidying, which the next fold does if this one cannot.
     try {
-      this.#unlinkTopLevel(snapshot.files.keys());
+      this.#unlinkTopLevel(topNames);
       this.#prune(snapshot.former);
     } catch {
       // A file system that fails.
@@ -203,15 +214,38 @@ export class Tree {
     }
   }
 
+  /** Renames an obsolete set to `dir` and deletes its files that differ from `wanted`. Returns what the set held. */
+  async #reuseObsolete(
+    dir: string,
+    wanted: ReadonlyMap<string, StoredFile>,
+  ): Promise<ReadonlyMap<string, StoredFile> | undefined> {
+    const name = this.#obsolete.shift();
+    const files = name === undefined ? undefined : this.#reusable.get(name);
+    if (name === undefined || files === undefined) return undefined;
+    this.#reusable.delete(name);
+    renameSync(this.#setDir(name), dir);
+    let deleted = 0;
+    for (const file of files.values()) {
+      if (wanted.get(file.path) === file) continue;
+      rmSync(join(dir, file.path), { force: true });
+      if (++deleted % SLICE === 0) await breathe();
+    }
+    return files;
+  }
+
   async #writeSet(name: string, snapshot: Model, foldedAt: number): Promise<void> {
     const base = this.#folded;
     const dir = this.#setDir(name);
     rmSync(dir, { recursive: true, force: true });
+    const present = await this.#reuseObsolete(dir, snapshot.files);
     mkdirSync(dir, { recursive: true, mode: 0o755 });
     const made = new Set<string>([dir]);
     let turn = 0;
     for (const file of snapshot.files.values()) {
+      if (present?.get(file.path) === file) continue;
       const target = join(dir, file.path);
+      // A directory that lost its files may be in the way.
+      if (present !== undefined) rmSync(target, { recursive: true, force: true });
       const folder = dirname(target);
       if (!made.has(folder)) {
         mkdirSync(folder, { recursive: true, mode: 0o755 });
@@ -352,16 +386,15 @@ export class Tree {
   }
 
   /** `BASE/haproxy.cfg`, `BASE/maps` and so on lead into the current set, for configurations with absolute paths. */
-  #linkTopLevel(paths: Iterable<string>): void {
-    for (const name of topLevel(paths)) {
+  #linkTopLevel(names: ReadonlySet<string>): void {
+    for (const name of names) {
       const place = join(this.baseDir, name);
       const stat = lstatSync(place, { throwIfNoEntry: false });
       if (stat === undefined) symlinkSync(join(CURRENT_LINK, name), place);
     }
   }
 
-  #unlinkTopLevel(paths: Iterable<string>): void {
-    const wanted = topLevel(paths);
+  #unlinkTopLevel(wanted: ReadonlySet<string>): void {
     for (const entry of readdirSync(this.baseDir, { withFileTypes: true })) {
       if (!entry.isSymbolicLink() || wanted.has(entry.name) || entry.name === STATE_FILE) continue;
       const place = join(this.baseDir, entry.name);
@@ -372,8 +405,12 @@ export class Tree {
   /** Deletes the sets that are neither in force, nor last known good, nor what an owed reload may return to, nor being read. */
   #prune(former: string | null): void {
     const keep = new Set([this.#folded?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
+    // Two, because a promotion keeps a set out of the rotation and releases another one later.
+    this.#obsolete = [...this.#reusable.keys()].filter((name) => !keep.has(name)).slice(-2);
     for (const name of readdirSync(this.#private("sets"))) {
-      if (!keep.has(name)) void rm(this.#setDir(name), { recursive: true, force: true }).catch(() => undefined);
+      if (keep.has(name) || this.#obsolete.includes(name)) continue;
+      this.#reusable.delete(name);
+      void rm(this.#setDir(name), { recursive: true, force: true }).catch(() => undefined);
     }
   }
 
@@ -391,7 +428,7 @@ function describeSet(
   planId: string,
   files: ReadonlyMap<string, StoredFile>,
 ): { name: string; planId: string; proof: string } {
-  return { name, planId, proof: proofOfFiles(files.values()) };
+  return { name, planId, proof: proofOfFiles(files) };
 }
 
 /** First components of paths. */

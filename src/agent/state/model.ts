@@ -7,6 +7,7 @@ import type { FileKind } from "../../plan/types.ts";
 import type { BlockRef, Token } from "../api.ts";
 import type { JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
+import { changeFiles } from "./file-index.ts";
 import { keepProofs } from "./plan-checksums.ts";
 
 /** A block of a held file. Its bytes are here until a fold has put them into the file. */
@@ -153,10 +154,7 @@ export function takeEntry(
   foldedName: string | null,
 ): void {
   if (entry.scheduled) keepProofs(model);
-  for (const [path, file] of changes) {
-    if (file === null) model.files.delete(path);
-    else model.files.set(path, file);
-  }
+  changeFiles(model.files, changes);
   model.seq = Math.max(model.seq, entry.seq);
   model.generation += 1;
   model.planId = entry.plan_id;

@@ -1,48 +1,21 @@
 /** What the agent can prove of plans: the sum over the files it holds, and those of sets that its worker still speaks of. */
-import { type ProvenFile, setProof } from "../../plan/index.ts";
-
-interface ProvenHeldFile extends ProvenFile {
-  readonly reload_on_change: boolean;
-}
+import { type IndexedFile, proofOfFiles } from "./file-index.ts";
 
 /** The part of the model that proofs are about. */
 interface Proven {
-  readonly generation: number;
   readonly planId: string;
   readonly runningPlanId: string;
   readonly workerOpsPlanId: string;
-  readonly files: ReadonlyMap<string, ProvenHeldFile>;
+  readonly files: ReadonlyMap<string, IndexedFile>;
   /** Proofs of those of the two that are not the applied plan. */
   readonly proofs: Map<string, string>;
 }
-
-export function proofOfFiles(files: Iterable<ProvenHeldFile>): string {
-  return setProof(files, (file) => file.reload_on_change);
-}
-
-/** The proof of the held set with these changes. */
-export function proofAfter(model: Proven, changes: ReadonlyMap<string, ProvenHeldFile | null>): string {
-  const files = new Map(model.files);
-  for (const [path, file] of changes) {
-    if (file === null) files.delete(path);
-    else files.set(path, file);
-  }
-  return proofOfFiles(files.values());
-}
-
-/** A set's number changes with its files. */
-const known = new WeakMap<Proven, { readonly generation: number; readonly proof: string }>();
 
 /** The proof of the plan that the model calls by this id; "" where it is not known. */
 export function proofOf(model: Proven, planId: string): string {
   if (planId === "") return "";
   if (planId !== model.planId) return model.proofs.get(planId) ?? "";
-  let held = known.get(model);
-  if (held?.generation !== model.generation) {
-    held = { generation: model.generation, proof: proofOfFiles(model.files.values()) };
-    known.set(model, held);
-  }
-  return held.proof;
+  return proofOfFiles(model.files);
 }
 
 /** Before the applied plan changes although the worker stays with it: its proof is kept as long as the worker does. */

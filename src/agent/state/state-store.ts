@@ -15,12 +15,13 @@ import {
 import type { Op } from "../../plan/ops.ts";
 import type { ApplyResult } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
-import { EMPTY_INVENTORY, nameResolver, readInventory, withOps, type Inventory } from "../worker/inventory.ts";
+import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
 import { emptyModel, replay, takeEntry, takeRecord, type StoredFile, type Model } from "./model.ts";
 import type { AgentNote, Note } from "../telemetry/events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
+import { changeFiles } from "./file-index.ts";
 import { Tree } from "./file-tree.ts";
 
 export interface StateStoreOptions {
@@ -43,7 +44,7 @@ export class StateStore {
   readonly tree: Tree;
   model: Model = emptyModel();
   session: RuntimeSession | undefined;
-  inventory: Inventory = EMPTY_INVENTORY;
+  inventory: Inventory = emptyInventory();
   lastApply: ApplyResult | undefined;
   readonly knownBad = new RejectionCache();
   /** Operations that the worker took and that were not read back yet. */
@@ -178,7 +179,10 @@ export class StateStore {
 
   #distrust(damaged: readonly string[]): void {
     this.tree.forget(damaged);
-    for (const path of damaged) this.model.files.delete(path);
+    changeFiles(
+      this.model.files,
+      damaged.map((path) => [path, null]),
+    );
     this.model.seq = this.#last;
     this.model.planId = "";
     this.model.runningPlanId = "";
@@ -357,7 +361,7 @@ export class StateStore {
     );
     for (const [i, outcome] of outcomes.entries())
       if (!outcome.ok) this.note({ what: "operation refused", kind: ops[i]!.kind });
-    this.inventory = withOps(this.inventory, ops, outcomes, this.nameOf);
+    recordOps(this.inventory, ops, outcomes, this.nameOf);
     return outcomes;
   }
 

@@ -2,26 +2,29 @@
 import { join } from "node:path";
 import type { OpOutcome, RuntimeSession } from "../../haproxy/index.ts";
 import type { Op, OpKind } from "../../plan/ops.ts";
-import type { RuntimeInventory } from "../api.ts";
+import type { ApplyResult, InventoryChange, RuntimeInventory } from "../api.ts";
 import { CURRENT_LINK } from "../manifest/validate-paths.ts";
 
 export interface Inventory {
-  readonly generation: number;
+  generation: number;
   readonly maps: readonly string[];
-  readonly certs: readonly string[];
-  readonly caFiles: readonly string[];
+  readonly certs: Set<string>;
+  readonly caFiles: Set<string>;
   readonly crlFiles: readonly string[];
   readonly crtLists: readonly string[];
+  /** The generation that a response last reported for this worker, and the changes since. */
+  reported?: { readonly generation: number; readonly changes: InventoryChange[] };
 }
 
-export const EMPTY_INVENTORY: Inventory = {
+export const emptyInventory = (): Inventory => ({
   generation: 0,
   maps: [],
-  certs: [],
-  caFiles: [],
+  certs: new Set(),
+  caFiles: new Set(),
   crlFiles: [],
   crtLists: [],
-};
+  reported: { generation: 0, changes: [] },
+});
 
 export async function readInventory(session: RuntimeSession, generation: number): Promise<Inventory> {
   const [maps, certs, caFiles, crlFiles, lists] = await Promise.all(
@@ -32,8 +35,8 @@ export async function readInventory(session: RuntimeSession, generation: number)
   return {
     generation,
     maps: linesOf(maps?.text).flatMap((line) => /^-?\d+ \(([^)]*)\)/.exec(line)?.[1] ?? []),
-    certs: linesOf(certs?.text),
-    caFiles: linesOf(caFiles?.text).map(withoutCount),
+    certs: new Set(linesOf(certs?.text)),
+    caFiles: new Set(linesOf(caFiles?.text).map(withoutCount)),
     crlFiles: linesOf(crlFiles?.text).map(withoutCount),
     crtLists: linesOf(lists?.text),
   };
@@ -49,50 +52,62 @@ function linesOf(text = ""): string[] {
 const withoutCount = (line: string): string => line.replace(/ - \d+ .*$/, "");
 
 /** The worker's names as manifest paths: what the controller compares with. */
-function manifestPaths(baseDir: string, names: readonly string[]): string[] {
+function manifestPaths(baseDir: string, names: Iterable<string>): string[] {
   const prefixes = [`${join(baseDir, CURRENT_LINK)}/`, `${baseDir}/`, `${CURRENT_LINK}/`];
-  return names.map((name) => {
+  return Array.from(names, (name) => {
     const plain = name.replace(/^opt@/, "");
     const prefix = prefixes.find((candidate) => plain.startsWith(candidate));
     return prefix === undefined ? plain : plain.slice(prefix.length);
   });
 }
 
-const MOVES: Partial<Record<OpKind, { readonly list: "certs" | "caFiles"; readonly loads: boolean }>> = {
-  cert_new: { list: "certs", loads: true },
-  cert_del: { list: "certs", loads: false },
-  ca_new: { list: "caFiles", loads: true },
-  ca_del: { list: "caFiles", loads: false },
+const MOVES: Partial<Record<OpKind, Omit<InventoryChange, "path">>> = {
+  cert_new: { list: "certs", loaded: true },
+  cert_del: { list: "certs", loaded: false },
+  ca_new: { list: "ca_files", loaded: true },
+  ca_del: { list: "ca_files", loaded: false },
 };
 
-/** With what these operations have loaded and unloaded since. */
-export function withOps(
+/** Records the files that these operations loaded and unloaded. */
+export function recordOps(
   inventory: Inventory,
   ops: readonly Op[],
   outcomes: readonly OpOutcome[],
   nameOf: (path: string) => string,
-): Inventory {
-  if (!ops.some((op) => MOVES[op.kind] !== undefined)) return inventory;
-  const lists = { certs: new Set(inventory.certs), caFiles: new Set(inventory.caFiles) };
-  for (const [i, op] of ops.entries()) {
-    const move = MOVES[op.kind];
+): void {
+  const { generation } = inventory;
+  for (const [i, { kind, path = "" }] of ops.entries()) {
+    const move = MOVES[kind];
     const outcome = outcomes[i];
     if (move === undefined || outcome?.ok !== true) continue;
-    const name = nameOf(op.path ?? "");
-    if (move.loads) lists[move.list].add(name);
-    // A file that is in use stays, and its outcome says so.
-    else if (outcome.output === "") lists[move.list].delete(name);
+    // A file that is in use stays loaded, and its outcome says so.
+    if (!move.loaded && outcome.output !== "") continue;
+    const names = move.list === "certs" ? inventory.certs : inventory.caFiles;
+    if (names.has(nameOf(path)) === move.loaded) continue;
+    if (move.loaded) names.add(nameOf(path));
+    else names.delete(nameOf(path));
+    inventory.generation = generation + 1;
+    inventory.reported?.changes.push({ ...move, path });
   }
-  const isSame = lists.certs.size === inventory.certs.length && lists.caFiles.size === inventory.caFiles.length;
-  if (isSame && inventory.certs.every((name) => lists.certs.has(name))) {
-    if (inventory.caFiles.every((name) => lists.caFiles.has(name))) return inventory;
-  }
-  return { ...inventory, generation: inventory.generation + 1, certs: [...lists.certs], caFiles: [...lists.caFiles] };
+}
+
+/** The inventory fields of an apply response: only the changes if the controller has the generation reported last. */
+export function reportInventory(
+  baseDir: string,
+  inventory: Inventory,
+  knownGeneration: number | undefined,
+): Pick<ApplyResult, "runtime_inventory" | "runtime_inventory_delta"> {
+  const { generation, reported } = inventory;
+  if (reported?.generation === generation) return {};
+  inventory.reported = { generation, changes: [] };
+  return reported !== undefined && reported.generation === knownGeneration
+    ? { runtime_inventory_delta: { generation, changes: reported.changes } }
+    : { runtime_inventory: inventoryView(baseDir, inventory) };
 }
 
 /** What the wire says of it. */
 export function inventoryView(baseDir: string, inventory: Inventory): RuntimeInventory {
-  const paths = (names: readonly string[]): string[] => manifestPaths(baseDir, names);
+  const paths = (names: Iterable<string>): string[] => manifestPaths(baseDir, names);
   return {
     generation: inventory.generation,
     maps: paths(inventory.maps),

@@ -1,11 +1,13 @@
 /** From a plan and what a pod is known to hold to the one request that brings the pod there. Pure. */
-import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION } from "../../agent/api.ts";
-import type { AgentState, ApplyResult, Manifest, ManifestFile, RuntimeInventory, Token } from "../../agent/api.ts";
-import { diffPlans, setProof, sha256, splices, WORKER_BEHIND } from "../../plan/index.ts";
-import type { DiffOptions, LoadedFiles } from "../../plan/index.ts";
+import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
+import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
+import { ControllerError } from "../../errors.ts";
+import { diffPlans, planProof, sha256, splices, WORKER_BEHIND } from "../../plan/index.ts";
+import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ApplyPart } from "../agents/port.ts";
+import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, tellReasons } from "./reload-reasons.ts";
 
 /** Operations of one deployment; more are quicker by a reload. */
@@ -30,7 +32,7 @@ export interface PodState {
   readonly skew: string | undefined;
   /** Digests by path, as of the last read; undefined after an apply made them old. */
   readonly files: Readonly<Record<string, { readonly digest: string }>> | undefined;
-  readonly loaded: LoadedFiles | undefined;
+  readonly loaded: PodInventory | undefined;
 }
 
 export interface Delivery {
@@ -39,15 +41,6 @@ export interface Delivery {
   readonly verdict: PlanDiff["verdict"];
   readonly reasons: readonly string[];
 }
-
-/** What the worker has loaded, as the agent tells it. */
-export const loadedFiles = (inventory: RuntimeInventory): LoadedFiles => ({
-  maps: new Set(inventory.maps),
-  certs: new Set(inventory.certs),
-  caFiles: new Set(inventory.ca_files),
-  crtLists: new Set(inventory.crt_lists),
-  crlFiles: new Set(inventory.crl_files),
-});
 
 function skewOf({ api_version: version, features }: AgentState): string | undefined {
   if (version !== API_VERSION) return `the agent speaks version ${version} of its API, not ${API_VERSION}`;
@@ -59,18 +52,6 @@ export const proofsOf = (told: AgentState | ApplyResult): PodState["proofs"] => 
   workerOps: told.worker_ops_plan_proof ?? "",
   lastGood: told.lkg_plan_proof ?? "",
 });
-
-const proofs = new WeakMap<RenderPlan, string>();
-
-/** What the plan's files amount to, as the agent proves it. */
-export function planProof(plan: RenderPlan): string {
-  let proof = proofs.get(plan);
-  if (proof === undefined) {
-    proof = setProof(plan.files.values(), (file) => file.reloadOnChange);
-    proofs.set(plan, proof);
-  }
-  return proof;
-}
 
 /** A name for what a worker amounts to that has a plan's operations in place and waits for its reload. */
 const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place ${plan.id}`);
@@ -116,6 +97,7 @@ const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
   expected_prev_plan_id: pod.applied,
   expected_prev_plan_proof: pod.proofs.applied,
   expected_prev_token: pod.token,
+  ...(pod.loaded !== undefined && { inventory_generation: pod.loaded.generation }),
   in_place_ops: [],
 });
 
@@ -203,6 +185,19 @@ export function deltaDelivery(plan: RenderPlan, baseline: RenderPlan, pod: PodSt
     verdict: reload ? "reload" : diff.verdict,
     reasons: tellReasons([...diff.reloads, ...worker]),
   };
+}
+
+/** @throws ControllerError if the pod's agent would reject the request for its size. The pod keeps its current files. */
+export function assertWithinLimits({ manifest, parts }: Delivery, pod: PodState): void {
+  const isCurrent = pod.features.includes("large_sets");
+  const limits = isCurrent ? LIMITS : SMALL_SET_LIMITS;
+  const files = (manifest.files ?? manifest.changed ?? []).length;
+  const bytes = parts.flatMap((part) => part.bytes).reduce((sum, block) => sum + block.length, 0);
+  if (files <= limits.files && bytes <= limits.applyBodyBytes) return;
+  throw new ControllerError(
+    `${files} files with ${Math.ceil(bytes / 2 ** 20)} MiB exceed the agent's limit of ${limits.files} files and ` +
+      `${limits.applyBodyBytes / 2 ** 20} MiB. ${isCurrent ? "Split the routes between several releases." : "Upgrade the HAProxy pods."}`,
+  );
 }
 
 function inBatches(ops: readonly Op[]): Op[][] {

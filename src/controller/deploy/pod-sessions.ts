@@ -2,15 +2,22 @@
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../errors.ts";
-import { agentVersion, decodePlan, encodePlan, REFUSED_PLAN, UNKNOWN_BASELINE, WHOLE_SET } from "../../plan/index.ts";
+import {
+  agentVersion,
+  decodePlan,
+  encodePlan,
+  planProof,
+  REFUSED_PLAN,
+  UNKNOWN_BASELINE,
+  WHOLE_SET,
+} from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
 import type { AgentConnect, AgentPort, ApplyPart } from "../agents/port.ts";
 import {
+  assertWithinLimits,
   deltaDelivery,
   fullDelivery,
-  loadedFiles,
-  planProof,
   podStateOf,
   promotion,
   proofsOf,
@@ -18,6 +25,7 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
+import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { refusalOf } from "./apply-error.ts";
 import { agentReasons, agentReload, tellReasons } from "./reload-reasons.ts";
 
@@ -141,6 +149,7 @@ export class PodSessions {
     const token = this.#token(seq);
     let delivery = await this.#delivery(session, plan, token, form, signal);
     for (let attempt = 0; ; attempt += 1) {
+      assertWithinLimits(delivery, state);
       const reply = await this.#post(session, delivery.manifest, delivery.parts, delivery.reasons, signal);
       if (reply.kind !== "missing") return reply.reply;
       if (attempt > 0 || form === "delta") return { kind: "baseline_unknown" };
@@ -396,6 +405,7 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
 /** An agent tells what the worker has loaded when that has changed; one that cannot unload never tells it with an answer. */
 function loadedAfter(before: PodState, result: ApplyResult): PodState["loaded"] {
   if (result.runtime_inventory !== undefined) return loadedFiles(result.runtime_inventory);
+  if (before.loaded !== undefined) applyInventoryDelta(before.loaded, result.runtime_inventory_delta);
   return before.agentOps.includes("cert_del") || result.applied_plan_id === before.applied ? before.loaded : undefined;
 }
 

@@ -308,7 +308,10 @@ test("an entry of a crt-list with other options, other names or fewer takes the 
     { ...op, options: [], sni_filters: ["a.example", "c.example"] },
   ]);
   assert.is(diff(list("a.pem [alpn h2] b.example"), before).verdict, "reload", "a later entry has this name");
-  assert.is(diff(list("a.pem x.example\na.pem y.example"), before).verdict, "reload", "two entries in place of one");
+  assert.equal(
+    diff(list("a.pem x.example\na.pem y.example"), before).ops.map(({ kind }) => kind),
+    ["crtlist_add", "crtlist_add", "crtlist_del_names"],
+  );
   const old = new Set([...ALL_OPS].filter((kind) => kind !== "crtlist_set"));
   assert.equal(diff(list("a.pem a.example"), before, { agentOps: old }).reasons, [
     "the agent does not know the operation crtlist_set",

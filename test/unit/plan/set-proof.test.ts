@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { type ProvenFile, setProof } from "../../../src/plan/index.ts";
+import { formatProof, proofTerm, type ProvenFile } from "../../../src/plan/index.ts";
 
 const file = (more: Partial<ProvenFile & { reloads: boolean }> = {}) => ({
   path: "maps/a.map",
@@ -10,7 +10,8 @@ const file = (more: Partial<ProvenFile & { reloads: boolean }> = {}) => ({
   reloads: false,
   ...more,
 });
-const proof = (...files: ReturnType<typeof file>[]): string => setProof(files, ({ reloads }) => reloads);
+const proof = (...files: ReturnType<typeof file>[]): string =>
+  formatProof(files.reduce((sum, each) => sum + proofTerm(each, each.reloads), 0n));
 
 test("a proof is of the set, not of its order", () => {
   const [a, b] = [file(), file({ path: "maps/b.map" })];

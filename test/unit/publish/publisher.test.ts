@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import { KubeError } from "../../../src/errors.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, PlanFile, RenderPlan } from "../../../src/plan/index.ts";
-import { Publisher } from "../../../src/publish/index.ts";
+import { Publisher, readPublished } from "../../../src/publish/index.ts";
 import type { HAProxyCfg, HAProxyMapFile } from "../../../src/config/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { FakeApi, NAMESPACE } from "../../simulation/world.ts";
@@ -511,6 +511,50 @@ test("what pods say is not told while HAProxy judges a render", async () => {
   assert.is(it.desk.differs(), false);
   it.desk.note({ type: "PLAN.UNPROVEN", planId: next.id, message: "no HAProxy" });
   assert.is(it.desk.differs(), true, "the verdict does not come");
+});
+
+test("10,000 certificates are published in bundles, and a renewal rewrites one", async () => {
+  const it = await scene();
+  const certificates = Array.from({ length: 10_000 }, (_, i) => file(`ssl/${i}.pem`, "cert", `${KEY} ${i}\n`));
+  it.accept(plan("global\n", certificates));
+  await it.pass();
+  const before = it.names();
+  assert.is(before.length, 64);
+  const renewed = plan("global\n", certificates.with(7, file("ssl/7.pem", "cert", "renewed\n")));
+  it.accept(renewed);
+  await it.pass();
+  assert.is(it.names().filter((name) => !before.includes(name)).length, 1);
+  assert.is(planOf((await readPublished(it.api, NAMESPACE, "main", signal)).files).id, renewed.id);
+  await it.takeOver();
+  it.accept(renewed);
+  assert.is(await it.pass(), 0);
+});
+
+test("bundles of large certificates stay below the size limit of a Secret", async () => {
+  const it = await scene();
+  it.accept(
+    plan(
+      "global\n",
+      Array.from({ length: 200 }, (_, i) => file(`ssl/${i}.pem`, "cert", "x".repeat(11_000))),
+    ),
+  );
+  await it.pass();
+  const sizes = it.api.all("secrets").map(({ data }) => Object.values(data).join("").length * 0.75);
+  assert.ok(sizes.length < 10 && Math.max(...sizes) < 2 ** 20 && sizes.reduce((a, b) => a + b) > 2_200_000);
+});
+
+test("a published set is read back, compressed or not, unless it was edited", async () => {
+  const it = await scene();
+  const read = () => readPublished(it.api, NAMESPACE, "main", signal);
+  assert.is(await read(), undefined);
+  it.threshold = 100;
+  const published = plan("global\n".repeat(100), [...WHOLE, file("ssl/long.pem", "cert", KEY.repeat(100))]);
+  it.accept(published);
+  await it.pass();
+  const { planId, files } = await read();
+  assert.equal([planId, planOf(files).id], [published.id, published.id]);
+  it.api.all("haproxymapfiles")[0].spec.entries = "edited\n";
+  assert.match(String(await failing(read())), "maps/host.map does not match its checksum");
 });
 
 test.run();

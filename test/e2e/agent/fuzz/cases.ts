@@ -254,10 +254,9 @@ const tooMany: Maker = (world) => {
   const kind = whole(world.random, 3);
   if (kind === 0) manifest["ops"] = Array.from({ length: 1_001 }, () => ({ kind: "server_disable", ...SERVER }));
   else if (kind === 1) {
-    const [file] = manifest["files"] as Loose[];
-    manifest["files"] = Array.from({ length: 4_097 }, (_, i) => ({ ...file, path: `general/${i}` }));
+    manifest["files"] = Array.from({ length: 32_769 }, () => ({}));
   } else Object.assign(manifest, { changed: [], removed: [] });
-  const says = [["operations"], ["4096 files"], ["exclude each other"]][kind]!;
+  const says = [["operations"], ["32768 files"], ["exclude each other"]][kind]!;
   return { what: `too much, ${kind}`, request: withManifest(world, manifest), status: [400, 413], says };
 };
 
@@ -466,7 +465,7 @@ const oversize: Maker = ({ random, good }) => {
   const variants: readonly (() => readonly [string, RawRequest, string])[] = [
     () => [
       "a body that says that it is too large",
-      apply(Buffer.alloc(0), { headers: { "content-length": "67108865" } }),
+      apply(Buffer.alloc(0), { headers: { "content-length": "268435457" } }),
       "too large",
     ],
     () => [
@@ -485,11 +484,11 @@ const oversize: Maker = ({ random, good }) => {
       "plan is too large",
     ],
     () => [
-      "a body without an end above 64 MiB",
+      "a body without an end above 256 MiB",
       apply(
         bodyOf([
           ...piecesOf(json(good.manifest), good.parts),
-          { head: 'name="file"; filename="maps/x"', bytes: Buffer.alloc(65 * 2 ** 20) },
+          { head: 'name="file"; filename="maps/x"', bytes: Buffer.alloc(257 * 2 ** 20) },
         ]),
         { chunked: true },
       ),

@@ -159,7 +159,7 @@ test("a body that is refused, or ends early, leaves none of its large parts on d
   const second = Buffer.from(`\r\n${head("file", '; filename="b"')}`);
   const early = Buffer.concat([begin, large, second, large]);
   const twice = Buffer.concat([begin, large, Buffer.from(`\r\n${head("file", '; filename="a"')}x\r\n--b--\r\n`)]);
-  const oversize = Buffer.concat([begin, large, second, Buffer.alloc(65 * 1024 * 1024)]);
+  const oversize = Buffer.concat([begin, large, second, Buffer.alloc(257 * 1024 * 1024)]);
   for (const body of [early, twice, oversize]) {
     const cuts = [70_000, 1_000_000, 3_000_000];
     await read(body, "multipart/form-data; boundary=b", cuts, () => {}, false).then(

@@ -4,7 +4,7 @@ import type { AgentState } from "../../../../src/agent/api.ts";
 import {
   deltaDelivery,
   fullDelivery,
-  planProof,
+  assertWithinLimits,
   podStateOf,
   promotion,
   reversion,
@@ -17,6 +17,7 @@ import {
   emptyTrees,
   fileDigest,
   planFile,
+  planProof,
   rootDigest,
 } from "../../../../src/plan/index.ts";
 import type { RenderPlan } from "../../../../src/plan/types.ts";
@@ -195,6 +196,16 @@ test("a promotion changes nothing, a reversion asks for the last good set", () =
   assert.equal([promote.mode, promote.validated_plan_id, promote.changed, promote.ops], ["auto", plan.id, [], []]);
   const revert = reversion(podAt(plan, { lastGood: "good" }), token);
   assert.equal([revert.mode, revert.plan_id, revert.expected_prev_plan_id], ["revert_lkg", "good", plan.id]);
+});
+
+test("an agent without large_sets gets small deltas of a large set, but not the whole set", () => {
+  const texts = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`general/${i}`, "x\n"]));
+  const [before, after] = [planWith(texts), planWith({ ...texts, "general/new": "y\n" })];
+  const old = podAt(before);
+  const full = fullDelivery(after, old, token, []);
+  assert.not.throws(() => assertWithinLimits(deltaDelivery(after, before, old, token), old));
+  assert.throws(() => assertWithinLimits(full, old), /5001 files .* 4096 files .* Upgrade the HAProxy pods/);
+  assert.not.throws(() => assertWithinLimits(full, { ...old, features: ["large_sets"] }));
 });
 
 test.run();

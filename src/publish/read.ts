@@ -1,0 +1,105 @@
+/** Reads a published set back into plan files. */
+import { promisify } from "node:util";
+import { zstdDecompress } from "node:zlib";
+import type { HAProxyCfg } from "../config/index.ts";
+import { KubeError, PublishError } from "../errors.ts";
+import type { KubeClient } from "../kube/types.ts";
+import { cutBytes, type FileKind, type PlanFile, planFile, sha256 } from "../plan/index.ts";
+import type { KubeObject } from "../stores/types.ts";
+import { readBundle, type StoredFile } from "./bundles.ts";
+import { MAX_FILE_BYTES } from "./content.ts";
+import {
+  API_VERSION,
+  cfgName,
+  CHECKSUM_ANNOTATION,
+  COMPRESSED_ANNOTATION,
+  type FileList,
+  PLAN_ANNOTATION,
+  SET_ANNOTATION,
+} from "./names.ts";
+
+const LISTS: readonly (readonly [FileList, FileKind])[] = [
+  ["mapFiles", "map"],
+  ["generalFiles", "general"],
+  ["crtListFiles", "crtlist"],
+  ["sslCertificates", "cert"],
+  ["sslCaFiles", "ca"],
+];
+
+const decompress = (base64: string): Promise<Buffer> =>
+  promisify(zstdDecompress)(Buffer.from(base64, "base64"), { maxOutputLength: MAX_FILE_BYTES });
+
+async function readResource(object: KubeObject): Promise<StoredFile> {
+  const {
+    path,
+    checksum,
+    compressed,
+    entries = "",
+    content = entries,
+  } = object["spec"] as {
+    path: string;
+    checksum: string;
+    compressed?: boolean;
+    content?: string;
+    entries?: string;
+  };
+  return { path, checksum, bytes: compressed === true ? await decompress(content) : Buffer.from(content) };
+}
+
+async function readSecret(secret: KubeObject): Promise<StoredFile[]> {
+  const data = (secret["data"] ?? {}) as Record<string, string>;
+  const bundled = readBundle(data);
+  if (bundled !== undefined) return bundled;
+  const { path = "", certificate = "" } = data;
+  const { [CHECKSUM_ANNOTATION]: checksum = "", [COMPRESSED_ANNOTATION]: compressed } =
+    secret.metadata.annotations ?? {};
+  const bytes = compressed === "true" ? await decompress(certificate) : Buffer.from(certificate, "base64");
+  return [{ path: Buffer.from(path, "base64").toString(), checksum, bytes }];
+}
+
+function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: boolean): PlanFile {
+  if (checksum !== `sha256:${sha256(bytes)}`)
+    throw new PublishError("Invalid", `published file ${path} does not match its checksum`);
+  return planFile(path, kind, cutBytes(bytes), { secret });
+}
+
+/**
+ * The files published for a configuration; undefined if there is no HAProxyCfg. Block borders and reload flags are not published,
+ * so a plan of these files need not have the id `planId`. Rejects if the set is incomplete or a checksum is wrong.
+ */
+export async function readPublished(
+  kube: KubeClient,
+  namespace: string,
+  configName: string,
+  signal: AbortSignal,
+): Promise<{ readonly planId: string; readonly files: PlanFile[] } | undefined> {
+  const get = (kind: string, name: string): Promise<KubeObject> =>
+    kube.get(
+      { apiVersion: kind === "Secret" ? "v1" : API_VERSION, resource: `${kind.toLowerCase()}s`, namespace },
+      name,
+      signal,
+    );
+  const cfg = (await get("HAProxyCfg", cfgName(configName)).catch((error: unknown) => {
+    if (error instanceof KubeError && error.status === 404) return undefined;
+    throw error;
+  })) as HAProxyCfg | undefined;
+  if (cfg === undefined) return undefined;
+  const annotations = cfg.metadata.annotations ?? {};
+  const references = cfg.status?.auxiliaryFiles;
+  if (references === undefined || references.setID !== annotations[SET_ANNOTATION])
+    throw new PublishError("Outdated", `the publication of HAProxyCfg ${cfg.metadata.name} is incomplete`);
+  const files: PlanFile[] = [];
+  let config: PlanFile | undefined;
+  for (const [list, fileKind] of LISTS) {
+    for (const { kind, name } of references[list] ?? []) {
+      const object = await get(kind, name);
+      for (const stored of kind === "Secret" ? await readSecret(object) : [await readResource(object)]) {
+        // A haproxy.cfg that contains a private key is published among the general files.
+        if (stored.path === cfg.spec.path) config = verify({ ...stored, checksum: cfg.spec.checksum }, "config", true);
+        else files.push(verify(stored, fileKind, kind === "Secret" && fileKind !== "ca"));
+      }
+    }
+  }
+  config ??= verify(await readResource(cfg), "config", false);
+  return { planId: annotations[PLAN_ANNOTATION] ?? "", files: [config, ...files] };
+}
