@@ -6,12 +6,14 @@ const layers = [
   ["cli", "devcluster"],
   ["controller"],
   ["admission", "publish", "agent", "kube", "observe"],
+  ["validation"],
   ["render"],
   ["plan", "haproxy"],
   ["config"],
   ["templating", "stores"],
+  ["manifest"],
 ];
-const pure = "^src/(templating|stores|plan|config)/";
+const pure = "^src/(templating|stores|plan|config|manifest)/";
 
 const upward = layers.slice(1).map((row, index) => ({
   name: `no-upward-import-from-${row.join("-")}`,
@@ -51,7 +53,7 @@ module.exports = {
       from: { path: "^src/([^/]+)/" },
       to: {
         path: "^src/([^/]+)/",
-        pathNot: ["^src/$1/", "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$"],
+        pathNot: ["^src/$1/", "^src/[^/]+/(index|types|api|ops|client|offline|generated|[^/]+\\.generated)\\.ts$"],
         dependencyTypesNot: ["type-only"],
       },
     },

@@ -1,117 +1,155 @@
-/** Kubernetes objects in YAML files, with the line of each template in them. */
-import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
-import { isPair, isScalar, isSeq, LineCounter, parseAllDocuments, Scalar, visit } from "yaml";
+/** Kubernetes objects from files, with the source locations of their fields. */
+import {
+  type Document,
+  type Documents,
+  type FileProblem,
+  isMap,
+  parseDocuments,
+  readDocuments,
+} from "../manifest/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { type ConfigProblem, fieldPath, type SourcePosition } from "./problems.ts";
 
-export interface LoadedObject {
-  readonly object: KubeObject;
-  /** Where the object's document begins. */
+interface LocatedText {
+  readonly text: string;
+  /** The first line of the text. */
   readonly position: SourcePosition;
-  /**
-   * Every text below a key `template` and every parameter of a processor, by field path
-   * (`spec.haproxyConfig.postProcessing[0].params.source`); its position is that of the text's first line.
-   */
-  readonly templates: ReadonlyMap<string, { readonly text: string; readonly position: SourcePosition }>;
 }
 
-const PROCESSOR_PARAMETERS: ReadonlySet<unknown> = new Set(["pattern", "replace", "source"]);
+export interface LoadedObject {
+  readonly object: KubeObject;
+  readonly position: SourcePosition;
+  /** Templates and post-processor parameters by field path, such as `spec.maps["host.map"].template`. */
+  readonly templates: ReadonlyMap<string, LocatedText>;
+  /** The position of a field, or of its nearest existing parent. */
+  locate(field: string): SourcePosition;
+}
 
 export interface LoadedFiles {
   readonly objects: readonly LoadedObject[];
   readonly problems: readonly ConfigProblem[];
+  /** Documents that were skipped, with the reason. */
+  readonly notes: readonly string[];
 }
 
-/** Reads YAML files, and of a folder every *.yaml, *.yml and *.json in it (not below it), in the order of their names. */
-export function loadFiles(paths: readonly string[]): LoadedFiles {
-  const objects: LoadedObject[] = [];
-  const problems: ConfigProblem[] = [];
-  for (const file of paths.flatMap(expand)) {
-    let text: string;
-    try {
-      text = readFileSync(file, "utf8");
-    } catch (error) {
-      problems.push({ kind: "file", object: file, field: "", message: `cannot be read: ${(error as Error).message}` });
-      continue;
-    }
-    const parsed = parseObjects(text, file);
-    objects.push(...parsed.objects);
-    problems.push(...parsed.problems);
+const TEXT_KEYS: ReadonlySet<unknown> = new Set(["template", "bindingsTemplate", "pattern", "replace", "source"]);
+
+/** Yields the field path and text of each template and post-processor parameter. */
+export function* findTemplates(value: unknown, path: readonly (string | number)[] = []): Generator<[string, string]> {
+  if (typeof value === "string" && TEXT_KEYS.has(path.at(-1))) yield [fieldPath(...path), value];
+  if (typeof value !== "object" || value === null || path.at(-1) === "validationTests") return;
+  for (const [key, member] of Array.isArray(value) ? value.entries() : Object.entries(value))
+    yield* findTemplates(member, [...path, key]);
+}
+
+class DocumentObject implements LoadedObject {
+  readonly object: KubeObject;
+  readonly #document: Document;
+  /** The object's path in the document: empty, or `items[3].` in a list. */
+  readonly #prefix: string;
+  #templates: Map<string, LocatedText> | undefined;
+
+  constructor(object: KubeObject, document: Document, prefix: string) {
+    this.object = object;
+    this.#document = document;
+    this.#prefix = prefix;
   }
-  return { objects, problems };
+
+  get position(): SourcePosition {
+    return this.locate("");
+  }
+
+  get templates(): ReadonlyMap<string, LocatedText> {
+    const { file, locate } = this.#document;
+    return (this.#templates ??= new Map(
+      [...findTemplates(this.object)].map(([field, text]) => [
+        field,
+        { text, position: { file, line: locate(this.#prefix + field).valueLine } },
+      ]),
+    ));
+  }
+
+  locate(field: string): SourcePosition {
+    const { file, line, locate } = this.#document;
+    return { file, line: this.#prefix + field === "" ? line : locate(this.#prefix + field).line };
+  }
 }
 
-function expand(path: string): string[] {
-  if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [path];
-  return readdirSync(path)
-    .filter((name) => /\.(ya?ml|json)$/.test(name))
-    .sort()
-    .map((name) => join(path, name));
+export function toConfigProblem({ file, line, message, hint }: FileProblem): ConfigProblem {
+  return {
+    kind: "file",
+    object: file,
+    field: "",
+    message,
+    ...(hint !== undefined && { hint }),
+    ...(line !== undefined && { position: { file, line } }),
+  };
 }
 
-/** Objects of one YAML text (several documents allowed). `file` is the name that positions and problems carry. */
+/** Flattens lists. Items of a typed list, such as ConfigMapList, inherit its kind and version. */
+function* flatten(value: unknown, prefix: string): Generator<[Record<string, unknown>, string]> {
+  const object = isMap(value) ? value : {};
+  const { apiVersion, kind, items } = object;
+  if (typeof kind !== "string" || !kind.endsWith("List") || !(Array.isArray(items) || items === null))
+    return yield [object, prefix];
+  const inherited = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
+  for (const [index, item] of ((items ?? []) as unknown[]).entries())
+    yield* flatten(isMap(item) ? { ...inherited, ...item } : item, `${prefix}items[${index}].`);
+}
+
+/** Helm charts often leave `namespace:` or `labels:` without a value. */
+function cleanMetadata(metadata: unknown): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(isMap(metadata) ? metadata : {}).filter(([, value]) => value !== null && value !== ""),
+  );
+}
+
+function findIdentityError(
+  { apiVersion, kind }: Record<string, unknown>,
+  { name, namespace = "" }: Record<string, unknown>,
+): string | undefined {
+  const fields = Object.entries({ apiVersion, kind, "metadata.name": name, "metadata.namespace": namespace });
+  const missing = fields.filter(([, value]) => value === undefined || value === null).map(([field]) => field);
+  if (missing.length > 0) return `missing ${missing.join(", ")}`;
+  const mistyped = fields.find(([, value]) => typeof value !== "string");
+  return mistyped && `${mistyped[0]} must be a string; quote the value`;
+}
+
+export function toObjects({ documents, problems: fileProblems }: Documents): LoadedFiles {
+  const objects: LoadedObject[] = [];
+  const problems = [...fileProblems];
+  const notes: string[] = [];
+  for (const document of documents) {
+    const { file } = document;
+    for (const [value, prefix] of flatten(document.value, "")) {
+      const metadata = cleanMetadata(value["metadata"]);
+      const error = findIdentityError(value, metadata);
+      if (error === undefined) {
+        objects.push(new DocumentObject({ ...value, metadata } as unknown as KubeObject, document, prefix));
+        continue;
+      }
+      const { line } = document.locate(prefix);
+      if (value["kind"] === "Kustomization" || /(^|\/)kustomization\.ya?ml$/.test(file))
+        notes.push(`${file}:${line}: kustomizations are not evaluated`);
+      else if (metadata["name"] === undefined && metadata["generateName"] !== undefined)
+        notes.push(`${file}:${line}: the object has generateName but no name`);
+      else
+        problems.push({
+          file,
+          line,
+          message: `${prefix.slice(0, -1) || "the document"} is not a Kubernetes object: ${error}`,
+        });
+    }
+  }
+  return { objects, problems: problems.map(toConfigProblem), notes };
+}
+
+/** Reads files, directories and `-` (standard input). */
+export function loadFiles(paths: readonly string[], options: { readonly recursive?: boolean } = {}): LoadedFiles {
+  return toObjects(readDocuments(paths, options));
+}
+
+/** `file` is the name that positions and problems carry. */
 export function parseObjects(text: string, file: string): LoadedFiles {
-  const objects: LoadedObject[] = [];
-  const problems: ConfigProblem[] = [];
-  const lines = new LineCounter();
-  for (const document of parseAllDocuments(text, { lineCounter: lines, merge: true, prettyErrors: false })) {
-    if (!("contents" in document)) continue;
-    for (const error of document.errors) {
-      const position = { file, line: lines.linePos(error.pos[0]).line };
-      problems.push({ kind: "file", object: file, field: "", message: `YAML: ${error.message}`, position });
-    }
-    if (document.errors.length > 0 || document.contents === null) continue;
-    const position = { file, line: lines.linePos(document.contents.range[0]).line };
-    const value: unknown = document.toJS();
-    if (value === null) continue;
-    const items = itemsOf(value);
-    if (items !== undefined) {
-      for (const object of items.filter(isObject)) objects.push({ object, position, templates: new Map() });
-      continue;
-    }
-    if (!isObject(value)) {
-      const message = "the document is no Kubernetes object: apiVersion, kind and metadata.name are required";
-      problems.push({ kind: "file", object: file, field: "", message, position });
-      continue;
-    }
-    const templates = new Map<string, { text: string; position: SourcePosition }>();
-    visit(document, {
-      Pair(_, pair, ancestors) {
-        if (!isScalar(pair.key) || !isScalar(pair.value)) return;
-        if (typeof pair.value.value !== "string" || !pair.value.range) return;
-        if (pair.key.value !== "template" && !PROCESSOR_PARAMETERS.has(pair.key.value)) return;
-        const path = pathOf([...ancestors, pair]);
-        const block = pair.value.type === Scalar.BLOCK_LITERAL || pair.value.type === Scalar.BLOCK_FOLDED;
-        const line = lines.linePos(pair.value.range[0]).line + (block ? 1 : 0);
-        templates.set(fieldPath(...path), { text: pair.value.value, position: { file, line } });
-      },
-    });
-    objects.push({ object: value, position, templates });
-  }
-  return { objects, problems };
-}
-
-/** Keys of mappings and indexes in lists on the way to a pair. */
-function pathOf(nodes: readonly unknown[]): (string | number)[] {
-  const path: (string | number)[] = [];
-  nodes.forEach((node, i) => {
-    if (isPair(node)) path.push(String(isScalar(node.key) ? node.key.value : node.key));
-    else if (isSeq(node)) path.push(node.items.indexOf(nodes[i + 1]));
-  });
-  return path;
-}
-
-/** What `kubectl get -o yaml` prints of several objects. */
-function itemsOf(value: unknown): readonly unknown[] | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  const { kind, items } = value as { readonly kind?: unknown; readonly items?: unknown };
-  return typeof kind === "string" && kind.endsWith("List") && Array.isArray(items) ? items : undefined;
-}
-
-function isObject(value: unknown): value is KubeObject {
-  if (typeof value !== "object" || value === null) return false;
-  const { apiVersion, kind, metadata } = value as Partial<KubeObject>;
-  const named = typeof metadata === "object" && metadata !== null && typeof metadata.name === "string";
-  return typeof apiVersion === "string" && typeof kind === "string" && named;
+  return toObjects(parseDocuments(text, file));
 }

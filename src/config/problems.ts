@@ -46,13 +46,9 @@ export function fieldPath(...parts: readonly (string | number)[]): string {
 /** One line for logs, conditions and terminals. */
 export function formatProblem(problem: ConfigProblem): string {
   const { object, field, message, hint, position } = problem;
-  return [
-    position === undefined ? "" : `${position.file}:${position.line}: `,
-    object,
-    field === "" ? "" : `: ${field}`,
-    `: ${message}`,
-    hint === undefined ? "" : ` (${hint})`,
-  ].join("");
+  const where = position === undefined ? "" : `${position.file}:${position.line}`;
+  const parts = [where, object === position?.file ? "" : object, field, message].filter((part) => part !== "");
+  return `${parts.join(": ")}${hint === undefined ? "" : ` (${hint})`}`;
 }
 
 /** Throws a ConfigError when a problem is more than a warning. */

@@ -1,5 +1,6 @@
 /** Decoding of request bodies: JSON (also without a Content-Type), YAML and the protobuf of typed clients. */
-import { parseAllDocuments } from "yaml";
+import { parseJson as parseExactJson } from "../../../json.ts";
+import { parseYaml as parseManifests } from "../../../manifest/index.ts";
 import { decodeProtobuf, isProtobuf } from "../protobuf/envelope.ts";
 import { StatusError, badRequest } from "../status.ts";
 import { readBody } from "./request.ts";
@@ -17,19 +18,18 @@ export const mediaType = (request: ApiRequest): string =>
 
 function parseJson(bytes: Buffer): unknown {
   try {
-    return JSON.parse(bytes.toString("utf8")) as unknown;
+    return parseExactJson(bytes.toString("utf8"));
   } catch (error) {
     throw badRequest(`couldn't get version/kind; json parse error: ${error instanceof Error ? error.message : ""}`);
   }
 }
 
-/** YAML as Kubernetes reads it (1.1: `on` is a boolean). */
 export function parseYaml(text: string): unknown[] {
-  return parseAllDocuments(text, { version: "1.1", merge: true }).map((document) => {
-    const fault = document.errors[0];
-    if (fault !== undefined) throw badRequest(`error converting YAML to JSON: yaml: ${fault.message.split("\n")[0]}`);
-    return document.toJS() as unknown;
-  });
+  try {
+    return parseManifests(text);
+  } catch (error) {
+    throw badRequest(`error converting YAML to JSON: yaml: ${(error as Error).message}`);
+  }
 }
 
 function parse(bytes: Buffer, type: string): unknown {
@@ -50,7 +50,7 @@ export async function readPatch(request: ApiRequest): Promise<unknown> {
   const bytes = await readBody(request);
   if (mediaType(request) !== "application/apply-patch+yaml") {
     try {
-      return JSON.parse(bytes.toString("utf8")) as unknown;
+      return parseExactJson(bytes.toString("utf8"));
     } catch {
       throw badRequest("invalid JSON patch");
     }
