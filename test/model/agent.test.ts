@@ -1,102 +1,157 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentMachine } from "../../machines/agent/agent.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 import { recordedActions, stateAfter } from "./recorded.ts";
 
-const done = (actor: string, output?: unknown) => ({ type: `xstate.done.actor.${actor}`, output });
-const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "defect" });
 const apply = { type: "APPLY.REQUESTED", id: 1 };
 const another = { type: "APPLY.REQUESTED", id: 3 };
 const start = { type: "START.REQUESTED", id: 2 };
 const lost = { type: "WORKER.LOST" };
 const input = { reloadIntervalMs: 5_000, maxWaiting: 1, reloadAttempts: 3 };
 const key = ({ applies, starts, current, restMs }: Record<string, unknown>) => ({ applies, starts, current, restMs });
-const partOf = ["beginning", "work", "pacing", "files", "removals"];
 const begun = [done("recover"), done("attach"), done("reconcile", false)];
 /** One wrapper asks at a time. */
 const skip = ({ context }: { context: unknown }, { type }: { type: string }): boolean =>
   type === "START.REQUESTED" && (context as { starts: unknown[] }).starts.length > 0;
-const common = { machine: agentMachine, timersByEvent: true, partOf, input, key, skip };
 
 modelTests({
-  ...common,
-  variant: "beginning",
-  events: [
-    ...begun,
-    done("reconcile", true),
-    failed("recover"),
-    failed("attach"),
-    failed("reconcile"),
-    { type: "xstate.after.recoverRetry.agent.broken" },
-    { type: "xstate.after.attachRetry.agent.detached.pausing" },
-    apply,
-    start,
-    done("prepareStart"),
-    failed("prepareStart"),
-    lost,
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "work",
-  events: [
-    ...begun,
-    apply,
-    start,
-    done("apply", { id: 1, next: "done" }),
-    done("apply", { id: 1, next: "reload" }),
-    failed("apply"),
-    done("reload", { id: 1, end: "loaded" }),
-    done("reload", { id: 1, end: "lost" }),
-    failed("reload"),
-    done("prepareStart"),
-    failed("prepareStart"),
-    lost,
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "pacing",
-  events: [
-    ...begun,
-    done("reconcile", true),
-    apply,
-    done("apply", { id: 1, next: "reload" }),
-    done("schedule"),
-    failed("schedule"),
-    done("reload", { id: 1, end: "refused" }),
-    { type: "xstate.after.reloadInterval.agent.ready.pacing.quiet.wait.least" },
-    done("weigh", 0),
-    done("weigh", 40_000),
-    failed("weigh"),
-    { type: "xstate.after.stretch.agent.ready.pacing.quiet.wait.stretched" },
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "files",
-  events: [
-    ...begun,
-    apply,
-    done("apply", { id: 1, next: "done" }),
-    { type: "xstate.after.foldDelay.agent.ready.files.dirty" },
-    done("fold", "more"),
-    done("fold", "diverged"),
-    done("fold", "whole"),
-    done("fold", "owed"),
-    failed("fold"),
-    { type: "xstate.after.foldRetry.agent.ready.files.unfoldable" },
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "removals",
-  events: [...begun, { type: "REMOVALS.QUEUED" }, failed("removals"), lost],
+  machine: agentMachine,
+  input,
+  key,
+  skip,
+  variants: {
+    beginning: {
+      events: [
+        ...begun,
+        done("reconcile", true),
+        failed("recover"),
+        failed("attach"),
+        failed("reconcile"),
+        { type: "xstate.after.recoverRetry.agent.broken" },
+        { type: "xstate.after.attachRetry.agent.detached.pausing" },
+        apply,
+        start,
+        done("prepareStart"),
+        failed("prepareStart"),
+        lost,
+      ],
+    },
+    work: {
+      events: [
+        ...begun,
+        apply,
+        start,
+        done("apply", { id: 1, next: "done" }),
+        done("apply", { id: 1, next: "reload" }),
+        failed("apply"),
+        done("reload", { id: 1, end: "loaded" }),
+        done("reload", { id: 1, end: "lost" }),
+        failed("reload"),
+        done("prepareStart"),
+        failed("prepareStart"),
+        lost,
+      ],
+    },
+    pacing: {
+      events: [
+        ...begun,
+        done("reconcile", true),
+        apply,
+        done("apply", { id: 1, next: "reload" }),
+        done("schedule"),
+        failed("schedule"),
+        done("reload", { id: 1, end: "refused" }),
+        { type: "xstate.after.reloadInterval.agent.ready.pacing.quiet.wait.least" },
+        done("weigh", 0),
+        done("weigh", 40_000),
+        failed("weigh"),
+        { type: "xstate.after.stretch.agent.ready.pacing.quiet.wait.stretched" },
+      ],
+    },
+    files: {
+      events: [
+        ...begun,
+        apply,
+        done("apply", { id: 1, next: "done" }),
+        { type: "xstate.after.foldDelay.agent.ready.files.dirty" },
+        done("fold", "more"),
+        done("fold", "diverged"),
+        done("fold", "whole"),
+        done("fold", "owed"),
+        failed("fold"),
+        { type: "xstate.after.foldRetry.agent.ready.files.unfoldable" },
+      ],
+    },
+    removals: { events: [...begun, { type: "REMOVALS.QUEUED" }, failed("removals"), lost] },
+  },
+  invariants: {
+    "the apply queue is bounded": whenever(
+      "on APPLY.REQUESTED",
+      ({ after }) => after.context.applies.length <= input.maxWaiting,
+    ),
+    "an idle agent has no waiting request": whenever(
+      "in ready.work.idle",
+      ({ after: { context } }) => context.applies.length + context.starts.length === 0 && context.current === undefined,
+    ),
+    "no apply waits while HAProxy is away": whenever("in detached", ({ after }) => after.context.applies.length === 0),
+    "every reload starts a rate limit interval": exactlyWhen("starts reload", [
+      "in ready.pacing.quiet.wait.least",
+      not("from ready.pacing.quiet.wait.least"),
+    ]),
+    "no reload starts inside the interval": whenever("from ready.pacing.quiet.wait.least", not("starts reload")),
+    "a pending reload is kept while the worker lives": whenever(
+      ["from ready.pacing.quiet.wish.pending", "in ready"],
+      anyOf("in ready.pacing.quiet.wish.pending", "in ready.pacing.due", "starts reload"),
+    ),
+    "the agent is ready only after reconciling the worker": exactlyWhen("does markReady", "done reconcile"),
+    "losing the worker outside a reload detaches": whenever(
+      ["on WORKER.LOST", anyOf("from ready", "from reconciling"), not("from ready.work.reloading")],
+      "in detached",
+    ),
+    "a reload that loses the worker detaches": whenever(anyOf("failed reload", "done reload end=lost"), "in detached"),
+    "queued removals reach the removal actor": whenever(
+      ["on REMOVALS.QUEUED", "from ready"],
+      "sends REMOVALS.QUEUED to=removals",
+    ),
+  },
+  scenarios: {
+    "startup retries recovery and the connection to HAProxy": [
+      [failed("recover"), "broken", "does logFailure"],
+      [1_000, "recovering", "starts recover"],
+      [done("recover"), "detached.attaching", "does refuseWaiting", "starts attach"],
+      [failed("attach"), "detached.pausing"],
+      [100, "detached.attaching", "starts attach"],
+      [start, "detached.starting", "starts prepareStart id=2"],
+      [done("prepareStart"), "detached.pausing"],
+      100,
+      [done("attach"), "reconciling", "starts reconcile"],
+      [done("reconcile", true), "ready.work.reloading", "does markReady", "starts removals", "starts reload"],
+    ],
+    "a runtime change is checkpointed later, and a failed checkpoint ends in a reload": [
+      ...begun,
+      [apply, "ready.work.applying", "starts apply id=1"],
+      [done("apply", { next: "done" }), "ready.files.dirty"],
+      [200, "ready.files.folding", "starts fold"],
+      [failed("fold"), "ready.files.unfoldable", "does tidyMemory", "does logFailure"],
+      [2_000, "ready.files.refolding", "starts fold"],
+      [done("fold", "whole"), "ready.files.clean", "starts reload"],
+    ],
+    "a second reload waits for the interval": [
+      ...begun,
+      apply,
+      [done("apply", { next: "reload" }), "ready.work.reloading", "starts reload id=1", "waits 5000"],
+      [lost, "ready.work.reloading", "does noteHandover"],
+      [done("reload", { end: "loaded" }), "ready.work.idle"],
+      another,
+      [done("apply", { next: "reload" }), "ready.work.scheduling", "starts schedule id=3"],
+      [done("schedule"), "ready.work.idle"],
+      5_000,
+      [done("weigh", 700), "ready.pacing.quiet.wait.stretched", "waits 700"],
+      [700, "ready.pacing.quiet.wait.weighing", "starts weigh"],
+      [done("weigh", 0), "ready.work.reloading", "starts reload"],
+    ],
+  },
 });
 
 const actions = ["refuseBusy", "refuseWaiting", "answerFailure", "markReady", "noteHandover", "logFailure"];

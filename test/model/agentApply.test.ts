@@ -1,10 +1,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, modelTests, whenever } from "./harness.ts";
 import { recordedActions } from "./recorded.ts";
 
-const done = (actor: string, output?: unknown) => ({ type: `xstate.done.actor.${actor}`, output });
 const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "ENOSPC" });
 
 modelTests({
@@ -26,6 +25,30 @@ modelTests({
     done("owe"),
     failed("owe"),
   ],
+  invariants: {
+    "the journal is written before any operation": exactlyWhen("starts operate", "done write"),
+    "only a complete set of operations is committed": exactlyWhen("starts commit", "done operate value=true"),
+    "a partial change is marked for a reload": exactlyWhen(
+      "starts owe",
+      anyOf("done operate value=false", "failed operate", "failed commit"),
+    ),
+    "a reload follows only when one is needed": exactlyWhen(
+      "finishes next=reload",
+      anyOf("done stage value=reload", "done owe"),
+    ),
+    "an answered request ends the apply": whenever(
+      anyOf("does answerFailure", "done stage value=answered"),
+      "finishes next=done",
+    ),
+  },
+  scenarios: {
+    "a runtime change is journaled, applied and committed": [
+      [done("stage", "operate"), "writing", "starts write id=7"],
+      done("write"),
+      done("operate", true),
+      [done("commit"), "done", "finishes id=7 next=done"],
+    ],
+  },
 });
 
 test("whatever fails before the set is the tail is answered", () => {

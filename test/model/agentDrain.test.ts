@@ -1,5 +1,5 @@
 import { agentDrainMachine } from "../../machines/agent/agentDrain.ts";
-import { modelTests } from "./harness.ts";
+import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
 const reading = (worker: string, accepted: number) => ({
   type: "xstate.done.actor.look",
@@ -9,15 +9,14 @@ const reading = (worker: string, accepted: number) => ({
 modelTests({
   machine: agentDrainMachine,
   input: { quietMs: 5_000, limitMs: 45_000 },
-  timersByEvent: true,
   events: [
     reading("1", 0),
     reading("1", 2),
     reading("2", 0),
     reading("2", 1),
-    { type: "xstate.error.actor.look", error: "ECONNREFUSED" },
-    { type: "xstate.done.actor.watch", output: { worker: "1", accepted: 0 } },
-    { type: "xstate.error.actor.watch", error: "ECONNREFUSED" },
+    failed("look"),
+    done("watch", { worker: "1", accepted: 0 }),
+    failed("watch"),
     { type: "xstate.after.lookInterval.agentDrain.stopping.waiting" },
     { type: "xstate.after.patience.agentDrain.stopping" },
     { type: "xstate.after.lookInterval.agentDrain.draining.counting.pausing" },
@@ -25,4 +24,25 @@ modelTests({
     { type: "xstate.after.limit.agentDrain.draining" },
   ],
   key: ({ last, came }: { last?: object; came: number }) => ({ last, came: Math.min(came, 3) }),
+  invariants: {
+    "the caller is answered once, when draining ends": exactlyWhen("does answer", ["from draining", "in stopping"]),
+    "the limit ends a drain whatever the traffic": whenever("after limit", "does answer end=limit"),
+    "HAProxy is released once it stops listening": exactlyWhen("failed watch", ["does letGo", "in ended"]),
+    "a failed reading does not end the drain": whenever("failed look", "in draining.counting.pausing"),
+  },
+  scenarios: {
+    "new connections restart the quiet period": [
+      [reading("1", 0), "draining.counting.pausing"],
+      [4_000, "draining.counting.looking", "starts look"],
+      reading("1", 2),
+      [4_999, "draining"],
+      [1, "stopping", "does answer end=quiet came=2", "starts watch"],
+    ],
+    "the drain ends if HAProxy is never stopped": [
+      5_000,
+      [done("watch"), "stopping.waiting"],
+      [250, "stopping.watching", "starts watch"],
+      [60_000, "ended", "finishes"],
+    ],
+  },
 });

@@ -1,10 +1,9 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, modelTests, whenever } from "./harness.ts";
 import { recordedActions } from "./recorded.ts";
 
-const done = (actor: string, output?: unknown) => ({ type: `xstate.done.actor.${actor}`, output });
 const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "ECONNREFUSED" });
 
 modelTests({
@@ -28,6 +27,45 @@ modelTests({
     done("answer"),
     failed("answer"),
   ],
+  invariants: {
+    "every reload ends with a response": exactlyWhen("finishes", "from answering"),
+    "the previous files are restored at most once": whenever("starts restore", [
+      "done load value=false",
+      ({ before }) => !before.context.restored,
+    ]),
+    "success means a new worker, or nothing to load": whenever(
+      "starts answer end=loaded",
+      anyOf("done adopt", "done take value=false"),
+    ),
+    "files that could not be prepared count as rejected": whenever(
+      anyOf("failed take", "failed restore", "done restore value=false"),
+      "starts answer end=refused",
+    ),
+  },
+  scenarios: {
+    "loading and finding the worker are each retried": [
+      [done("take", true), "loading", "starts load"],
+      [failed("load"), "loadPausing"],
+      [20, "loading", "starts load"],
+      [done("load", true), "adopting", "starts adopt"],
+      [failed("adopt"), "adoptPausing"],
+      [20, "adopting", "starts adopt"],
+      [done("adopt"), "answering", "starts answer end=loaded"],
+    ],
+    "a rejected configuration is rolled back in a worker that already took part of it": [
+      done("take", true),
+      [done("load", false), "restoring", "starts restore"],
+      [done("restore", true), "loading", "starts load"],
+      done("load", true),
+      [done("adopt"), "answering", "starts answer end=refused"],
+    ],
+    "an unreachable master is reported as lost": [
+      done("take", true),
+      failed("load"),
+      20,
+      [failed("load"), "answering", "starts answer end=lost"],
+    ],
+  },
 });
 
 test("a set that cannot be taken, and an answer that cannot be given, are told to the requester", () => {

@@ -1,8 +1,5 @@
 import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
-import { modelTests } from "./harness.ts";
-
-const done = (actor: string, output?: unknown) => ({ type: `xstate.done.actor.${actor}`, output });
-const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "ECONNREFUSED" });
+import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
 modelTests({
   machine: agentRemovalsMachine,
@@ -17,4 +14,20 @@ modelTests({
     { type: "xstate.after.removalSettle.agentRemovals.settling" },
     { type: "xstate.after.removalRetry.agentRemovals.resting" },
   ],
+  invariants: {
+    "new removals always settle first": whenever("on REMOVALS.QUEUED", "in settling"),
+    "sessions are cut only after a graceful attempt": exactlyWhen("starts cut cut=true", "done remove value=true"),
+    "it idles only when nothing is left": exactlyWhen("in idle", "done value=false"),
+    "failures are retried": whenever("failed", "in resting"),
+  },
+  scenarios: {
+    "a busy server is retried until it is gone": [
+      "REMOVALS.QUEUED",
+      [100, "waiting", "starts remove cut=false"],
+      done("remove", true),
+      [done("cut", true), "resting"],
+      [2_000, "waiting", "starts remove"],
+      [done("remove", false), "idle"],
+    ],
+  },
 });

@@ -1,17 +1,43 @@
 import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests } from "./harness.ts";
 
 modelTests({
   machine: configLoaderMachine,
-  callbacks: ["source"],
   events: [
     { type: "SOURCE.CHANGED" },
     { type: "SOURCE.GONE" },
-    { type: "xstate.done.actor.assemble", output: { kind: "assembled", version: "v1", generation: 2 } },
-    { type: "xstate.done.actor.assemble", output: { kind: "held", generation: 2, message: "library at 1, wanted 2" } },
-    { type: "xstate.done.actor.assemble", output: { kind: "invalid", generation: 2, message: "spec.maps" } },
-    { type: "xstate.error.actor.assemble", error: "defect" },
-    { type: "xstate.error.actor.source", error: "defect" },
+    done("assemble", { kind: "assembled", version: "v1", generation: 2 }),
+    done("assemble", { kind: "held", generation: 2, message: "library at 1, wanted 2" }),
+    done("assemble", { kind: "invalid", generation: 2, message: "spec.maps" }),
+    failed("assemble"),
+    failed("source"),
     { type: "xstate.after.sourceRestart.configLoader.broken" },
   ],
+  invariants: {
+    "only an assembled configuration is loaded": exactlyWhen(
+      "done assemble kind=assembled",
+      "emits CONFIG.LOADED version=v1 generation=2",
+    ),
+    "every change restarts assembly": exactlyWhen(["on SOURCE.CHANGED", "from following"], "starts assemble"),
+    "invalid configurations are reported": exactlyWhen(anyOf("done assemble kind=invalid", "failed assemble"), [
+      "emits CONFIG.INVALID",
+      "in following.invalid",
+    ]),
+  },
+  scenarios: {
+    "a library at another revision holds the configuration until it is updated": [
+      "SOURCE.CHANGED",
+      [done("assemble", { kind: "held", generation: 2 }), "following.holding", "emits CONFIG.HELD generation=2"],
+      "SOURCE.CHANGED",
+      [done("assemble", { kind: "assembled" }), "following.current", "emits CONFIG.LOADED"],
+    ],
+    "deleting the configuration cancels assembly": [
+      "SOURCE.CHANGED",
+      ["SOURCE.GONE", "following.missing", "stops assemble", "emits CONFIG.MISSING"],
+    ],
+    "a crashed watch restarts": [
+      [failed("source"), "broken"],
+      [5_000, "following.waiting", "starts source"],
+    ],
+  },
 });

@@ -1,7 +1,6 @@
 import { controllerMachine } from "../../machines/controller/controller.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
-const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "defect" });
 const restarted = (state: string) => ({ type: `xstate.after.componentRestart.controller.${state}.failed` });
 const pod = { id: "a", namespace: "d", name: "a", address: "a:5555", version: "3.4.7" };
 const refused = (dependsOnInputs: boolean) => ({
@@ -34,63 +33,85 @@ const key = ({
   pods: (pods as unknown[]).length,
   podsSettled,
 });
-const partOf = ["configuration", "term", "process"];
 const skip = ({ context }: { context: unknown }): boolean => (context as { iteration: number }).iteration > 1;
 
 modelTests({
   machine: controllerMachine,
-  timersByEvent: true,
-  variant: "configuration",
-  partOf,
   input,
   key,
   skip,
-  events: [
-    loaded,
-    { type: "RESOURCES.CHANGED", watch: "w1", alias: "things", count: 1, revision: 2 },
-    accepted,
-    refused(true),
-    refused(false),
-    failed("trial"),
-    { type: "xstate.after.retrial.controller.configuration.stale" },
-    { type: "xstate.after.trialRetry.controller.configuration.untried" },
-    failed("reconciler"),
-    restarted("serving"),
-  ],
-});
-
-modelTests({
-  machine: controllerMachine,
-  timersByEvent: true,
-  variant: "term",
-  partOf,
-  input,
-  key,
-  skip,
-  events: [
-    { type: "TERM.BEGAN", epoch: 4 },
-    { type: "TERM.ENDED", epoch: 4, reason: "lost" },
-    { type: "PODS.CHANGED", pods: [pod] },
-    { type: "PODS.SETTLED" },
-    ...["coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map(failed),
-    restarted("term"),
-    failed("warmer"),
-    { type: "xstate.after.componentRestart.controller.term.following.failed" },
-  ],
-});
-
-modelTests({
-  machine: controllerMachine,
-  timersByEvent: true,
-  variant: "process",
-  partOf,
-  input,
-  key,
-  skip,
-  events: [
-    ...["processFeatures", "configLoader", "discovery", "leaderElection"].map(failed),
-    ...["features", "configLoading", "discovering", "leadership"].map(restarted),
-    { type: "CONTROLLER.STOPPING" },
-    { type: "xstate.done.actor.leaderElection" },
-  ],
+  variants: {
+    configuration: {
+      events: [
+        loaded,
+        { type: "RESOURCES.CHANGED", watch: "w1", alias: "things", count: 1, revision: 2 },
+        accepted,
+        refused(true),
+        refused(false),
+        failed("trial"),
+        { type: "xstate.after.retrial.controller.configuration.stale" },
+        { type: "xstate.after.trialRetry.controller.configuration.untried" },
+        failed("reconciler"),
+        restarted("serving"),
+      ],
+    },
+    term: {
+      events: [
+        { type: "TERM.BEGAN", epoch: 4 },
+        { type: "TERM.ENDED", epoch: 4, reason: "lost" },
+        { type: "PODS.CHANGED", pods: [pod] },
+        { type: "PODS.SETTLED" },
+        ...["coordinator", "renderGate", "scheduler", "deployer", "driftMonitor", "termFeatures"].map((id) =>
+          failed(id),
+        ),
+        restarted("term"),
+        failed("warmer"),
+        { type: "xstate.after.componentRestart.controller.term.following.failed" },
+      ],
+    },
+    process: {
+      events: [
+        ...["processFeatures", "configLoader", "discovery", "leaderElection"].map((id) => failed(id)),
+        ...["features", "configLoading", "discovering", "leadership"].map(restarted),
+        { type: "CONTROLLER.STOPPING" },
+        done("leaderElection"),
+      ],
+    },
+  },
+  invariants: {
+    "only an accepted configuration is installed": exactlyWhen("does install", "done trial kind=accepted"),
+    "an installed configuration gets a new reconciler": whenever("does install", [
+      "starts reconciler watches=[w1]",
+      "emits ITERATION.ACCEPTED",
+      "in configuration.accepted",
+    ]),
+    "a rejected configuration leaves the active one alone": whenever(anyOf("done trial kind=refused", "failed trial"), [
+      "emits ITERATION.REFUSED",
+      not("stops reconciler"),
+    ]),
+    "a follower never deploys": whenever(
+      anyOf("on TERM.ENDED", "in term.following"),
+      ({ after }) => after.children.deployer === undefined,
+    ),
+    "a term replaces the warmer with the leader's components": whenever(
+      ["on TERM.BEGAN", "from term.following.warming"],
+      ["stops warmer", "starts coordinator", "starts renderGate", "starts scheduler", "starts deployer"],
+    ),
+    "a crash is reported and a restart is scheduled": whenever("failed", ["does reportComponent", "waits"]),
+    "a crashed component restarts": whenever(anyOf("after componentRestart", "after trialRetry"), "starts"),
+  },
+  scenarios: {
+    "a rejection that depends on watched objects is retried when they change": [
+      [loaded, "configuration.trying", "starts trial version=v2"],
+      refused(true),
+      ["RESOURCES.CHANGED", "configuration.stale"],
+      [2_000, "configuration.trying", "starts trial version=v2"],
+      refused(false),
+      ["RESOURCES.CHANGED", "configuration.refused"],
+    ],
+    "the controller stops after the Lease is released": [
+      ["CONTROLLER.STOPPING", "leadership.running"],
+      [done("leaderElection"), "leadership.stopped", "emits CONTROLLER.STOPPED"],
+    ],
+  },
 });

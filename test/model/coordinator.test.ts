@@ -1,5 +1,5 @@
 import { coordinatorMachine } from "../../machines/controller/leader/coordinator.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const trigger = (reason: string, coalescible: boolean) => ({ type: "RECONCILE.TRIGGERED", reason, coalescible });
 
@@ -11,9 +11,9 @@ modelTests({
     trigger("drift_prevention", false),
     { type: "ITERATION.ACCEPTED", iteration: 1, version: "v", generation: 1, planId: "p", driftIntervalMs: 1 },
     { type: "PODS.SETTLED" },
-    { type: "xstate.done.actor.render", output: { kind: "rendered", planId: "p1", seq: 5, iteration: 2 } },
-    { type: "xstate.done.actor.render", output: { kind: "failed", iteration: 2, message: "map.tmpl:1:2" } },
-    { type: "xstate.error.actor.render", error: "defect" },
+    done("render", { kind: "rendered", planId: "p1", seq: 5, iteration: 2 }),
+    done("render", { kind: "failed", iteration: 2, message: "map.tmpl:1:2" }),
+    failed("render"),
   ],
   key: ({ current, pending, iterationReady, podsSettled }: Record<string, unknown>) => ({
     current,
@@ -21,4 +21,32 @@ modelTests({
     iterationReady,
     podsSettled,
   }),
+  invariants: {
+    "a render needs a configuration and the pod list": whenever(
+      "starts render",
+      ({ after }) => after.context.iterationReady && after.context.podsSettled,
+    ),
+    "a running render is never interrupted": whenever(["from rendering", "on"], ["in rendering", not("starts render")]),
+    "no trigger waits while idle": whenever("in idle", ({ after }) => after.context.pending.length === 0),
+    "every failed render is reported": exactlyWhen(
+      "emits RENDER.FAILED",
+      anyOf("failed render", "done render kind=failed"),
+    ),
+  },
+  scenarios: {
+    "triggers during a render are merged into one more render": [
+      [trigger("configuration", false), "waiting"],
+      ["ITERATION.ACCEPTED", "waiting"],
+      ["PODS.SETTLED", "rendering", "starts render reasons=[configuration]"],
+      trigger("resource_change", true),
+      trigger("drift_prevention", false),
+      [
+        done("render", { kind: "rendered", planId: "p1" }),
+        "rendering",
+        "emits PLAN.RENDERED planId=p1",
+        "starts render reasons=[resource_change,drift_prevention]",
+      ],
+      [failed("render"), "idle", "emits RENDER.FAILED"],
+    ],
+  },
 });

@@ -1,5 +1,5 @@
 import { deployerMachine } from "../../machines/controller/leader/deployer.ts";
-import { modelTests } from "./harness.ts";
+import { exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
 const pod = (id: string) => ({ id, namespace: "d", name: id, address: `${id}:5555`, version: "3.4.7" });
 const settled = (id: string, planId: string, outcome: string) => ({
@@ -28,7 +28,7 @@ modelTests({
     settled("a", "p2", "applied"),
     settled("a", "p1", "reverted"),
     { type: "POD.DEPOSED", pod: "a", epoch: 7 },
-    { type: "xstate.error.actor.podApply:a", actorId: "podApply:a", error: "defect" },
+    failed("podApply:a"),
     { type: "xstate.after.patience.deployer.deploying" },
   ],
   key: ({ deployment, planId, pods, waiting, succeeded, failed }: Record<string, unknown>) => ({
@@ -42,4 +42,32 @@ modelTests({
   // A deployment counts what it hears; more than its pods can say is not heard twice.
   skip: ({ context }) =>
     (context as { succeeded: number; failed: number }).succeeded + (context as { failed: number }).failed > 3,
+  invariants: {
+    "each pod has exactly one actor": ({ after }) =>
+      Object.values(after.children).filter(Boolean).length === after.context.pods.length,
+    "a deployment is sent to every pod": whenever(
+      "on DEPLOYMENT.SCHEDULED",
+      ({ after, effects }) => effects.filter(([, name]) => name === "POD.APPLY").length === after.context.pods.length,
+    ),
+    "every deployment ends with a report": whenever(["from deploying", "in idle"], "emits DEPLOYMENT.COMPLETED"),
+    "a pod's failure is reported even when late": whenever("on POD.SETTLED outcome=failed", "emits POD.FAILED pod=b"),
+    "a newer epoch at an agent is passed on": exactlyWhen("on POD.DEPOSED", "emits TERM.DEPOSED epoch=7"),
+  },
+  scenarios: {
+    "a silent pod does not block the others": [
+      [{ type: "PODS.CHANGED", pods: [pod("a"), pod("b")] }, "idle", "starts podApply:b"],
+      { type: "DEPLOYMENT.SCHEDULED", planId: "p1" },
+      [settled("a", "p1", "applied"), "deploying", "emits POD.APPLIED pod=a"],
+      [settled("b", "p0", "applied"), "deploying", "emits POD.APPLIED planId=p0"],
+      [1_000, "idle", "emits DEPLOYMENT.COMPLETED succeeded=1 failed=0 pending=1"],
+    ],
+    "verdicts reach the pods": [
+      [{ type: "PLAN.PASSED", planId: "p1" }, "idle", "sends POD.PROMOTE planId=p1"],
+      [{ type: "PLAN.REFUSED", planId: "p2" }, "idle", "sends POD.REVERT planId=p2"],
+    ],
+    "a crashed pod actor counts as failed and is replaced": [
+      { type: "DEPLOYMENT.SCHEDULED", planId: "p1" },
+      [failed("podApply:a"), "idle", "emits POD.FAILED", "starts podApply:a", "emits DEPLOYMENT.COMPLETED failed=1"],
+    ],
+  },
 });

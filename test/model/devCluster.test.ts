@@ -5,7 +5,7 @@ import { type DevClusterEvent, devClusterMachine } from "../../machines/dev/devC
 import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/dev/devContainer.ts";
 import { type ContainerStates, devPodMachine } from "../../machines/dev/devPod.ts";
 import { devWorkloadsMachine } from "../../machines/dev/devWorkloads.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));
 
@@ -246,8 +246,6 @@ const controllerChanged = (phase: string) => ({
 
 modelTests({
   machine: devClusterMachine,
-  callbacks: ["api"],
-  timersByEvent: true,
   input: {
     pods: ["a", "b"],
     controllers: ["controller"],
@@ -258,15 +256,15 @@ modelTests({
   },
   events: [
     { type: "CLUSTER.STOP" },
-    { type: "xstate.done.actor.prepare" },
-    { type: "xstate.error.actor.prepare", error: "no HAProxy" },
-    { type: "xstate.error.actor.api", actorId: "api", error: "no life" },
-    { type: "xstate.done.actor.startApi" },
-    { type: "xstate.error.actor.startApi", error: "port in use" },
-    { type: "xstate.done.actor.createObjects" },
-    { type: "xstate.error.actor.createObjects", error: "not valid" },
-    { type: "xstate.error.actor.workloads", actorId: "workloads", error: "defect" },
-    { type: "xstate.error.actor.controller", actorId: "controller", error: "defect" },
+    done("prepare"),
+    failed("prepare"),
+    failed("api"),
+    done("startApi"),
+    failed("startApi"),
+    done("createObjects"),
+    failed("createObjects"),
+    failed("workloads"),
+    failed("controller"),
     podChanged("a", true, false),
     podChanged("a", false, true),
     podChanged("b", true, false),
@@ -276,8 +274,8 @@ modelTests({
     controllerChanged("stopped"),
     { type: "xstate.after.patience.devCluster.up.running.settling" },
     { type: "xstate.after.grace.devCluster.up.running.stopping" },
-    { type: "xstate.done.actor.clear" },
-    { type: "xstate.error.actor.clear", error: "busy" },
+    done("clear"),
+    failed("clear"),
   ],
   // A part that is no controller ended by a defect: the cluster goes down, as seen elsewhere.
   skip: ({ context }: { context: unknown }) =>
@@ -295,4 +293,15 @@ modelTests({
       .map(([name, { ready, stopped }]) => `${name} ${ready ? "ready" : stopped ? "stopped" : "starting"}`)
       .sort(),
   }),
+  invariants: {
+    "the cluster is live only when every pod is ready": whenever("emits CLUSTER.LIVE", ({ after }) =>
+      ["a", "b"].every((pod) => after.context.states[pod].ready),
+    ),
+    "a failure is reported": whenever(["failed", not("failed clear")], "emits CLUSTER.FAILED"),
+    "a failure or a stop request shuts down": whenever(
+      anyOf("emits CLUSTER.FAILED", "on CLUSTER.STOP"),
+      anyOf("in up.running.stopping", "in clearing"),
+    ),
+    "every exit cleans up": exactlyWhen("finishes", ["from clearing", anyOf("done clear", "failed clear")]),
+  },
 });

@@ -7,7 +7,7 @@ import {
   type DevContainerEvent,
   devContainerMachine,
 } from "../../machines/dev/devContainer.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, failed, modelTests, whenever } from "./harness.ts";
 
 /** A container whose process, probe and end are in the test's hands. */
 function container(): {
@@ -159,22 +159,28 @@ test.run();
 
 modelTests({
   machine: devContainerMachine,
-  child: true,
-  callbacks: ["probe"],
   input: { pod: "p", container: "agent", backoffMs: (recent: number) => recent * 100, settledMs: 1_000 },
   events: [
-    { type: "xstate.done.actor.process", output: "exit code 1" },
-    { type: "xstate.error.actor.process", error: "no such file" },
+    done("process", "exit code 1"),
+    failed("process"),
     { type: "PROBE.PASSED" },
     { type: "PROBE.FAILED" },
-    { type: "xstate.error.actor.probe", actorId: "probe", error: "no socket" },
+    failed("probe"),
     { type: "xstate.after.settled.devContainer.running" },
     { type: "xstate.after.backoff.devContainer.waiting" },
     { type: "CONTAINER.STOP" },
-    { type: "xstate.done.actor.terminate" },
-    { type: "xstate.error.actor.terminate", error: "would not" },
+    done("terminate"),
+    failed("terminate"),
   ],
   key: ({ restarts, recent, lastExit }: Record<string, unknown>) => ({ restarts, recent, lastExit }),
   // More of the same is not tried.
   skip: ({ context }) => (context as { restarts: number }).restarts > 2,
+  invariants: {
+    "only a passed probe makes it ready": whenever("sends CONTAINER.CHANGED phase=ready", "on PROBE.PASSED"),
+    "an exited process waits for its backoff": whenever(anyOf("done process", "failed process"), [
+      "in waiting",
+      "sends CONTAINER.CHANGED phase=waiting",
+    ]),
+    "a stop is final": whenever(anyOf("on CONTAINER.STOP", "from stopping"), anyOf("in stopping", "in stopped")),
+  },
 });

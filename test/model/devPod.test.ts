@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { createActor, createMachine, fromCallback, fromPromise, SimulatedClock } from "xstate";
 import { type ContainerRef, type DevContainerEvent, devContainerMachine } from "../../machines/dev/devContainer.ts";
 import { type ContainerStates, devPodMachine, type PodChanged } from "../../machines/dev/devPod.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, failed, modelTests, whenever } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));
 
@@ -131,22 +131,31 @@ const changed = (name: string, phase: string) => ({
 
 modelTests({
   machine: devPodMachine,
-  child: true,
   input: { pod: "haproxy-1", backoffMs: () => 0, settledMs: 1_000 },
   events: [
     changed("agent", "ready"),
     changed("agent", "stopped"),
     changed("haproxy", "ready"),
     changed("haproxy", "stopped"),
-    { type: "xstate.done.actor.writeStatus" },
-    { type: "xstate.error.actor.writeStatus", error: "unreachable" },
+    done("writeStatus"),
+    failed("writeStatus"),
     { type: "xstate.after.retry.devPod.object.refused" },
-    { type: "xstate.error.actor.agent", actorId: "agent", error: "defect" },
-    { type: "xstate.error.actor.haproxy", actorId: "haproxy", error: "defect" },
+    failed("agent"),
+    failed("haproxy"),
     { type: "POD.STOP" },
   ],
   key: ({ containers }: { containers: Record<string, { phase: string }> }) =>
     Object.entries(containers)
       .map(([name, { phase }]) => `${name} ${phase}`)
       .sort(),
+  invariants: {
+    "every container change is written and reported": whenever("on CONTAINER.CHANGED", [
+      "starts writeStatus",
+      "sends POD.CHANGED to=parent",
+    ]),
+    "a crashed container makes the pod unready": whenever(
+      anyOf("failed agent", "failed haproxy"),
+      "sends POD.CHANGED ready=false",
+    ),
+  },
 });

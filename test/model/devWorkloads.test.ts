@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromCallback, fromPromise, SimulatedClock } from "xstate";
 import { type DevWorkloadsEvent, devWorkloadsMachine } from "../../machines/dev/devWorkloads.ts";
-import { modelTests } from "./harness.ts";
+import { done, failed, modelTests, not, whenever } from "./harness.ts";
 
 const turn = (): Promise<void> => new Promise((wake) => setImmediate(wake));
 
@@ -82,12 +82,18 @@ test.run();
 
 modelTests({
   machine: devWorkloadsMachine,
-  callbacks: ["watches"],
   events: [
     { type: "WORKLOADS.CHANGED" },
-    { type: "xstate.done.actor.reconcile" },
-    { type: "xstate.error.actor.reconcile", error: "conflict" },
-    { type: "xstate.error.actor.watches", actorId: "watches", error: "no API" },
+    done("reconcile"),
+    failed("reconcile"),
+    failed("watches"),
     { type: "xstate.after.retry.devWorkloads.refused" },
   ],
+  invariants: {
+    "a change never interrupts a reconcile, and is remembered": whenever(
+      ["on WORKLOADS.CHANGED", "from looking"],
+      ["in looking.dirty", not("starts reconcile")],
+    ),
+    "failures are retried": whenever("failed", "in refused"),
+  },
 });

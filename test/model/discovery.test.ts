@@ -1,5 +1,5 @@
 import { discoveryMachine } from "../../machines/controller/discovery.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const pod = (id: string, address = `${id}:5555`) => ({ id, namespace: "d", name: id, address });
 
@@ -13,7 +13,7 @@ modelTests({
     { type: "POD.ADMITTED", pod: "a", version: "3.4.7" },
     { type: "POD.ADMITTED", pod: "b", version: "" },
     { type: "POD.REJECTED", pod: "b", message: "refused" },
-    { type: "xstate.error.actor.podProbe:a", actorId: "podProbe:a", error: "defect" },
+    failed("podProbe:a"),
     { type: "xstate.after.settleLimit.discovery.meeting" },
   ],
   key: ({ candidates, admitted, heard }: Record<string, unknown>) => ({
@@ -21,4 +21,28 @@ modelTests({
     admitted,
     heard,
   }),
+  invariants: {
+    "only listed pods are admitted": ({ after: { context } }) =>
+      Object.keys(context.admitted).every((id) => context.candidates.some((pod) => pod.id === id)),
+    "discovery settles once": exactlyWhen("emits PODS.SETTLED", ["in following", not("from following")]),
+    "a settled discovery stays settled": whenever(anyOf("from following", "after settleLimit"), "in following"),
+  },
+  scenarios: {
+    "it settles when every pod has responded or failed": [
+      [{ type: "PODS.LISTED", candidates: [pod("a"), pod("b")] }, "meeting", "starts podProbe:a", "starts podProbe:b"],
+      [failed("podProbe:a"), "meeting", "starts podProbe:a"],
+      [{ type: "POD.ADMITTED", pod: "a", version: "3.4.7" }, "meeting", "emits PODS.CHANGED"],
+      [{ type: "POD.REJECTED", pod: "b" }, "following", "emits POD.UNREACHABLE pod=b", "emits PODS.SETTLED"],
+    ],
+    "a pod with a new address is withdrawn and probed again": [
+      { type: "PODS.LISTED", candidates: [pod("a")] },
+      { type: "POD.ADMITTED", pod: "a", version: "3.4.7" },
+      [
+        { type: "PODS.LISTED", candidates: [pod("a", "new:1")] },
+        "following",
+        "emits PODS.CHANGED pods=[]",
+        "starts podProbe:a address=new:1",
+      ],
+    ],
+  },
 });

@@ -1,5 +1,5 @@
 import { driftMonitorMachine } from "../../machines/controller/leader/driftMonitor.ts";
-import { modelTests } from "./harness.ts";
+import { exactlyWhen, modelTests } from "./harness.ts";
 
 const accepted = (driftIntervalMs: number) => ({
   type: "ITERATION.ACCEPTED",
@@ -17,7 +17,25 @@ const events = [
   { type: "xstate.after.interval.driftMonitor.waiting" },
 ];
 const key = ({ intervalMs }: { intervalMs: number }) => intervalMs;
-const partOf = ["on", "off"];
 
-modelTests({ machine: driftMonitorMachine, variant: "on", partOf, input: { intervalMs: 60_000 }, events, key });
-modelTests({ machine: driftMonitorMachine, variant: "off", partOf, input: { intervalMs: 0 }, events, key });
+modelTests({
+  machine: driftMonitorMachine,
+  input: { intervalMs: 60_000 },
+  events,
+  key,
+  variants: { on: {}, off: { input: { intervalMs: 0 } } },
+  invariants: {
+    "an interval of 0 turns it off": exactlyWhen("in off", ({ after }) => after.context.intervalMs === 0),
+    "it fires only on its timer": exactlyWhen("emits DRIFT.FIRED", "after interval"),
+  },
+  scenarios: {
+    "a deployment restarts the interval": [
+      accepted(5_000),
+      4_000,
+      "DEPLOYMENT.COMPLETED",
+      [4_999, "waiting"],
+      [1, "waiting", "emits DRIFT.FIRED"],
+      [5_000, "waiting", "emits DRIFT.FIRED"],
+    ],
+  },
+});

@@ -1,5 +1,5 @@
 import { eventRecorderMachine, eventRecorderReads } from "../../machines/controller/leader/eventRecorder.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, sameState, whenever } from "./harness.ts";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";
@@ -12,13 +12,34 @@ const events = [
 ];
 const input = (hasWork: boolean) => ({ hasWork: () => hasWork, backoffMs: (attempt: number) => 100 * attempt });
 const key = ({ attempt }: { attempt: number }) => Math.min(attempt, 2);
-const partOf = ["work", "nothing"];
 
-modelTests({ machine: eventRecorderMachine, variant: "work", partOf, input: input(true), events, key });
-modelTests({ machine: eventRecorderMachine, variant: "nothing", partOf, input: input(false), events, key });
+modelTests({
+  machine: eventRecorderMachine,
+  input: input(true),
+  events,
+  key,
+  variants: { work: {}, nothing: { input: input(false) } },
+  invariants: {
+    "it idles exactly when nothing is queued": exactlyWhen("in idle", ({ after }) => !after.context.hasWork()),
+    "bus events interrupt neither a write nor a backoff": whenever(
+      ["on", anyOf("from recording", "from backingOff")],
+      [sameState, not("starts record")],
+    ),
+  },
+  scenarios: {
+    "the backoff grows with failures and resets after a success": [
+      [failed("record"), "backingOff", "emits EVENTS.FAILED", "waits 100"],
+      [100, "recording", "starts record"],
+      [failed("record"), "backingOff", "emits EVENTS.FAILED", "waits 200"],
+      200,
+      [done("record", 3), "recording", "emits EVENTS.RECORDED count=3", "starts record"],
+      [failed("record"), "backingOff", "emits EVENTS.FAILED", "waits 100"],
+    ],
+  },
+});
 
-const byHand = suite("eventRecorder by hand");
-byHand("writes nothing after a backoff when there is nothing left to write", async () => {
+const test = suite("eventRecorder with real actors");
+test("writes nothing after a backoff when there is nothing left to write", async () => {
   let hasWork = true;
   let attempts = 0;
   const clock = new SimulatedClock();
@@ -38,7 +59,7 @@ byHand("writes nothing after a backoff when there is nothing left to write", asy
   assert.is(actor.getSnapshot().value, "idle");
   assert.is(attempts, 1);
 });
-byHand("looks again on each event that it reads", () => {
+test("looks again on each event that it reads", () => {
   for (const event of eventRecorderReads.map((type) => ({ type }))) {
     let hasWork = false;
     const actor = createActor(eventRecorderMachine, {
@@ -51,4 +72,4 @@ byHand("looks again on each event that it reads", () => {
     actor.stop();
   }
 });
-byHand.run();
+test.run();

@@ -1,5 +1,5 @@
 import { leaderElectionMachine } from "../../machines/controller/leaderElection.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const settings = {
   enabled: true,
@@ -34,7 +34,6 @@ const key = (context: Record<string, unknown>) => ({
   attempt: Math.min(context["attempt"] as number, 2),
   deposals: Math.min(context["deposals"] as number, 2),
 });
-const partOf = ["joining", "following", "leading", "standalone", "ending"];
 const configured = { type: "ELECTION.CONFIGURED", settings, judged: false };
 const joined = { type: "ELECTION.CONFIGURED", settings, judged: true };
 const taken = (version: string) => ({
@@ -57,99 +56,173 @@ const accepted = {
 };
 const refused = { type: "ITERATION.REFUSED", version: "v", generation: 1, reason: "ConfigInvalid", message: "no" };
 const stopping = { type: "CONTROLLER.STOPPING" };
-const common = { machine: leaderElectionMachine, timersByEvent: true, callbacks: ["watchLease"], partOf, input, key };
 
 modelTests({
-  ...common,
-  variant: "joining",
-  events: [
-    configured,
-    joined,
-    { ...configured, settings: { ...settings, enabled: false } },
-    { ...configured, settings: { ...settings, leaseName: "another" } },
-    accepted,
-    refused,
-    stopping,
-    after("warmUp", "joining"),
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "following",
-  events: [
-    joined,
-    { type: "LEASE.SEEN", lease: lease("3", "other") },
-    { type: "LEASE.SEEN", lease: lease("4", "") },
-    { type: "LEASE.SEEN", lease: undefined },
-    held("3", "other"),
-    held("5", "third"),
-    { type: "xstate.done.actor.claim", output: { kind: "missing", lease: undefined, tookMs: 5 } },
-    noAnswer("claim"),
-    { type: "xstate.error.actor.watchLease", error: new Error("forbidden") },
-    after("retry", "electing.following.waiting"),
-    after("expiry", "electing.following"),
-    after("attemptLimit", "electing.following.claiming"),
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "leading",
-  skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
-  events: [
-    joined,
-    taken("7"),
-    held("9", "other"),
-    { type: "LEASE.SEEN", lease: lease("9", "other") },
-    { type: "LEASE.SEEN", lease: lease("7", "me", true) },
-    {
-      type: "xstate.done.actor.renew",
-      output: { kind: "renewed", lease: { ...lease("7", "me", true), version: "8" }, tookMs: 30 },
+  machine: leaderElectionMachine,
+  input,
+  key,
+  variants: {
+    joining: {
+      events: [
+        configured,
+        joined,
+        { ...configured, settings: { ...settings, enabled: false } },
+        { ...configured, settings: { ...settings, leaseName: "another" } },
+        accepted,
+        refused,
+        stopping,
+        after("warmUp", "joining"),
+      ],
     },
-    { type: "xstate.done.actor.renew", output: { kind: "lost", lease: lease("9", "other"), tookMs: 5 } },
-    noAnswer("renew"),
-    { type: "TERM.DEPOSED", epoch: 7 },
-    { type: "TERM.DEPOSED", epoch: 12 },
-    after("retry", "electing.leading.held.resting"),
-    after("attemptLimit", "electing.leading.held.renewing"),
-    after("renewDeadline", "electing.leading.held"),
-    after("contest", "electing.standingDown"),
-    after("peace", "electing.leading"),
-    after("retry", "electing.following.waiting"),
-  ],
-});
-
-modelTests({
-  ...common,
-  variant: "standalone",
-  events: [
-    { ...configured, settings: { ...settings, enabled: false } },
-    taken("7"),
-    noAnswer("claim"),
-    { type: "TERM.DEPOSED", epoch: 12 },
-    after("retry", "electing.following.waiting"),
-    after("retry", "electing.leading.held.resting"),
-    after("renewDeadline", "electing.leading.held"),
-    after("contest", "electing.standingDown"),
-  ],
-  skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
-});
-
-modelTests({
-  ...common,
-  variant: "ending",
-  events: [
-    joined,
-    { ...joined, settings: { ...settings, leaseName: "another" } },
-    taken("7"),
-    held("3", "other"),
-    { type: "TERM.DEPOSED", epoch: 12 },
-    stopping,
-    { type: "xstate.done.actor.release" },
-    noAnswer("release"),
-    after("releaseLimit", "releasing"),
-  ],
-  skip: ({ context }: { context: unknown }): boolean =>
-    (context as { deposals: number }).deposals > 1 || (context as { highest: number }).highest > 12,
+    following: {
+      events: [
+        joined,
+        { type: "LEASE.SEEN", lease: lease("3", "other") },
+        { type: "LEASE.SEEN", lease: lease("4", "") },
+        { type: "LEASE.SEEN", lease: undefined },
+        held("3", "other"),
+        held("5", "third"),
+        done("claim", { kind: "missing", lease: undefined, tookMs: 5 }),
+        noAnswer("claim"),
+        failed("watchLease"),
+        after("retry", "electing.following.waiting"),
+        after("expiry", "electing.following"),
+        after("attemptLimit", "electing.following.claiming"),
+      ],
+    },
+    leading: {
+      skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
+      events: [
+        joined,
+        taken("7"),
+        held("9", "other"),
+        { type: "LEASE.SEEN", lease: lease("9", "other") },
+        { type: "LEASE.SEEN", lease: lease("7", "me", true) },
+        {
+          type: "xstate.done.actor.renew",
+          output: { kind: "renewed", lease: { ...lease("7", "me", true), version: "8" }, tookMs: 30 },
+        },
+        done("renew", { kind: "lost", lease: lease("9", "other"), tookMs: 5 }),
+        noAnswer("renew"),
+        { type: "TERM.DEPOSED", epoch: 7 },
+        { type: "TERM.DEPOSED", epoch: 12 },
+        after("retry", "electing.leading.held.resting"),
+        after("attemptLimit", "electing.leading.held.renewing"),
+        after("renewDeadline", "electing.leading.held"),
+        after("contest", "electing.standingDown"),
+        after("peace", "electing.leading"),
+        after("retry", "electing.following.waiting"),
+      ],
+    },
+    standalone: {
+      events: [
+        { ...configured, settings: { ...settings, enabled: false } },
+        taken("7"),
+        noAnswer("claim"),
+        { type: "TERM.DEPOSED", epoch: 12 },
+        after("retry", "electing.following.waiting"),
+        after("retry", "electing.leading.held.resting"),
+        after("renewDeadline", "electing.leading.held"),
+        after("contest", "electing.standingDown"),
+      ],
+      skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
+    },
+    ending: {
+      events: [
+        joined,
+        { ...joined, settings: { ...settings, leaseName: "another" } },
+        taken("7"),
+        held("3", "other"),
+        { type: "TERM.DEPOSED", epoch: 12 },
+        stopping,
+        done("release"),
+        noAnswer("release"),
+        after("releaseLimit", "releasing"),
+      ],
+      skip: ({ context }: { context: unknown }): boolean =>
+        (context as { deposals: number }).deposals > 1 || (context as { highest: number }).highest > 12,
+    },
+  },
+  invariants: {
+    "a term begins only by taking the Lease": exactlyWhen("emits TERM.BEGAN", "done claim kind=taken"),
+    "the end of every term is announced": exactlyWhen("emits TERM.ENDED", [
+      "from electing.leading",
+      not("in electing.leading"),
+    ]),
+    "a lost Lease ends the term": whenever("done renew kind=lost", [
+      "emits TERM.ENDED reason=lost",
+      "in electing.following",
+    ]),
+    "a standalone replica never renews": whenever("starts renew", ({ after }) => after.context.settings.enabled),
+    "shutdown releases the Lease": whenever(
+      ["on CONTROLLER.STOPPING", "from electing"],
+      ["starts release", ({ after }) => after.context.stopping],
+    ),
+    "after a release it stops or rejoins": whenever(["from releasing", not("on")], ({ after }) =>
+      after.matches(after.context.stopping ? "stopped" : "electing"),
+    ),
+    "API failures are reported": exactlyWhen(
+      "emits LEASE.UNREACHABLE",
+      anyOf("failed claim", "failed renew", "failed watchLease", "after attemptLimit"),
+    ),
+    "a verdict on the configuration is remembered": whenever(
+      anyOf("on ITERATION.ACCEPTED", "on ITERATION.REFUSED"),
+      ({ after }) => after.context.judged,
+    ),
+    "new settings take effect": whenever(
+      "on ELECTION.CONFIGURED",
+      ({ event, after }) => after.context.settings.leaseName === event.settings.leaseName,
+    ),
+  },
+  scenarios: {
+    "a replica without a validated configuration waits before it competes": [
+      [configured, "joining"],
+      [29_999, "joining"],
+      [1, "electing.following.claiming", "starts watchLease", "starts claim first=true"],
+    ],
+    "a follower takes over an expired Lease": [
+      joined,
+      [held("3", "other"), "electing.following.waiting", "emits LEASE.OBSERVED holder=other", "waits 40000"],
+      [after("expiry", "electing.following"), "electing.following.claiming", "starts claim version=3"],
+      [taken("4"), "electing.leading", "emits LEASE.OBSERVED holder=me", "emits TERM.BEGAN epoch=4"],
+    ],
+    "a released Lease is claimed at once": [
+      joined,
+      held("3", "other"),
+      [
+        { type: "LEASE.SEEN", lease: lease("4", "") },
+        "electing.following.claiming",
+        "emits LEASE.OBSERVED",
+        "starts claim version=4",
+      ],
+    ],
+    "the leader steps down one deadline after sending its last successful renewal": [
+      joined,
+      taken("7"),
+      [5_001, "electing.leading.held.renewing", "starts renew"],
+      [noAnswer("renew"), "electing.leading.held.resting", "emits LEASE.UNREACHABLE", "waits 300"],
+      300,
+      [
+        done("renew", { kind: "renewed", lease: lease("7", "me", true), tookMs: 30 }),
+        "electing.leading.held.resting",
+        "emits LEASE.REACHED",
+      ],
+      [19_969, "electing.leading", "starts renew"],
+      [1, "electing.following", "emits TERM.ENDED epoch=7"],
+    ],
+    "a deposed leader claims an epoch above the agent's": [
+      joined,
+      taken("7"),
+      [{ type: "TERM.DEPOSED", epoch: 7 }, "electing.leading"],
+      [{ type: "TERM.DEPOSED", epoch: 12 }, "electing.standingDown", "emits TERM.ENDED reason=deposed"],
+      [1_500, "electing.following.claiming", "starts claim above=12"],
+      taken("13"),
+      [
+        { type: "TERM.DEPOSED", epoch: 14 },
+        "electing.standingDown",
+        "emits TERM.ENDED",
+        "emits TERM.CONTESTED times=2",
+      ],
+    ],
+  },
 });

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { createActor, fromPromise, setup, SimulatedClock } from "xstate";
 import { podApplyMachine } from "../../machines/controller/leader/podApply.ts";
 import type { ApplyReply, KnownState, PodApplyReport, SendRequest } from "../../machines/controller/leader/podApply.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const known = (applied: string, more: Partial<KnownState> = {}): KnownState => ({
   applied,
@@ -13,10 +13,8 @@ const known = (applied: string, more: Partial<KnownState> = {}): KnownState => (
   drifted: false,
   ...more,
 });
-const done = (actor: string, output?: unknown) => ({ type: `xstate.done.actor.${actor}`, output });
-const failed = (actor: string) => ({ type: `xstate.error.actor.${actor}`, error: "no answer" });
+const apply = (planId: string) => ({ type: "POD.APPLY", planId, seq: Number(planId[1]), verify: false });
 const input = { pod: "a", backoffMs: (attempt: number) => 100 * attempt };
-const partOf = ["apply", "moved", "drift", "promote", "revert", "blob"];
 const key = ({
   wanted,
   verify,
@@ -44,131 +42,165 @@ const backoff = { type: "xstate.after.backoff.podApply.work.backingOff" };
 
 modelTests({
   machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "apply",
-  partOf,
   input,
   key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: false },
-    { type: "POD.APPLY", planId: "p2", seq: 2, verify: false },
-    done("readState", known("p1")),
-    done("send", { kind: "applied", mode: "runtime", known: known("p2") }),
-    done("send", { kind: "rejected", message: "[ALERT] no", known: known("p0") }),
-    done("send", { kind: "deposed", epoch: 9 }),
-    failed("readState"),
-    failed("send"),
-    { type: "xstate.after.silence.podApply.work.reading" },
-    { type: "xstate.after.silence.podApply.work.sending" },
-    backoff,
-  ],
+  variants: {
+    apply: {
+      events: [
+        apply("p1"),
+        apply("p2"),
+        done("readState", known("p1")),
+        done("send", { kind: "applied", mode: "runtime", known: known("p2") }),
+        done("send", { kind: "rejected", message: "[ALERT] no", known: known("p0") }),
+        done("send", { kind: "deposed", epoch: 9 }),
+        failed("readState"),
+        failed("send"),
+        { type: "xstate.after.silence.podApply.work.reading" },
+        { type: "xstate.after.silence.podApply.work.sending" },
+        backoff,
+      ],
+    },
+    moved: {
+      events: [
+        apply("p1"),
+        done("readState", known("p0")),
+        done("send", { kind: "applied", mode: "reload", known: known("p1") }),
+        done("send", { kind: "moved" }),
+        done("send", { kind: "baseline_unknown" }),
+        backoff,
+      ],
+    },
+    drift: {
+      events: [
+        { type: "POD.APPLY", planId: "p1", seq: 1, verify: true },
+        done("readState", known("p1")),
+        done("readState", known("p1", { drifted: true })),
+        done("send", { kind: "applied", mode: "reload", known: known("p1") }),
+        failed("send"),
+        backoff,
+      ],
+    },
+    promote: {
+      events: [
+        apply("p1"),
+        { type: "POD.APPLY", planId: "p1", seq: 1, verify: true },
+        { type: "POD.PROMOTE", planId: "p1" },
+        { type: "POD.PROMOTE", planId: "p2" },
+        done("readState", known("p1")),
+        done("readState", known("p1", { lastGood: "p1" })),
+        done("promote", { kind: "applied", mode: "noop", known: known("p1", { lastGood: "p1" }) }),
+        done("promote", { kind: "moved" }),
+        failed("promote"),
+        failed("readState"),
+        { type: "xstate.after.promotionSettle.podApply.promotion.settling" },
+      ],
+    },
+    revert: {
+      events: [
+        apply("p1"),
+        { type: "POD.REVERT", planId: "p1" },
+        done("readState", known("p0")),
+        done("readState", known("p1")),
+        done("readState", known("p1", { running: "p0" })),
+        done("send", { kind: "applied", mode: "runtime", known: known("p1", { running: "p0" }) }),
+        done("revert", { kind: "applied", mode: "file_only", known: known("p0") }),
+        done("revert", { kind: "baseline_unknown" }),
+        failed("revert"),
+        backoff,
+      ],
+    },
+    blob: {
+      events: [
+        apply("p1"),
+        apply("p2"),
+        done("readState", known("p1", { blobStored: false })),
+        done("readState", known("", { blobStored: false })),
+        done("send", { kind: "applied", mode: "runtime", known: known("p2", { blobStored: false }) }),
+        done("storeBlob", { tookMs: 60 }),
+        failed("storeBlob"),
+        { type: "xstate.after.blobSettle.podApply.blob.settling" },
+        { type: "xstate.after.blobRetry.podApply.blob.failed" },
+      ],
+    },
+  },
+  invariants: {
+    "nothing is sent to a pod whose state is unknown": whenever(
+      "starts send",
+      ({ after }) => after.context.known !== undefined,
+    ),
+    "a request in flight is never cancelled": whenever(
+      ["from work.sending", anyOf("on", "after")],
+      ["in work.sending", not("starts send")],
+    ),
+    "the newest plan wins": whenever("on POD.APPLY", ({ event, after }) => after.context.wanted === event.planId),
+    "a deposed leader sends no more plans": whenever(
+      anyOf("from work.deposed", "done send kind=deposed"),
+      "in work.deposed",
+    ),
+    "being deposed is reported": exactlyWhen("done send kind=deposed", "sends POD.DEPOSED epoch=9"),
+    "failures and silence are reported": whenever(
+      anyOf("failed send", "failed readState", "done send kind=rejected", "after silence"),
+      "sends POD.SETTLED outcome=failed",
+    ),
+    "a failed write invalidates the cached state": whenever(
+      anyOf("failed send", "failed revert", "done send kind=rejected"),
+      ["in work.backingOff", ({ after }) => after.context.known === undefined],
+    ),
+    "only the applied and validated plan is promoted": whenever(
+      "starts promote",
+      ({ after }) => after.context.known.applied === after.context.validated,
+    ),
+    "only a rejected plan is reverted": whenever(
+      "starts revert",
+      ({ after }) => after.context.known.applied === after.context.refused,
+    ),
+  },
+  scenarios: {
+    "a new pod is read once, and later changes take one request": [
+      [apply("p1"), "work.reading", "starts readState"],
+      [done("readState", known("p1")), "work.idle", "sends POD.SETTLED outcome=unchanged"],
+      [apply("p2"), "work.sending", "starts send planId=p2 form=delta"],
+      [
+        done("send", { kind: "applied", known: known("p2") }),
+        "work.idle",
+        "sends POD.SETTLED outcome=applied planId=p2",
+      ],
+    ],
+    "an unknown baseline leads to a full upload": [
+      apply("p1"),
+      done("readState", known("p0")),
+      [done("send", { kind: "baseline_unknown" }), "work.reading", "starts readState"],
+      [done("readState", known("p0")), "work.sending", "starts send form=full"],
+    ],
+    "an unreachable pod is retried after the backoff, or with the next plan": [
+      apply("p1"),
+      [failed("readState"), "work.backingOff", "sends POD.SETTLED", "waits 100"],
+      [100, "work.reading", "starts readState"],
+      failed("readState"),
+      [apply("p2"), "work.reading", "starts readState"],
+    ],
+    "a validated plan is promoted and its blob is stored": [
+      apply("p1"),
+      done("readState", known("p1", { blobStored: false })),
+      [{ type: "POD.PROMOTE", planId: "p1" }, "promotion.settling"],
+      [250, "promotion.promoting", "starts promote planId=p1"],
+      [done("promote", { kind: "applied", known: known("p1", { lastGood: "p1" }) }), "promotion.none"],
+      [250, "blob.storing", "starts storeBlob planId=p1"],
+      [failed("storeBlob"), "blob.failed"],
+      [5_000, "blob.storing", "starts storeBlob"],
+      [done("storeBlob", { tookMs: 1 }), "blob.stored"],
+    ],
+    "a rejected plan is reverted and not sent again": [
+      apply("p1"),
+      done("readState", known("p1")),
+      [{ type: "POD.REVERT", planId: "p1" }, "work.reverting", "starts revert planId=p1"],
+      [done("revert", { kind: "applied", known: known("p0") }), "work.idle", "sends POD.SETTLED outcome=reverted"],
+    ],
+  },
 });
 
-modelTests({
-  machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "moved",
-  partOf,
-  input,
-  key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: false },
-    done("readState", known("p0")),
-    done("send", { kind: "applied", mode: "reload", known: known("p1") }),
-    done("send", { kind: "moved" }),
-    done("send", { kind: "baseline_unknown" }),
-    backoff,
-  ],
-});
-
-modelTests({
-  machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "drift",
-  partOf,
-  input,
-  key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: true },
-    done("readState", known("p1")),
-    done("readState", known("p1", { drifted: true })),
-    done("send", { kind: "applied", mode: "reload", known: known("p1") }),
-    failed("send"),
-    backoff,
-  ],
-});
-
-modelTests({
-  machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "promote",
-  partOf,
-  input,
-  key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: false },
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: true },
-    { type: "POD.PROMOTE", planId: "p1" },
-    { type: "POD.PROMOTE", planId: "p2" },
-    done("readState", known("p1")),
-    done("readState", known("p1", { lastGood: "p1" })),
-    done("promote", { kind: "applied", mode: "noop", known: known("p1", { lastGood: "p1" }) }),
-    done("promote", { kind: "moved" }),
-    failed("promote"),
-    failed("readState"),
-    { type: "xstate.after.promotionSettle.podApply.promotion.settling" },
-  ],
-});
-
-modelTests({
-  machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "revert",
-  partOf,
-  input,
-  key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: false },
-    { type: "POD.REVERT", planId: "p1" },
-    done("readState", known("p0")),
-    done("readState", known("p1")),
-    done("readState", known("p1", { running: "p0" })),
-    done("send", { kind: "applied", mode: "runtime", known: known("p1", { running: "p0" }) }),
-    done("revert", { kind: "applied", mode: "file_only", known: known("p0") }),
-    done("revert", { kind: "baseline_unknown" }),
-    failed("revert"),
-    backoff,
-  ],
-});
-
-modelTests({
-  machine: podApplyMachine,
-  child: true,
-  timersByEvent: true,
-  variant: "blob",
-  partOf,
-  input,
-  key,
-  events: [
-    { type: "POD.APPLY", planId: "p1", seq: 1, verify: false },
-    { type: "POD.APPLY", planId: "p2", seq: 2, verify: false },
-    done("readState", known("p1", { blobStored: false })),
-    done("readState", known("", { blobStored: false })),
-    done("send", { kind: "applied", mode: "runtime", known: known("p2", { blobStored: false }) }),
-    done("storeBlob", { tookMs: 60 }),
-    failed("storeBlob"),
-    { type: "xstate.after.blobSettle.podApply.blob.settling" },
-    { type: "xstate.after.blobRetry.podApply.blob.failed" },
-  ],
-});
-
-const byHand = suite("podApply by hand");
-byHand("a plan that passes while an older one is being promoted is promoted next", async () => {
+const test = suite("podApply with real actors");
+test("a plan that passes while an older one is being promoted is promoted next", async () => {
   const clock = new SimulatedClock();
   const asked: string[] = [];
   const machine = podApplyMachine.provide({
@@ -207,47 +239,44 @@ byHand("a plan that passes while an older one is being promoted is promoted next
   assert.equal(asked, ["p2", "p3"], "and not again");
   root.stop();
 });
-byHand(
-  "an agent that does not answer is reported once within 10 s, for a read and for an apply, and heard later",
-  async () => {
-    const clock = new SimulatedClock();
-    const reports: string[] = [];
-    const state = Promise.withResolvers<KnownState>();
-    const reply = Promise.withResolvers<ApplyReply>();
-    const machine = podApplyMachine.provide({
-      actors: {
-        readState: fromPromise(() => state.promise),
-        send: fromPromise<ApplyReply, SendRequest>(() => reply.promise),
+test("an agent that does not answer is reported once within 10 s, for a read and for an apply, and heard later", async () => {
+  const clock = new SimulatedClock();
+  const reports: string[] = [];
+  const state = Promise.withResolvers<KnownState>();
+  const reply = Promise.withResolvers<ApplyReply>();
+  const machine = podApplyMachine.provide({
+    actors: {
+      readState: fromPromise(() => state.promise),
+      send: fromPromise<ApplyReply, SendRequest>(() => reply.promise),
+    },
+  });
+  const parent = setup({
+    types: { events: {} as PodApplyReport },
+    actors: { subject: machine },
+    actions: { note: (_, report: string) => reports.push(report) },
+  }).createMachine({
+    invoke: { id: "subject", src: "subject", input },
+    on: {
+      "POD.SETTLED": {
+        actions: { type: "note", params: ({ event }) => `${event.planId} ${event.outcome} ${event.message}` },
       },
-    });
-    const parent = setup({
-      types: { events: {} as PodApplyReport },
-      actors: { subject: machine },
-      actions: { note: (_, report: string) => reports.push(report) },
-    }).createMachine({
-      invoke: { id: "subject", src: "subject", input },
-      on: {
-        "POD.SETTLED": {
-          actions: { type: "note", params: ({ event }) => `${event.planId} ${event.outcome} ${event.message}` },
-        },
-      },
-    });
-    const root = createActor(parent, { clock }).start();
-    const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-    const silent = "p1 failed the agent has not answered for 8 s; the request goes on";
-    root.getSnapshot().children["subject"]!.send({ type: "POD.APPLY", planId: "p1", seq: 1, verify: false });
-    clock.increment(10_000);
-    clock.increment(50_000);
-    assert.equal(reports, [silent]);
-    state.resolve(known("p0"));
-    await turn();
-    clock.increment(10_000);
-    clock.increment(50_000);
-    assert.equal(reports, [silent, silent]);
-    reply.resolve({ kind: "applied", mode: "runtime", known: known("p1") });
-    await turn();
-    assert.equal(reports, [silent, silent, "p1 applied "]);
-    root.stop();
-  },
-);
-byHand.run();
+    },
+  });
+  const root = createActor(parent, { clock }).start();
+  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const silent = "p1 failed the agent has not answered for 8 s; the request goes on";
+  root.getSnapshot().children["subject"]!.send({ type: "POD.APPLY", planId: "p1", seq: 1, verify: false });
+  clock.increment(10_000);
+  clock.increment(50_000);
+  assert.equal(reports, [silent]);
+  state.resolve(known("p0"));
+  await turn();
+  clock.increment(10_000);
+  clock.increment(50_000);
+  assert.equal(reports, [silent, silent]);
+  reply.resolve({ kind: "applied", mode: "runtime", known: known("p1") });
+  await turn();
+  assert.equal(reports, [silent, silent, "p1 applied "]);
+  root.stop();
+});
+test.run();

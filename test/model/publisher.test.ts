@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";
 import { publisherMachine, publisherReads } from "../../machines/controller/leader/publisher.ts";
 import type { PublicationReport, PublisherInput } from "../../machines/controller/leader/publisher.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, modelTests, not, whenever } from "./harness.ts";
 
 const report: PublicationReport = { planId: "p1", writes: 2, tookMs: 5, trouble: null };
 const events = [
@@ -26,13 +26,43 @@ const input = (differs: boolean): PublisherInput => ({
   reasonOf: (error) => (error instanceof Error ? "Unreachable" : "Failed"),
 });
 const key = ({ attempt }: { attempt: number }) => Math.min(attempt, 2);
-const partOf = ["differs", "same"];
-const common = { machine: publisherMachine, partOf, events, key, timersByEvent: true };
 
-modelTests({ ...common, variant: "differs", input: input(true) });
-modelTests({ ...common, variant: "same", input: input(false) });
+modelTests({
+  machine: publisherMachine,
+  events,
+  key,
+  input: input(true),
+  variants: { differs: {}, same: { input: input(false) } },
+  invariants: {
+    "nothing is written unless it differs": whenever("starts publish", ({ after }) => after.context.differs()),
+    "every change restarts the debounce": whenever(
+      ["on", anyOf("from idle", "from waiting")],
+      ["in waiting", "waits 1000"],
+    ),
+    "writes are rate limited": whenever("done publish", [
+      "in resting",
+      "waits 10000",
+      ({ after }) => after.context.attempt === 0,
+    ]),
+    "an unpublishable plan is reported": exactlyWhen("emits PUBLICATION.REFUSED reason=TooLarge", [
+      "done publish",
+      not("done publish trouble=null"),
+    ]),
+    "failures are reported and retried": whenever("failed", ["emits PUBLICATION.FAILED", "in backingOff"]),
+    "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),
+  },
+  scenarios: {
+    "a change during the interval is published after it": [
+      [done("read"), "waiting"],
+      [1_000, "publishing", "starts publish"],
+      [done("publish", report), "resting", "emits PUBLICATION.WRITTEN planId=p1"],
+      [publisherReads[0], "resting"],
+      [10_000, "waiting"],
+    ],
+  },
+});
 
-const byHand = suite("publisher by hand");
+const test = suite("publisher with real actors");
 const settle = async (): Promise<void> => {
   for (let turn = 0; turn < 4; turn += 1) await new Promise((resolve) => setImmediate(resolve));
 };
@@ -64,7 +94,7 @@ function scene(differs: () => boolean) {
   return { actor, advance, published, reads: () => reads };
 }
 
-byHand("waits until nothing has happened for a second, and publishes once for all of it", async () => {
+test("waits until nothing has happened for a second, and publishes once for all of it", async () => {
   let differs = false;
   const { actor, advance, published } = scene(() => differs);
   await advance(2_000);
@@ -78,7 +108,7 @@ byHand("waits until nothing has happened for a second, and publishes once for al
   assert.is(published.length, 1);
 });
 
-byHand("under churn that never rests it publishes all the same, not more often than once an interval", async () => {
+test("under churn that never rests it publishes all the same, not more often than once an interval", async () => {
   const { actor, advance, published } = scene(() => true);
   for (let change = 0; change < 600; change += 1) {
     actor.send({ type: "PLAN.PASSED", planId: `p${change}` });
@@ -89,7 +119,7 @@ byHand("under churn that never rests it publishes all the same, not more often t
     if (index > 0) assert.ok(at - (published[index - 1] ?? 0) >= 10_000, `${at - (published[index - 1] ?? 0)} ms`);
 });
 
-byHand("with nothing to write it looks what is there every five minutes, and writes nothing", async () => {
+test("with nothing to write it looks what is there every five minutes, and writes nothing", async () => {
   const { actor, advance, published, reads } = scene(() => false);
   await advance(2_000);
   assert.is(actor.getSnapshot().value, "idle");
@@ -99,7 +129,7 @@ byHand("with nothing to write it looks what is there every five minutes, and wri
   assert.equal(published, []);
 });
 
-byHand("is stopped in the middle: what it writes is given up", async () => {
+test("is stopped in the middle: what it writes is given up", async () => {
   let aborted = false;
   const machine = publisherMachine.provide({
     actors: {
@@ -120,4 +150,4 @@ byHand("is stopped in the middle: what it writes is given up", async () => {
   actor.stop();
   assert.is(aborted, true);
 });
-byHand.run();
+test.run();

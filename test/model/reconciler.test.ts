@@ -1,5 +1,5 @@
 import { reconcilerMachine } from "../../machines/controller/reconciler.ts";
-import { modelTests } from "./harness.ts";
+import { exactlyWhen, modelTests, not, whenever } from "./harness.ts";
 
 modelTests({
   machine: reconcilerMachine,
@@ -13,4 +13,24 @@ modelTests({
     { type: "TERM.BEGAN", epoch: 4 },
     { type: "DRIFT.FIRED" },
   ],
+  invariants: {
+    "a new configuration is rendered once at the start": exactlyWhen(
+      "on xstate.init",
+      "emits RECONCILE.TRIGGERED reason=configuration",
+    ),
+    "other configurations' watches are ignored": whenever("on watch=other", not("emits")),
+  },
+  scenarios: {
+    "each cause triggers a render with its reason": [
+      [
+        { type: "RESOURCES.CHANGED", watch: "w1" },
+        "watching",
+        "emits RECONCILE.TRIGGERED reason=resource_change coalescible=true",
+      ],
+      [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
+      ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],
+      ["TERM.BEGAN", "watching", "emits RECONCILE.TRIGGERED reason=became_leader"],
+      ["DRIFT.FIRED", "watching", "emits RECONCILE.TRIGGERED reason=drift_prevention coalescible=false"],
+    ],
+  },
 });

@@ -1,5 +1,5 @@
 import { statusWriterMachine, statusWriterReads } from "../../machines/controller/leader/statusWriter.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, sameState, whenever } from "./harness.ts";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { createActor, fromPromise, SimulatedClock } from "xstate";
@@ -12,13 +12,34 @@ const events = [
 ];
 const input = (differs: boolean) => ({ differs: () => differs, backoffMs: (attempt: number) => 100 * attempt });
 const key = ({ attempt }: { attempt: number }) => Math.min(attempt, 2);
-const partOf = ["differs", "same"];
 
-modelTests({ machine: statusWriterMachine, variant: "differs", partOf, input: input(true), events, key });
-modelTests({ machine: statusWriterMachine, variant: "same", partOf, input: input(false), events, key });
+modelTests({
+  machine: statusWriterMachine,
+  input: input(true),
+  events,
+  key,
+  variants: { differs: {}, same: { input: input(false) } },
+  invariants: {
+    "it idles exactly when the status is current": exactlyWhen("in idle", ({ after }) => !after.context.differs()),
+    "bus events interrupt neither a write nor a backoff": whenever(
+      ["on", anyOf("from writing", "from backingOff")],
+      [sameState, not("starts write")],
+    ),
+  },
+  scenarios: {
+    "the backoff grows with failures and resets after a success": [
+      [failed("write"), "backingOff", "emits STATUS.FAILED", "waits 100"],
+      [100, "writing", "starts write"],
+      [failed("write"), "backingOff", "emits STATUS.FAILED", "waits 200"],
+      200,
+      [done("write"), "writing", "emits STATUS.WRITTEN", "starts write"],
+      [failed("write"), "backingOff", "emits STATUS.FAILED", "waits 100"],
+    ],
+  },
+});
 
-const byHand = suite("statusWriter by hand");
-byHand("writes nothing after a backoff when there is nothing left to write", async () => {
+const test = suite("statusWriter with real actors");
+test("writes nothing after a backoff when there is nothing left to write", async () => {
   let differs = true;
   let attempts = 0;
   const clock = new SimulatedClock();
@@ -38,7 +59,7 @@ byHand("writes nothing after a backoff when there is nothing left to write", asy
   assert.is(actor.getSnapshot().value, "idle");
   assert.is(attempts, 1);
 });
-byHand("looks again on each event that it reads", () => {
+test("looks again on each event that it reads", () => {
   for (const event of statusWriterReads.map((type) => ({ type }))) {
     let differs = false;
     const actor = createActor(statusWriterMachine, { input: { differs: () => differs, backoffMs: () => 100 } }).start();
@@ -49,4 +70,4 @@ byHand("looks again on each event that it reads", () => {
     actor.stop();
   }
 });
-byHand.run();
+test.run();

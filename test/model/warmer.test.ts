@@ -1,14 +1,27 @@
 import { warmerMachine } from "../../machines/controller/warmer.ts";
-import { modelTests } from "./harness.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
 modelTests({
   machine: warmerMachine,
   events: [
     { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true },
     { type: "ITERATION.ACCEPTED", iteration: 2, version: "v2", generation: 2, planId: "p", driftIntervalMs: 60_000 },
-    { type: "xstate.done.actor.render", output: { planId: "p2", message: "" } },
-    { type: "xstate.done.actor.render", output: { planId: "", message: "the template failed" } },
-    { type: "xstate.error.actor.render", error: "no configuration serves" },
+    done("render", { planId: "p2", message: "" }),
+    done("render", { planId: "", message: "the template failed" }),
+    failed("render"),
   ],
   key: (context) => context,
+  invariants: {
+    "no change waits while idle": whenever("in idle", ({ after }) => !after.context.stale),
+    "every failed render is reported": exactlyWhen("emits GRAPH.FAILED", anyOf("failed render", "done render planId=")),
+  },
+  scenarios: {
+    "changes during a render cause one more render": [
+      ["RECONCILE.TRIGGERED", "rendering", "starts render"],
+      ["RECONCILE.TRIGGERED", "rendering"],
+      ["RECONCILE.TRIGGERED", "rendering"],
+      [done("render", { planId: "p1" }), "rendering", "emits GRAPH.WARMED planId=p1", "starts render"],
+      [failed("render"), "idle", "emits GRAPH.FAILED"],
+    ],
+  },
 });

@@ -1,7 +1,4 @@
-/**
- * Changes of the charts that no test can notice, as they make no difference to anybody, with the reason. `npm run mutate` fails on an
- * unnoticed change that is not here, and on an entry here that is noticed or gone.
- */
+/** Equivalent mutants, by reason. They behave like the original machine, so they do not count towards the score. */
 const explanations: Readonly<Record<string, readonly string[]>> = {
   "a start waits by then: choosing goes on to starting at once": [
     "agent.detached.attaching on START.REQUESTED #0: leads to agent.detached.starting",

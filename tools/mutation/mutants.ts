@@ -5,10 +5,6 @@ import type { AnyStateMachine, AnyStateNode } from "xstate";
 export interface Mutant {
   /** Place and change; unique in a chart. */
   readonly what: string;
-  /** The transition it touches, as the path tests name it; undefined for changes of states. */
-  readonly transition: string | undefined;
-  /** Only the guard is another: it shows wherever the guard is asked, not only where the transition is taken. */
-  readonly guard: string | undefined;
   /** Undefined when the changed chart cannot even be made. */
   readonly make: () => AnyStateMachine | undefined;
 }
@@ -30,7 +26,7 @@ const copy = (value: unknown): unknown => {
 interface Place {
   readonly node: AnyStateNode;
   readonly where: string;
-  readonly transition: string;
+  readonly event: string;
   readonly holder: Config;
   readonly key: string;
   readonly index: number;
@@ -45,8 +41,8 @@ function eachTransition(config: Config, node: AnyStateNode, visit: (place: Place
     const list = listOf(holder[key]).map((one) => (typeof one === "string" ? { target: one } : one));
     holder[key] = list;
     list.forEach((_, index) => {
-      const place = { where: `${node.id} ${label} #${index}`, transition: `${node.id} ${event} #${index}` };
-      visit({ ...place, node, holder, key, index });
+      const place = { where: `${node.id} ${label} #${index}` };
+      visit({ ...place, event, node, holder, key, index });
     });
   };
   const on = config["on"] as Config | undefined;
@@ -73,7 +69,7 @@ function eachState(config: Config, node: AnyStateNode, visit: (state: Config, ch
 
 /** The state that a transition's `target` means, as XState looks it up. */
 function targetOf(place: Place): AnyStateNode | undefined {
-  const [type, ordinal] = [place.transition.split(" ")[1] ?? "", place.index];
+  const { event: type, index: ordinal } = place;
   const list = type === "always" ? (place.node.always ?? []) : (place.node.transitions.get(type) ?? []);
   return list[ordinal]?.target?.[0];
 }
@@ -112,11 +108,9 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
   eachTransition(fresh(), machine.root, (original) => {
     const { where } = original;
     const given = (original.holder[original.key] as Config[])[original.index] ?? {};
-    const add = (change: string, edit: (transition: Config, place: Place) => void, guard?: string): void => {
+    const add = (change: string, edit: (transition: Config, place: Place) => void): void => {
       mutants.push({
         what: `${where}: ${change}`,
-        transition: original.transition,
-        guard,
         make: () => {
           const config = fresh();
           const found: Place[] = [];
@@ -130,7 +124,7 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
     };
     if (given["guard"] !== undefined) {
       const edit = (transition: Config): void => void (transition["guard"] = not(transition["guard"] as never));
-      add("guard turned round", edit, nameOf(given["guard"]));
+      add("guard turned round", edit);
     }
     add("dropped", (_, { holder, key, index }) => {
       const rest = (holder[key] as Config[]).toSpliced(index, 1);
@@ -158,8 +152,6 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
     const add = (change: string, edit: (state: Config) => void): void => {
       mutants.push({
         what: `${node.id}: ${change}`,
-        transition: undefined,
-        guard: undefined,
         make: () => {
           const config = fresh();
           states(config, machine.root, (state, at) => void (at.id === node.id && edit(state)));

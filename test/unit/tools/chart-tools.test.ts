@@ -19,7 +19,14 @@ const test = suite<{ copy: Copy }>("chart tools");
 test.before.each((context) => {
   const folder = mkdtempSync(join(tmpdir(), "haptic-charts-"));
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
-  for (const path of ["package.json", "tools", "machines/controller/podProbe.ts", "test/model/harness.ts"]) {
+  for (const path of [
+    "package.json",
+    "tools",
+    "machines/controller/podProbe.ts",
+    "test/model/harness.ts",
+    "test/model/harness",
+    "test/support/random.ts",
+  ]) {
     mkdirSync(join(folder, path, ".."), { recursive: true });
     cpSync(join(root, path), join(folder, path), { recursive: true });
   }
@@ -75,37 +82,23 @@ test("the lint fails on a fault, and on a transition or an initial state that do
   assert.match(lost.text, /porbing/);
 });
 
-test("changes of a chart that its model shows are noticed, whichever are drawn", ({ copy }) => {
-  const whole = copy.run("mutation/machines");
-  assert.is(whole.code, 0, whole.text);
-  assert.match(whole.text, /podProbe +17 +17 /);
-  const some = copy.run("mutation/machines", "--bounded", "5", "--seed", "7");
-  assert.is(some.code, 0, some.text);
-  assert.match(some.text, "seed 7: 5 of 17 changes");
-  assert.is(copy.run("mutation/machines", "--list").text.trim().split("\n").length, 17);
+test("the mutation tool passes a thorough model test and fails a weak one", ({ copy }) => {
+  const thorough = copy.run("mutation/machines");
+  assert.is(thorough.code, 0, thorough.text);
+  assert.match(thorough.text, "podProbe: 17 of 17 mutants killed");
+  assert.match(copy.run("mutation/machines", "--bounded", "5").text, "5 of 5 mutants killed");
+
+  copy.edit("test/model/podProbe.test.ts", "scenarios:", "unused:");
+  const weak = copy.run("mutation/machines");
+  assert.is(weak.code, 1);
+  assert.match(weak.text, "survived: podProbe.waiting after backoff #0: leads to podProbe.admitted");
 });
 
-test("a change that no test notices fails until it is explained; an explanation of none fails", ({ copy }) => {
-  // Nobody tells the model that the backoff ends.
-  copy.edit("test/model/podProbe.test.ts", '    { type: "xstate.after.backoff.podProbe.waiting" },\n', "");
-  const unnoticed = copy.run("mutation/machines");
-  assert.is(unnoticed.code, 1);
-  assert.match(unnoticed.text, "podProbe.waiting xstate.after.backoff.podProbe.waiting #0 is taken by no replay");
-  assert.match(unnoticed.text, "not noticed: podProbe.waiting after backoff #0: leads to podProbe.admitted");
-  const path = spawnSync(process.execPath, ["test/model/podProbe.test.ts"], {
-    cwd: copy.folder,
-    encoding: "utf8",
-    env: { ...process.env, UPDATE_GOLDEN: "1" },
-  });
-  assert.is(path.status, 1);
-  assert.match(path.stdout, "transitions that no replayed path takes");
-
-  copy.edit("test/model/podProbe.test.ts", "  ],\n", '    { type: "xstate.after.backoff.podProbe.waiting" },\n  ],\n');
-  const stale = 'new Map([["podProbe.waiting after backoff #0: dropped", "no reason"]])';
-  copy.edit("tools/mutation/allowlist.ts", "new Map<string, string>()", stale);
-  const explained = copy.run("mutation/machines");
-  assert.is(explained.code, 1);
-  assert.match(explained.text, "explains what is noticed, or is no change any more: podProbe.waiting after backoff #0");
+test("the mutation tool rejects a stale allowlist entry", ({ copy }) => {
+  copy.edit("tools/mutation/allowlist.ts", "new Map<string, string>()", 'new Map([["podProbe.gone: dropped", "why"]])');
+  const { code, text } = copy.run("mutation/machines");
+  assert.is(code, 1);
+  assert.match(text, "no longer exists: podProbe.gone");
 });
 
 test.run();

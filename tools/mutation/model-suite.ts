@@ -1,0 +1,64 @@
+/** Runs the assertions of test/model/ID.test.ts against mutants of its machine. */
+import type { AnyStateMachine } from "xstate";
+import { explore, runScenario } from "../../test/model/harness/checks.ts";
+
+/** A mutant may never do what a test waits for. */
+const TIMEOUT_MS = 5_000;
+
+type UvuRun = () => Promise<readonly [errors: string | true, ...counts: number[]]>;
+const queue: (UvuRun | null)[] = [];
+// uvu reads these when it is first imported.
+Object.assign(globalThis, { UVU_DEFER: 1, UVU_INDEX: 0, UVU_QUEUE: [queue] });
+process.env["CHART_MUTATION"] = "1";
+const { declaredModels } = await import("../../test/model/harness.ts");
+
+/** Ordinary tests import `original`, so it is replaced in place while they run. */
+async function suitesFail(
+  suites: readonly UvuRun[],
+  original: AnyStateMachine,
+  mutant: AnyStateMachine,
+): Promise<boolean> {
+  const kept = { ...original };
+  const write = process.stdout.write.bind(process.stdout);
+  Object.assign(original, mutant);
+  process.stdout.write = () => true;
+  let timer: NodeJS.Timeout | undefined;
+  let fail = (): void => {};
+  const failed = new Promise<readonly [string]>((resolve) => {
+    fail = () => resolve(["failed"]);
+    timer = setTimeout(fail, TIMEOUT_MS);
+  });
+  process.on("uncaughtException", fail);
+  process.on("unhandledRejection", fail);
+  try {
+    for (const run of suites) if ((await Promise.race([run(), failed]))[0] !== true) return true;
+    // XState reports unhandled errors asynchronously.
+    return await Promise.race([new Promise<false>((resolve) => setImmediate(resolve, false)), failed.then(() => true)]);
+  } finally {
+    clearTimeout(timer);
+    process.off("uncaughtException", fail);
+    process.off("unhandledRejection", fail);
+    process.stdout.write = write;
+    Object.assign(original, kept);
+  }
+}
+
+/** Returns a function that tells whether an assertion fails for a mutant. A mere coverage gap does not count. */
+export async function loadModelSuite(
+  original: AnyStateMachine,
+): Promise<(mutant: AnyStateMachine) => Promise<boolean>> {
+  await import(new URL(`../../test/model/${original.id}.test.ts`, import.meta.url).href);
+  const suites = queue.splice(0).filter((run) => run !== null);
+  const models = declaredModels.splice(0);
+  return async (machine) => {
+    try {
+      for (const model of models) {
+        for (const scenario of Object.values(model.scenarios ?? {})) runScenario({ ...model, machine }, scenario);
+        explore({ ...model, machine });
+      }
+    } catch {
+      return true;
+    }
+    return suitesFail(suites, original, machine);
+  };
+}
