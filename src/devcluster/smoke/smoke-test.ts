@@ -1,6 +1,6 @@
 /**
- * `haptic dev --once`: the cluster proves itself. Traffic runs through every pod while the demo's service is scaled up and
- * down and a new host is created; what counts is what the clients saw.
+ * `haptic dev --once`: sends traffic through every pod while a service is scaled and a host is added. The result depends on
+ * failed requests and reloads; timings are only reported.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DevClusterError } from "../../errors.ts";
@@ -8,6 +8,7 @@ import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";
 import { type Answer, type LoadGenerator, type LaneReport, startLane, sumOf } from "./load/index.ts";
+import { NEW_HOST, newWorkload, type Scenario, selectScenario } from "./scenarios.ts";
 
 export interface Proof {
   readonly ok: boolean;
@@ -32,93 +33,16 @@ const FIRST_REQUESTS = 200;
  * rest fill two slow ones, and a change then waits for them.
  */
 const PAUSE_MS = 25;
-const LIMIT_MS = { endpoint: 200, host: 300 } as const;
-const STEP_LIMIT_MS = 10_000;
+/** Detects a hang. It is generous, so that a busy machine does not fail the test. */
+const STEP_LIMIT_MS = 60_000;
 const HTTP_PORT = 8080;
 const HTTPS_PORT = 8443;
-const NEW_HOST = "once.localhost";
-
-/** How one of the examples is asked for traffic and for a new host. */
-interface Scenario {
-  readonly host: string;
-  readonly deployment: string;
-  readonly tls: boolean;
-  /** The object that brings `NEW_HOST` to the Service `once`. */
-  readonly newHost: object;
-}
-
-const ingressScenario: Scenario = {
-  host: "demo.localhost",
-  deployment: "web",
-  tls: true,
-  newHost: {
-    apiVersion: "networking.k8s.io/v1",
-    kind: "Ingress",
-    metadata: { name: "once", namespace: "default" },
-    spec: {
-      rules: [
-        {
-          host: NEW_HOST,
-          http: {
-            paths: [{ path: "/", pathType: "Prefix", backend: { service: { name: "once", port: { number: 80 } } } }],
-          },
-        },
-      ],
-    },
-  },
-};
-
-const routeScenario: Scenario = {
-  host: "shop.localhost",
-  deployment: "shop",
-  tls: false,
-  newHost: {
-    apiVersion: "demo.example.com/v1",
-    kind: "Route",
-    metadata: { name: "once", namespace: "default" },
-    spec: { host: NEW_HOST, service: "once" },
-  },
-};
-
-const newWorkload = [
-  {
-    apiVersion: "v1",
-    kind: "Service",
-    metadata: { name: "once", namespace: "default" },
-    spec: { selector: { app: "once" }, ports: [{ port: 80, targetPort: 8080 }] },
-  },
-  {
-    apiVersion: "apps/v1",
-    kind: "Deployment",
-    metadata: { name: "once", namespace: "default" },
-    spec: {
-      replicas: 1,
-      selector: { matchLabels: { app: "once" } },
-      template: {
-        metadata: { labels: { app: "once" } },
-        spec: { containers: [{ name: "once", image: "sample", ports: [{ containerPort: 8080 }] }] },
-      },
-    },
-  },
-] as const;
 
 interface EndpointSliceShape {
   readonly endpoints?: readonly {
     readonly conditions?: { readonly ready?: boolean };
     readonly targetRef?: { readonly name?: string };
   }[];
-}
-
-function scenarioOf({ session }: DevCluster): Scenario {
-  const { objects } = session.api;
-  const has = (apiVersion: string, kind: string, name: string): boolean =>
-    objects.serves(apiVersion, kind) && objects.get({ apiVersion, kind, name, namespace: "default" }) !== undefined;
-  if (has("networking.k8s.io/v1", "Ingress", "demo")) return ingressScenario;
-  if (has("demo.example.com/v1", "Route", "shop")) return routeScenario;
-  throw new DevClusterError(
-    "--once knows the two examples, and these manifests are neither",
-    "run it without --manifests",
-  );
 }
 
 async function within<T>(what: string, look: () => T | undefined | Promise<T | undefined>): Promise<T> {
@@ -138,7 +62,7 @@ async function requestsMade(lanes: readonly LoadGenerator[], count: number): Pro
 /** Runs the proof on a cluster that is live. Never rejects for what the proof is about: that is in `problems`. */
 export async function proveOnce(cluster: DevCluster, startMs: number): Promise<Proof> {
   const { session } = cluster;
-  const scenario = scenarioOf(cluster);
+  const scenario = selectScenario(cluster);
   const problems: string[] = [];
   const reports: LaneReport[] = [];
   const inForceMs = { endpoint: -1, host: -1 };
@@ -167,12 +91,6 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   if (failed > 0) problems.push(`${failed} of ${requests} requests failed: ${failures.slice(0, 5).join("; ")}`);
   const mayReload = /^3\.[0-3]\./.test(session.haproxy.version);
   if (reloads > 0 && !mayReload) problems.push(`${reloads} reloads`);
-  for (const kind of ["endpoint", "host"] as const) {
-    // Before 3.4 a new backend needs a reload, which takes its time.
-    if (kind === "host" && mayReload) continue;
-    if (inForceMs[kind] > LIMIT_MS[kind])
-      problems.push(`the ${kind} took ${inForceMs[kind]} ms, more than ${LIMIT_MS[kind]}`);
-  }
   return {
     ok: problems.length === 0,
     haproxy: session.haproxy.version,

@@ -2,7 +2,7 @@
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { ResponseParser } from "./http1-response.ts";
-import type { Attempt, Client, LanePlan } from "./generator.ts";
+import type { Attempt, Client, LanePlan } from "./types.ts";
 
 function open(plan: LanePlan): Socket {
   const { address, port, tls } = plan.target;

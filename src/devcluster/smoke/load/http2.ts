@@ -1,6 +1,6 @@
 /** One HTTP/2 session at a time over TLS with ALPN (or prior knowledge without TLS), through node:http2. */
 import { type ClientHttp2Session, connect, constants } from "node:http2";
-import type { Attempt, Client, LanePlan } from "./generator.ts";
+import type { Attempt, Client, LanePlan } from "./types.ts";
 
 function open(plan: LanePlan): ClientHttp2Session {
   const { address, port, tls } = plan.target;
