@@ -70,14 +70,30 @@ function fail(lines) {
 const seen = [];
 const node = chooseNode(seen);
 if (!node) {
+  const hasNodePackage = process.platform === "linux" && ["x64", "arm64"].includes(process.arch);
   fail(
     ["haptic: needs Node " + NEEDED_MAJOR + " or newer, and found none. Looked at:"]
       .concat(seen.map((line) => "  " + line))
-      .concat([
-        "What to do: run `npm ci` in " + home + " (it brings Node " + NEEDED_MAJOR + " as a package on Linux amd64 and",
-        "arm64), or set HAPTIC_NODE to a Node " + NEEDED_MAJOR + " binary.",
-      ]),
+      .concat(
+        "Install Node " +
+          NEEDED_MAJOR +
+          " (for example `nvm install " +
+          NEEDED_MAJOR +
+          "`), or set HAPTIC_NODE to its path.",
+      )
+      .concat(hasNodePackage ? ["Running `npm ci` in a checkout also installs it, as an optional dependency."] : []),
   );
+}
+
+if (
+  process.argv[2] === "dev" &&
+  process.platform !== "linux" &&
+  !process.argv.some((word) => /^(-h|--help)$/.test(word))
+) {
+  fail([
+    "haptic dev needs Linux. To run it in a container, from a checkout:",
+    `  docker run --rm -it -v "$PWD:/haptic" -v /haptic/node_modules -w /haptic node:24-trixie sh -c 'npm ci && npm run dev'`,
+  ]);
 }
 
 // In the repository the sources run as they are; the npm package and the image hold the bundle (Node refuses to strip

@@ -5,7 +5,7 @@
 import { execFile, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
-import { delimiter, dirname, join } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { HaproxyNotFoundError } from "../errors.ts";
 
@@ -20,7 +20,7 @@ export interface LocatedHaproxy {
 }
 
 export interface LocateOptions {
-  /** Value of `--haproxy`: a path, or a version ("3.2") to take from the cache or install. */
+  /** Value of `--haproxy`: a path, or a version ("3.2") to take from PATH or the cache, or to install. */
   readonly wanted?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** False: only what is here is looked for, nothing is installed. Default true. */
@@ -35,7 +35,7 @@ const OLDEST = [3, 0] as const;
 
 /** `$XDG_CACHE_HOME/haptic` or `~/.cache/haptic`. */
 export function cacheFolder(environment: LocateOptions["environment"]): string {
-  return join(environment["XDG_CACHE_HOME"] ?? join(environment["HOME"] ?? homedir(), ".cache"), "haptic");
+  return resolve(environment["XDG_CACHE_HOME"] || join(environment["HOME"] ?? homedir(), ".cache"), "haptic");
 }
 
 /** What `haproxy -v` says, or undefined when the file is no HAProxy that runs here. */
@@ -99,7 +99,16 @@ async function fromCache(version: string, options: LocateOptions): Promise<Locat
   );
 }
 
-async function named(path: string, source: "flag" | "environment", spelling: string): Promise<LocatedHaproxy> {
+/** The absolute paths of the files called `name` on PATH. */
+function findOnPath(name: string, { environment }: LocateOptions): string[] {
+  const folders = environment["PATH"]?.split(delimiter) ?? [];
+  return folders.map((folder) => resolve(folder, name)).filter((path) => existsSync(path));
+}
+
+async function named(name: string, source: "flag" | "environment", options: LocateOptions): Promise<LocatedHaproxy> {
+  const spelling = source === "flag" ? "--haproxy" : "HAPTIC_HAPROXY";
+  // HAProxy later runs in other working directories, so the path must be absolute.
+  const path = (name.includes("/") ? undefined : findOnPath(name, options)[0]) ?? resolve(name);
   const version = await versionOf(path);
   if (version === undefined) {
     throw new HaproxyNotFoundError(
@@ -119,19 +128,15 @@ async function named(path: string, source: "flag" | "environment", spelling: str
 /** Finds or installs HAProxy; a HaproxyNotFoundError says what was tried and what to do. */
 export async function locateHaproxy(options: LocateOptions): Promise<LocatedHaproxy> {
   const { wanted, environment } = options;
-  if (wanted !== undefined) {
-    return (installableVersions as readonly string[]).includes(wanted)
-      ? fromCache(wanted, options)
-      : named(wanted, "flag", "--haproxy");
-  }
+  if (wanted !== undefined && !(installableVersions as readonly string[]).includes(wanted))
+    return named(wanted, "flag", options);
   const fromEnvironment = environment["HAPTIC_HAPROXY"];
-  if (fromEnvironment !== undefined && fromEnvironment !== "")
-    return named(fromEnvironment, "environment", "HAPTIC_HAPROXY");
-  for (const folder of (environment["PATH"] ?? "").split(delimiter)) {
-    const path = join(folder || ".", "haproxy");
-    const version = existsSync(path) ? await versionOf(path) : undefined;
-    if (version !== undefined && isSupported(version)) return { path, version, source: "path" };
-    if (version !== undefined) options.say(`${path} is HAProxy ${version}, older than 3.0: not used`);
+  if (wanted === undefined && fromEnvironment) return named(fromEnvironment, "environment", options);
+  for (const path of findOnPath("haproxy", options)) {
+    const version = await versionOf(path);
+    if (version === undefined || (wanted !== undefined && !version.startsWith(`${wanted}.`))) continue;
+    if (isSupported(version)) return { path, version, source: "path" };
+    options.say(`${path} is HAProxy ${version}, older than 3.0: not used`);
   }
-  return fromCache(installableVersions[0], options);
+  return fromCache(wanted ?? installableVersions[0], options);
 }

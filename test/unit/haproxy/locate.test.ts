@@ -1,6 +1,6 @@
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { HaproxyNotFoundError } from "../../../src/errors.ts";
@@ -68,6 +68,20 @@ test("what was named and is no HAProxy is an error that names it", async () => {
       assert.match((error as Error).message, wanted ?? "/bin/true");
     }
   }
+});
+
+test("a requested version is taken from PATH if it matches", async () => {
+  const [other, matching] = [pretending("3.20.1"), pretending("3.2.4")];
+  assert.equal(await locate("3.2", { PATH: `${dirname(other)}:${dirname(matching)}` }), [matching, "path", []]);
+});
+
+test("relative paths and bare names are made absolute", async () => {
+  const absolute = pretending("3.2.4");
+  const path = relative(process.cwd(), absolute);
+  assert.is((await locate(path, {}))[0], absolute);
+  assert.is((await locate(undefined, { HAPTIC_HAPROXY: path }))[0], absolute);
+  assert.is((await locate(undefined, { PATH: dirname(path) }))[0], absolute);
+  assert.is((await locate("haproxy", { PATH: dirname(path) }))[0], absolute);
 });
 
 test.run();
