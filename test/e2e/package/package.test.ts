@@ -1,0 +1,62 @@
+// runner: tier ci
+// runner: beside
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join, relative, resolve } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const root = resolve(import.meta.dirname, "../../..");
+const scratch = mkdtempSync(join(tmpdir(), "haptic-package-"));
+const clone = join(scratch, "clone");
+
+/** A user's shell: the system's Node, and nothing from this checkout on PATH. */
+const env = {
+  ...process.env,
+  PATH: process.env["PATH"]!.split(delimiter)
+    .filter((folder) => !folder.includes("node_modules"))
+    .join(delimiter),
+  npm_config_prefer_offline: "true",
+  npm_config_audit: "false",
+};
+
+function run(cwd: string, program: string, ...args: string[]): string {
+  const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: "utf8" });
+  assert.is(status, 0, `${program} ${args.join(" ")}\n${stdout}${stderr}`);
+  return stdout.trim().split("\n").at(-1)!;
+}
+
+function installAndServe(source: string) {
+  const project = mkdtempSync(join(scratch, "project-"));
+  writeFileSync(join(project, "package.json"), "{}");
+  run(project, "npm", "install", source);
+  for (const file of ["docs/README.md", "charts/haptic/Chart.yaml", "dist/live/index.html"]) {
+    assert.ok(existsSync(join(project, "node_modules/haptic", file)), `the package lacks ${file}`);
+  }
+  const result = JSON.parse(
+    run(project, "node_modules/.bin/haptic", "dev", "--once", `--haproxy=${testHaproxy("3.4")}`),
+  );
+  assert.equal([result.ok, result.failed, result.reloads], [true, 0, 0]);
+  assert.ok(result.requests >= 1_000);
+}
+
+// Equivalent to a fresh clone, but with uncommitted changes.
+test.before(() => {
+  const filter = (path: string) => ![".git", "node_modules", "dist"].includes(relative(root, path));
+  cpSync(root, clone, { recursive: true, verbatimSymlinks: true, filter });
+  run(clone, "git", "init");
+  run(clone, "git", "add", "--all");
+  run(clone, "git", "-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qm", "Snapshot");
+});
+base.after(() => rmSync(scratch, { recursive: true, force: true }));
+
+test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
+
+test("a tarball packed in a fresh clone serves traffic", () =>
+  installAndServe(join(clone, run(clone, "npm", "pack", "--silent"))));
+
+test.run();

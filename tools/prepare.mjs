@@ -1,0 +1,14 @@
+// npm's `prepare` hook: builds dist/ for `npm pack` and for installs from git. Plain JavaScript, because a fresh clone does
+// not have Node 24 yet.
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+
+// Output goes to stderr: scripts read the tarball's name from the stdout of `npm pack`.
+const npm = (...args) =>
+  execFileSync("npm", [...args, "--global=false", "--dry-run=false"], { stdio: ["ignore", 2, 2] });
+
+// `npm ci` sets up a checkout, which runs from its sources.
+if (process.env.npm_command !== "ci") {
+  if (!existsSync("node_modules/esbuild")) npm("ci", "--ignore-scripts", "--include=dev", "--include=optional");
+  npm("run", "build");
+}
