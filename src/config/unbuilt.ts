@@ -23,17 +23,6 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
   };
   const NOT_BUILT = "not built yet in this version";
 
-  for (const [alias, entry] of Object.entries(spec.watchedResources ?? {})) {
-    if (entry.enableValidationWebhook === true) {
-      refuse(
-        `the value true is ${NOT_BUILT}`,
-        "leave it out; a bad object is named in an Event",
-        "watchedResources",
-        alias,
-        "enableValidationWebhook",
-      );
-    }
-  }
   for (const [name, snippet] of Object.entries(spec.templateSnippets ?? {})) {
     if (snippet.incremental !== undefined)
       incremental(snippet.incremental, (message, field) =>

@@ -1,0 +1,74 @@
+templateSnippets:
+  # Only requests without side effects are sent again after a server has received them.
+  backend-profile-100-retries:
+    template: |
+      retry-on conn-failure empty-response
+      http-request disable-l7-retry unless { method GET HEAD OPTIONS }
+      http-reuse safe
+
+  # HAProxy 3.4 adds a backend without a reload only if its profile is already loaded.
+  features-100-default-profiles:
+    template: |
+      {%- import "util-backend" for Profile -%}
+      {%%
+        Profile("", map[string]any{"mode": "http"})
+        Profile("", map[string]any{"mode": "tcp"})
+      %%}
+
+  util-backend:
+    template: |
+      {%%
+        // Declares the defaults section that backends with these options share, and returns its name.
+        var Profile = func(backend string, options map[string]any) string {
+          mode := options | dig_string("http", "mode")
+          body := join(toSlice(options.profile), "\n")
+          if mode == "http" {
+            common := render_glob "backend-profile-*"
+            body = common + "\n" + body
+          }
+          name := planRegistry.Profile(map[string]any{
+            "mode": mode,
+            "balance": options | dig_string("roundrobin", "balance"),
+            "hashType": options.hashType,
+            "body": body,
+            "backend": backend,
+            "settings": merge(map[string]any{"timeout server": ""}, options.settings | fallback(map[string]any{})),
+          })
+          return name
+        }
+
+        var serverLine = func(server any) string {
+          address := tostring(server.address)
+          if address contains ":" {
+            address = "[" + address + "]"
+          }
+          line := "server " + tostring(server.name) + " " + address + ":" + tostring(server.port)
+          if server.extra {
+            line += " " + tostring(server.extra)
+          }
+          if server.disabled {
+            line += " disabled"
+          }
+          return line
+        }
+
+        // Declares a backend and returns its section. A server has name, address, port, and optionally disabled and extra.
+        var Backend = func(name string, servers []any, options map[string]any) string {
+          profile := Profile(name, options)
+          guid := make_guid("be", name)
+          body := toStringSlice(options.body)
+          lines := append([]string{"backend " + name + " from " + profile, "guid " + guid}, body...)
+          for _, server := range servers {
+            lines = append(lines, serverLine(server))
+          }
+          section := planRegistry.Backend(map[string]any{
+            "name": name,
+            "guid": guid,
+            "profile": profile,
+            "body": join(body, "\n"),
+            "servers": servers,
+            "shape": options | dig_string("dynamic", "shape"),
+          }, join(lines, "\n    ") + "\n")
+          return section
+        }
+      %%}

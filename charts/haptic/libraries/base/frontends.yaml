@@ -1,0 +1,75 @@
+templateSnippets:
+  # HAPTIC_BIND_ADDRESS is [::] in pods with an IPv6 address. An unconditional IPv6 bind fails on kernels without IPv6.
+  util-bind:
+    template: |
+      {% macro Bind(port int) %}bind "${HAPTIC_BIND_ADDRESS-*}:{{ port }}" v4v6{% end %}
+
+  frontends-100-status:
+    template: |
+      {% import "util-bind" for Bind %}
+      frontend status from haptic-base
+          {{ Bind(toint(extraContext.ports.status)) }}
+          option idle-close-on-response
+      {{- on_own_lines(render_glob "status-extra-*") }}
+          # A draining pod still serves, but should get no new clients.
+          http-request return status 503 content-type text/plain string "draining\n" if { path /ready } { var(proc.haptic.draining) -m bool }
+          http-request return status 200 content-type text/plain string "OK\n" if { path /healthz /ready }
+          http-request use-service prometheus-exporter if { path /metrics }
+          stats enable
+          stats uri /stats
+
+  frontends-200-http:
+    template: |
+      {% import "util-bind" for Bind %}
+
+      frontend http from haptic-frontend
+          {{ Bind(toint(extraContext.ports.http)) }}
+      {{- on_own_lines(render_glob "http-bind-extra-*") }}
+      {{ render "frontend-connection" }}
+          http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.http }})
+      {{ render "frontend-request" }}
+      {{ render "frontend-routing" }}
+      {{ render "frontend-dispatch" }}
+
+  # Binds named "quic" or "internal" are not behind the load balancer's PROXY protocol.
+  frontend-connection:
+    template: |
+      {% if extraContext.proxyProtocol.enabled %}
+          {% sources := join(extraContext.proxyProtocol.sources, " ") %}
+          tcp-request connection expect-proxy layer4 if !{ so_name -m str quic internal }{% if sources != "" %} { src {{ sources }} }{% end %}
+      {% end %}
+      {{ render_glob "client-connection-*" }}
+          # A dual-stack socket reports IPv4 clients as ::ffff:a.b.c.d.
+          tcp-request session set-src src,field(4,:) if { src -m beg ::ffff: }
+
+  frontend-request:
+    template: |
+      {# Sets the variables that routing and filters read. #}
+          http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)
+          http-request set-var(txn.scheme) ssl_fc,iif(https,http)
+      {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
+      {{ render "frontend-client-address" }}
+      {{ render_glob "frontend-extra-*" }}
+      {{ render "frontend-normalize-path" }}
+
+  frontend-dispatch:
+    template: |
+      {# txn.path_match is BACKEND:<backend>[:<route id>[:<flags>]]. #}
+          http-request set-var(txn.backend_name,ifnotset) var(txn.path_match),field(2,:)
+          http-request set-var(txn.route_id,ifnotset) var(txn.path_match),field(3,:)
+          http-request set-var(txn.route_flags,ifnotset) var(txn.path_match),field(4,:)
+      {{- on_own_lines(render_glob "frontend-routing-owner-*") }}
+      {{ render "frontend-forwarded-headers" }}
+          # Filters
+      {{- on_own_lines(render_glob "frontend-filters-*") }}
+          # Backend selection
+      {{- on_own_lines(render_glob "frontend-switching-*") }}
+          use_backend %[var(txn.backend_name)]
+          default_backend default_backend
+
+  frontend-filters-050-server-header:
+    template: |
+      {% import "util-escape" for QuoteFormat %}
+      {% if extraContext.serverHeader %}
+          http-response set-header Server {{ QuoteFormat(extraContext.serverHeader) }} unless { res.fhdr(server) -m found }
+      {% end %}

@@ -1,0 +1,112 @@
+# Text from a watched object must pass one of these checks, or be escaped, before it reaches HAProxy.
+templateSnippets:
+  util-names:
+    template: |
+      {%%
+        // Sorts objects oldest first. An object that is not stored yet is the newest.
+        var AgeRank = func(object any) string {
+          created := object | dig_string("9999", "metadata", "creationTimestamp")
+          return created + " " + tostring(object.metadata.namespace) + " " + tostring(object.metadata.name)
+        }
+
+        // Shortens a name and keeps it unique.
+        var BoundedName = func(name string, limit int) string {
+          if len(name) <= limit {
+            return name
+          }
+          return name[:limit-25] + "-" + sha256(name)[:24]
+        }
+
+        // A lower-case DNS name, optionally with a leading wildcard label.
+        var IsHostname = func(text string) bool {
+          return len(text) <= 253 and regex_search(text, `^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+        }
+
+        var IsPath = func(text string) bool {
+          return len(text) <= 1024 and regex_search(text, `^/[!-~]*$`)
+        }
+
+        // The form that frontend-normalize-path gives a request's path. Spaces and non-ASCII text are percent-encoded.
+        var NormalizePath = func(path string) string {
+          if not regex_search(path, `%|//|[^!-~]`) {
+            return path
+          }
+          path = regexp(`[^\x00-\x1f!-\x7f]+`).ReplaceAllFunc(path, func(text string) string {
+            return replace(queryEscape(text), "+", "%20")
+          })
+          path = regexp(`%[0-9a-fA-F]{2}`).ReplaceAllFunc(path, func(escape string) string {
+            code, _ := parseInt(escape[1:], 16)
+            if character := string(rune(code)); regex_search(character, `^[-.~\w]$`) {
+              return character
+            }
+            return toUpper(escape)
+          })
+          return regexp(`//+`).ReplaceAll(path, "/")
+        }
+
+        var IsIPv4 = func(text string) bool {
+          return regex_search(text, `^((25[0-5]|(2[0-4]|1\d|[1-9])?\d)\.){3}(25[0-5]|(2[0-4]|1\d|[1-9])?\d)$`)
+        }
+
+        var IsIP = func(text string) bool {
+          if text not contains "::" {
+            return IsIPv4(text) or regex_search(text, `^(?i)[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}$`)
+          }
+          groups := `([0-9a-f]{1,4}(:[0-9a-f]{1,4})*)?`
+          return regex_search(text, "^(?i)" + groups + "::" + groups + "$") and len(regexp(`[^:]+`).FindAll(text, 8)) < 8
+        }
+
+        // An address with an optional prefix length.
+        var IsCIDR = func(text string) bool {
+          parts := splitN(text, "/", 2)
+          if len(parts) < 2 {
+            return IsIP(text)
+          }
+          if IsIPv4(parts[0]) {
+            return regex_search(parts[1], `^([12]?\d|3[0-2])$`)
+          }
+          return IsIP(parts[0]) and regex_search(parts[1], `^([1-9]?\d|1[01]\d|12[0-8])$`)
+        }
+
+        var IsHeaderName = func(text string) bool {
+          return regex_search(text, `^[-.\w]{1,255}$`)
+        }
+
+        // A positive duration with a unit, within HAProxy's limit of 24 days.
+        var IsDuration = func(text string) bool {
+          parts := regexp(`^([1-9]\d{0,9})(ms|s|m|h|d)$`).FindSubmatch(text)
+          units := map[string]int{"ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000}
+          return len(parts) == 3 and toint(parts[1]) * units[parts[2]] < 1 << 31
+        }
+      %%}
+
+  util-escape:
+    template: |
+      {%%
+        // A map value. Read it with url_dec(1).
+        var MapValue = func(text string) string {
+          return queryEscape(text)
+        }
+
+        // One literal word of haproxy.cfg. Control characters become spaces.
+        var Quote = func(text string) string {
+          return "'" + replace(regexp(`[\x00-\x1f\x7f]`).ReplaceAll(text, " "), "'", `'\''`) + "'"
+        }
+
+        // The same for an argument that HAProxy reads as a log format.
+        var QuoteFormat = func(text string) string {
+          return Quote(replace(text, "%", "%%"))
+        }
+      %%}
+
+  util-publish:
+    template: |
+      {%%
+        // Adds a map entry from a routes-* snippet. The smallest rank wins a key, and lines are sorted by rank.
+        var MapEntry = func(name string, key string, value string, rank string) {
+          if key == "" or value == "" or indexAny(key, " \t\r\n") >= 0 or indexAny(value, "\r\n") >= 0 {
+            fail("Invalid entry " + toJSON(key) + " for " + name + ". A key is one word and a value one line: encode them with MapValue.")
+          }
+          shared.PublishRanked(name, key, rank, key + " " + value + "\n")
+        }
+      %%}

@@ -1,0 +1,166 @@
+templateSnippets:
+  routes-500-ingress:
+    requires: [ingresses, ingressClasses]
+    incremental:
+      source: ingresses
+      group: routes
+      consumes: [route-inputs]
+      effects: [publishValue, recordEvent, registerFile]
+    template: |
+      {%- import "ingress-paths" for PublishPaths -%}
+      {%- import "ingress-certificates" for PublishCertificates -%}
+      {%- import "util-ingress-class" for IsOurs -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%-
+        ingress := item
+        if IsOurs(ingress) {
+          rank := AgeRank(ingress)
+          options := map[string]any{}
+          _ = render_glob "ingress-options-*" inherit_context
+
+          // status-patches-500-ingress reports the claims that an older Ingress has won.
+          claims := append(PublishPaths(ingress, options, rank), PublishCertificates(ingress, options, rank)...)
+          shared.Publish("ingress-claims", ingress.metadata.namespace + "/" + ingress.metadata.name, claims)
+        } else if class := tostring(ingress.spec.ingressClassName); class != "" and isNil(resources.ingressClasses.GetSingle(class)) {
+          recordEvent(ingress, "IngressClassNotFound", "IngressClass " + toJSON(class) + " does not exist. Create it or correct spec.ingressClassName.")
+        }
+      -%%}
+
+  ingress-backend:
+    template: |
+      {%- import "util-service-backend" for UseService -%}
+      {%%
+        // The name of the backend for a path. A broken reference returns 503 instead of falling through to another route.
+        var BackendFor = func(ingress any, options map[string]any, path any) string {
+          svcName := tostring(path.backend.service.name)
+          port := toint(path.backend.service.port.number)
+          portName := tostring(path.backend.service.port.name)
+          if svcName == "" {
+            recordEvent(ingress, "InvalidBackend", "Only Service backends are supported. Other backends return 503.")
+            return "service_unavailable"
+          }
+          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}, "settings": map[string]any{}}
+          if directives := strip(render_glob "backend-directives-*" inherit_context); directives != "" {
+            serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
+          }
+          reference := portName
+          if reference == "" {
+            reference = tostring(port)
+          }
+          backend := UseService(ingress.metadata.namespace, svcName, reference, serverOpts)
+          if backend.Reason != "" {
+            recordEvent(ingress, backend.Reason, backend.Message + ". Its paths return 503.")
+          }
+          return backend.Name
+        }
+      %%}
+
+  ingress-paths:
+    template: |
+      {%- import "ingress-backend" for BackendFor -%}
+      {%- import "ingress-certificates" for HasTLS -%}
+      {%- import "ingress-publish-route" for PublishRoute -%}
+      {%- import "util-names" for IsHostname -%}
+      {%%
+        // Publishes every path and the default backend, and returns their claims.
+        var PublishPaths = func(ingress any, options map[string]any, rank string) []any {
+          claims := []any{}
+          add := func(host string, path any, match string) {
+            suffix := "default"
+            if match != "default" {
+              suffix = sha256(join_key(" ", host, path.path, match))[:8]
+            }
+            route := map[string]any{
+              "id": join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, suffix),
+              "host": host,
+              "path": tostring(path.path),
+              "match": match,
+              "backend": BackendFor(ingress, options, path),
+              "flags": []string{},
+            }
+            if not route.path {
+              route["path"] = "/"
+            }
+            if extraContext.sslRedirect.enabled and HasTLS(ingress, host) {
+              route["flags"] = []string{"https-redirect"}
+            }
+            _ = render_glob "ingress-route-*" inherit_context
+            if not route.skip {
+              claims = append(claims, PublishRoute(ingress, route, rank)...)
+            }
+          }
+
+          // The default backend covers the hosts of the rules. Without rules it covers every host.
+          rules := toSlice(ingress.spec.rules)
+          if not rules {
+            rules = []any{map[string]any{}}
+          }
+          for _, rule := range rules {
+            host := tostring(rule.host)
+            if host != "" and not IsHostname(host) {
+              recordEvent(ingress, "InvalidHost", "The rule for " + toJSON(host) + " is not served. Use a lower-case DNS name.")
+              continue
+            }
+            for _, path := range rule.http.paths {
+              if path.pathType == "Exact" {
+                add(host, path, "exact")
+              } else {
+                add(host, path, "prefix")
+              }
+            }
+            if ingress.spec.defaultBackend {
+              add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default")
+            }
+          }
+          return claims
+        }
+      %%}
+
+  ingress-publish-route:
+    template: |
+      {%- import "util-names" for IsPath, NormalizePath -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        var checkPath = func(ingress any, path string) bool {
+          subject := "The path " + toJSON(abbreviate(path, 200))
+          if not IsPath(path) or regex_search(path, `[?#]|/\.\.?(/|$)`) {
+            recordEvent(ingress, "InvalidPath", subject + " is not served. A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments.")
+            return false
+          }
+          if indexAny(path, "*|^[") >= 0 {
+            recordEvent(ingress, "LiteralPath", subject + " looks like a pattern, but is matched literally.")
+          }
+          return true
+        }
+
+        // Publishes the route's map entries, and returns its claim if it is valid.
+        // A snippet that sets match to "regex" must have validated the expression.
+        var PublishRoute = func(ingress any, route map[string]any, rank string) []any {
+          hostKey := trimPrefix(route.host, "*")
+          path := NormalizePath(route.path)
+          if route.match != "regex" and not checkPath(ingress, path) {
+            return []any{}
+          }
+          cell, key, order := "path-prefix.map", hostKey + trimSuffix(path, "/") + "/", ""
+          switch route.match {
+          case "exact":
+            cell, key = "path-exact.map", hostKey + path
+          case "regex":
+            // Longer expressions are tried first.
+            cell, key = "path-regex.map", "^" + replace(hostKey, ".", `\.`) + "(?=/)(?:" + tostring(route.path) + ")"
+            order = tostring(999999 - len(route.path))
+          case "default":
+            // A rule for / wins over a default backend of any age.
+            order = "~"
+          }
+          value := join_key(":", "BACKEND", route.backend, route.id)
+          if route.flags {
+            value += ":," + join(route.flags, ",") + ","
+          }
+          if hostKey != "" {
+            MapEntry("host.map", hostKey, hostKey, rank)
+          }
+          MapEntry(cell, key, value, order + rank)
+          return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}
+        }
+      %%}

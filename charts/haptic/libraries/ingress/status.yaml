@@ -1,0 +1,87 @@
+templateSnippets:
+  # Ingresses depend on the published addresses only, not on the rest of the Service.
+  route-inputs-500-ingress-addresses:
+    requires: [loadBalancerServices]
+    incremental: {source: loadBalancerServices, group: route-inputs, effects: [publishValue]}
+    template: |
+      {%%-
+        wanted := not extraContext.publishService or item.metadata.name == extraContext.publishService
+        if wanted and item.metadata.namespace == extraContext.controllerNamespace {
+          addresses := []string{}
+          for _, each := range item.status.loadBalancer.ingress {
+            addresses = append(addresses, tostring(each.ip), tostring(each.hostname))
+          }
+          addresses = append(addresses, toStringSlice(item.spec.externalIPs)...)
+          if not addresses and dig_string(item, "", "spec", "type") != "LoadBalancer" {
+            addresses = append(toStringSlice(item.spec.clusterIPs), tostring(item.spec.clusterIP))
+          }
+          for _, address := range addresses {
+            if address != "" and address != "None" {
+              shared.Publish("ingress-addresses", address, address)
+            }
+          }
+        }
+      -%%}
+
+  ingress-conflicts:
+    template: |
+      {%%
+        // The parts of the route id in a path map's line: kind, namespace, name and suffix.
+        var routeOf = func(line string) []string {
+          return regexp(` BACKEND:[^:]+:(\w+)/([^/]+)/([^/]+)/(\w+)`).FindSubmatch(line)
+        }
+
+        var ReportConflict = func(ingress any, claim any, winner string) {
+          if claim.cell == "certificates.list" {
+            recordEvent(ingress, "CertificateConflict", "An older TLS entry already provides the certificate for " + toJSON(claim.key) + ". Remove one of the two.")
+            return
+          }
+          owner := "Another route"
+          if route := routeOf(winner); route {
+            // A default backend is expected to yield to a rule.
+            if routeOf(claim.line)[4] == "default" and route[4] != "default" {
+              return
+            }
+            owner = "The " + route[1] + " " + route[2] + "/" + route[3]
+          }
+          recordEvent(ingress, "RouteConflict", owner + " already serves " + toJSON(claim.key) + ", and the oldest rule wins. Remove one of the two.")
+        }
+      %%}
+
+  status-patches-500-ingress:
+    requires: [ingresses]
+    incremental:
+      source: ingresses
+      consumes: [route-inputs, routes]
+      effects: [recordEvent, statusPatch]
+    template: |
+      {%- import "ingress-conflicts" for ReportConflict -%}
+      {%- import "util-names" for IsIP -%}
+      {%%-
+        claims, served := shared.Select("routes", "ingress-claims", item.metadata.namespace + "/" + item.metadata.name)
+        if not served {
+          return
+        }
+        for _, claim := range claims {
+          if winner, _ := shared.Select("routes", claim.cell, claim.key); winner != claim.line {
+            ReportConflict(item, claim, winner)
+          }
+        }
+
+        addresses := toSlice(extraContext.statusAddresses)
+        if not addresses {
+          addresses = shared.SelectValues("route-inputs", "ingress-addresses")
+        }
+        entries := []any{}
+        for _, address := range addresses {
+          if IsIP(address) {
+            entries = append(entries, map[string]any{"ip": address})
+          } else {
+            entries = append(entries, map[string]any{"hostname": address})
+          }
+        }
+        // A failed deployment keeps the address: the pods still serve, and DNS records depend on it.
+        if entries {
+          statusPatch(item, map[string]any{"deployed": map[string]any{"loadBalancer": map[string]any{"ingress": entries}}})
+        }
+      -%%}

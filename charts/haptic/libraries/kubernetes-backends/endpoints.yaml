@@ -1,0 +1,94 @@
+templateSnippets:
+  util-endpoints:
+    template: |
+      {%- import "util-names" for IsIP -%}
+      {%- import "util-services" for IsExternalHost, ServicePort -%}
+      {%%
+        const Unready = 0
+        const Draining = 1
+        const Ready = 2
+
+        type Endpoint struct {
+          Address string
+          Port, State int
+        }
+
+        // Kubernetes defines a missing "ready" as true.
+        var stateOf = func(conditions any) int {
+          ready := conditions | dig("ready") | fallback(true)
+          if dig(conditions, "terminating") {
+            if conditions | dig("serving") | fallback(ready) {
+              return Draining
+            }
+          } else if ready {
+            return Ready
+          }
+          return Unready
+        }
+
+        // The slice's port for a Service port, or 0. An entry without a number stands for all ports.
+        var portOf = func(slice any, port ServicePort) int {
+          for _, each := range slice.ports {
+            if tostring(each.name) == port.Name and dig_string(each, "TCP", "protocol") == "TCP" {
+              return each | dig("port") | fallback(port.Target) | toint()
+            }
+          }
+          if not port.Service.spec.ports {
+            return port.Target
+          }
+          return 0
+        }
+
+        // A pod can be in several slices at once. The choice must not depend on their order.
+        var isBetter = func(a Endpoint, b Endpoint) bool {
+          return a.State > b.State or a.State == b.State and a.Address + ":" + a.Port < b.Address + ":" + b.Port
+        }
+
+        var addEndpoints = func(endpoints map[string]Endpoint, slice any, port int) {
+          for _, each := range slice.endpoints {
+            if not each.addresses {
+              continue
+            }
+            // The addresses of one endpoint are interchangeable.
+            address := trimSuffix(tostring(each.addresses[0]), ".")
+            if slice.addressType == "FQDN" {
+              if not (extraContext.externalName.enabled and IsExternalHost(address)) {
+                continue
+              }
+            } else if not IsIP(address) {
+              continue
+            }
+            name := each | dig_string("", "targetRef", "name")
+            if len(name) > 253 or not regex_search(name, `^[a-z0-9][-a-z0-9.]*$`) {
+              name = replace(address, ":", "_") + "_" + port
+            }
+            endpoint := Endpoint{address, port, stateOf(each.conditions)}
+            if other, seen := endpoints[name]; not seen or isBetter(endpoint, other) {
+              endpoints[name] = endpoint
+            }
+          }
+        }
+
+        // The endpoints of a Service port by server name, from the first address family that has any.
+        var Endpoints = func(port ServicePort) map[string]Endpoint {
+          service := port.Service
+          endpoints := map[string]Endpoint{}
+          if dig_string(service, "", "spec", "type") == "ExternalName" {
+            // Slices left over from an earlier Service type are ignored.
+            endpoints["external"] = Endpoint{trimSuffix(service.spec.externalName, "."), port.Target, Ready}
+            return endpoints
+          }
+          slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name)
+          for _, family := range append(toStringSlice(service.spec.ipFamilies), "IPv4", "IPv6", "FQDN") {
+            for _, slice := range slices {
+              if number := portOf(slice, port); dig_string(slice, "IPv4", "addressType") == family and number > 0 and number < 65536 {
+                addEndpoints(endpoints, slice, number)
+              }
+            }
+            if endpoints {
+              break
+            }
+          }
+          return endpoints
+        }
+      %%}

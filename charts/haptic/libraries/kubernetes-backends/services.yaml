@@ -1,0 +1,83 @@
+templateSnippets:
+  util-services:
+    template: |
+      {%- import "util-names" for IsHostname, IsIPv4 -%}
+      {%%
+        // Reason is empty if the port can be routed to. Target is the port to use where no EndpointSlice names one.
+        type ServicePort struct {
+          Service any
+          Name, AppProtocol, Reason, Message string
+          Number, Target int
+        }
+
+        // A DNS name or IPv4 address that does not plainly name the HAProxy pod itself or a link-local service.
+        var IsExternalHost = func(host string) bool {
+          if regex_search(host, `^[\d.]+$`) {
+            return IsIPv4(host) and not regex_search(host, `^(0|127|169\.254)\.`)
+          }
+          return IsHostname(host) and not regex_search(host, `^\*|(^|\.)localhost(\.|$)|[^.]{64}`)
+        }
+
+        // Finds a Service's TCP port by name or number.
+        var ResolveService = func(namespace string, name string, port string) ServicePort {
+          service := resources.services.GetSingle(namespace, name)
+          if isNil(service) {
+            return ServicePort{Reason: "BackendUnresolved", Message: "Service " + toJSON(name) + " does not exist"}
+          }
+          unusable := func(reason string, problem string) ServicePort {
+            return ServicePort{Service: service, Reason: reason, Message: "Service " + toJSON(name) + " " + problem}
+          }
+          external := dig_string(service, "", "spec", "type") == "ExternalName"
+          if external and not extraContext.externalName.enabled {
+            return unusable("UnsupportedService", "has the type ExternalName, and extraContext.externalName.enabled is false")
+          }
+          if external and not IsExternalHost(trimSuffix(service.spec.externalName, ".")) {
+            return unusable("UnsupportedService", "has an invalid, loopback or link-local externalName")
+          }
+          for _, each := range service.spec.ports {
+            if dig_string(each, "TCP", "protocol") == "TCP" and (tostring(each.name) == port or tostring(each.port) == port) {
+              found := ServicePort{Service: service, Name: each.name, AppProtocol: each.appProtocol, Number: toint(each.port), Target: toint(each.port)}
+              if isdigit(tostring(each.targetPort)) and toint(each.targetPort) > 0 {
+                found.Target = toint(each.targetPort)
+              }
+              return found
+            }
+          }
+          // ExternalName and headless Services do not have to list their ports.
+          if (external or not service.spec.ports) and regex_search(port, `^[1-9]\d{0,4}$`) and toint(port) < 65536 {
+            return ServicePort{Service: service, Number: toint(port), Target: toint(port)}
+          }
+          return unusable("ServicePortNotFound", "has no TCP port " + toJSON(port))
+        }
+      %%}
+
+  util-service-backend:
+    template: |
+      {%- import "util-services" for ResolveService -%}
+      {%%
+        type ServiceBackend struct { Name, Reason, Message string }
+
+        // Requests a backend from a routes-* snippet. Routes with equal options share it. backends-500-services renders it,
+        // so an endpoint change reruns one snippet, however many routes use the Service.
+        var UseService = func(namespace string, service string, port string, options map[string]any) ServiceBackend {
+          resolved := ResolveService(namespace, service, port)
+          if resolved.Reason != "" {
+            return ServiceBackend{"service_unavailable", resolved.Reason, resolved.Message}
+          }
+          used := map[string]any{}
+          for key, value := range options {
+            if value {
+              used[key] = value
+            }
+          }
+          name := namespace + "_" + service + "_" + port
+          if used.owner {
+            // The owner's settings change in a map, under the same backend name.
+            name += "_" + sha256(toJSON(merge(used, map[string]any{"settings": ""})))[:16]
+          } else if used {
+            name += "_" + sha256(toJSON(used))[:16]
+          }
+          shared.Publish("backends/" + namespace + "/" + service, name, map[string]any{"name": name, "port": port, "options": used})
+          return ServiceBackend{Name: name}
+        }
+      %%}

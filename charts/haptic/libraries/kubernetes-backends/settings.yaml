@@ -1,0 +1,19 @@
+watchedResources:
+  services:
+    apiVersion: v1
+    resources: services
+    indexBy: [metadata.namespace, metadata.name]
+  endpointSlices:
+    apiVersion: discovery.k8s.io/v1
+    resources: endpointslices
+    indexBy: [metadata.namespace, metadata.labels.kubernetes\.io/service-name]
+    ignoreFields: [metadata.annotations, "endpoints[*].nodeName", "endpoints[*].zone", "endpoints[*].hints"]
+    # Any delay sends requests to pods that are gone.
+    debounceInterval: "0"
+
+templatingSettings:
+  extraContext:
+    # ExternalName Services and FQDN endpoints let their author route to anything that HAProxy can reach.
+    externalName: {enabled: true}
+    # ADDRESS:PORT of the DNS servers for those names. The default is the pod's /etc/resolv.conf.
+    nameservers: []

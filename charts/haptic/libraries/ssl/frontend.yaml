@@ -1,0 +1,91 @@
+maps:
+  ssl-passthrough.map:
+    ordered: false
+    template: |
+      # SNI name, or *.domain -> TCP backend
+      {{ incremental_ranked_text_fragment("routes", "ssl-passthrough.map") }}
+
+templateSnippets:
+  global-settings-300-ssl:
+    template: |
+      {# Applies to every TLS bind. #}
+          ssl-default-bind-options ssl-min-ver {{ extraContext.minTLSVersion }}
+      {% if extraContext.http3.enabled %}
+          .if feature(QUIC_OPENSSL_COMPAT)
+          limited-quic
+          .endif
+      {% end %}
+
+  # Registers the crt-list and returns the bind options that load it.
+  ssl-bind-options:
+    template: |
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%%-
+        lines := incremental_ranked_text_fragment("routes", "certificates.list")
+        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        if standard.Reason == "" {
+          // The filter keeps the names in the default certificate from hiding a route's own certificate.
+          lines = fileRegistry.Register("cert", "default.pem", standard.PEM) + " *\n" + lines
+        } else if not isNil(standard.Secret) {
+          recordEvent(standard.Secret, standard.Reason, standard.Message + ". TLS handshakes fail for hosts without their own certificate.")
+        }
+        list := fileRegistry.Register("crt-list", "certificates.list", lines)
+        planRegistry.CrtListMeta(list, standard.Reason == "")
+        show "ssl crt-list ", list
+        if standard.Reason != "" {
+          show " strict-sni"
+        }
+      -%%}
+
+  frontends-300-https:
+    template: |
+      {% import "util-bind" for Bind %}
+      {% port := toint(extraContext.ports.https) %}
+      {% ssl := strip(render "ssl-bind-options") %}
+      {% bind := Bind(port) %}
+      {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}
+          {% socket := `"abns@haptic-https-${HAPTIC_BIND_ADDRESS-any}"` %}
+      {{ render "ssl-passthrough" inherit_context }}
+          {% bind = "bind " + socket + " name internal accept-proxy" %}
+      {% end %}
+
+      frontend https from haptic-frontend
+          {{ bind }} {{ ssl }} alpn h2,http/1.1
+      {{- on_own_lines(render_glob "https-bind-extra-*") }}
+      {% if extraContext.http3.enabled %}
+          .if streq("${HAPTIC_BIND_ADDRESS-*}","[::]")
+          bind quic6@[::]:{{ port }} v4v6 name quic {{ ssl }} alpn h3
+          .else
+          bind "quic4@${HAPTIC_BIND_ADDRESS-*}:{{ port }}" name quic {{ ssl }} alpn h3
+          .endif
+          http-after-response set-header Alt-Svc 'h3=":{{ extraContext.publicPorts.https }}"; ma=3600'
+      {% end %}
+      {{ render "frontend-connection" }}
+          http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }})
+      {{ render "frontend-request" }}
+      {{ render "frontend-routing" }}
+      {{ render "frontend-dispatch" }}
+
+  # While any host uses passthrough, a TCP frontend owns the port and hands all other connections to the HTTPS frontend.
+  ssl-passthrough:
+    template: |
+      {% hosts := pathResolver.GetPath("ssl-passthrough.map", "map") %}
+
+      frontend ssl-tcp from haptic-tcp
+          {{ bind }}
+      {{- on_own_lines(render_glob "ssl-tcp-bind-extra-*") }}
+      {{ render "frontend-connection" }}
+          tcp-request inspect-delay 5s
+          tcp-request content reject unless { req.ssl_hello_type 1 }
+          tcp-request content set-var(txn.host) req.ssl_sni,lower
+          tcp-request content set-var(txn.backend_name) var(txn.host),map_str({{ hosts }})
+          # A wildcard does not capture a host that has routes of its own.
+          tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),map_str({{ hosts }}) unless { var(txn.host),map_str({{ pathResolver.GetPath("host.map", "map") }}) -m found }
+      {{- on_own_lines(render_glob "ssl-tcp-request-*") }}
+          use_backend %[var(txn.backend_name)]
+          default_backend ssl-loopback
+
+      backend ssl-loopback from haptic-base
+          mode tcp
+          tcp-request content set-log-level silent
+          server https {{ socket }} send-proxy-v2

@@ -1,0 +1,54 @@
+/** Loopback servers that describe each request in their response. They do not keep the test process alive. */
+import { once } from "node:events";
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer as createH2cServer } from "node:http2";
+import { createServer as createHttpsServer, type ServerOptions } from "node:https";
+import type { AddressInfo, Server } from "node:net";
+
+export interface Echo {
+  readonly service: string;
+  readonly method: string;
+  readonly url: string;
+  readonly httpVersion: string;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+}
+
+export interface Backend {
+  readonly name: string;
+  readonly address: string;
+  readonly port: number;
+  readonly server: Server;
+  /** Every request so far. */
+  readonly requests: readonly Echo[];
+}
+
+interface Options {
+  readonly address?: string;
+  readonly h2c?: boolean;
+  readonly tls?: ServerOptions;
+  /** Runs before the response is sent. It may set the status and headers, or wait. */
+  readonly handle?: (echo: Echo, response: ServerResponse) => unknown;
+}
+
+export async function startBackend(
+  name: string,
+  { address = "127.0.0.1", h2c, tls, handle }: Options = {},
+): Promise<Backend> {
+  const requests: Echo[] = [];
+  const server: Server = h2c ? createH2cServer() : tls ? createHttpsServer(tls) : createServer();
+  server.on("request", (request: IncomingMessage, response: ServerResponse) => {
+    const { method = "", url = "", httpVersion, headers } = request;
+    const echo = { service: name, method, url, httpVersion, headers, body: "" };
+    request.on("data", (chunk) => (echo.body += chunk));
+    request.on("end", () => {
+      requests.push(echo);
+      response.setHeader("content-type", "application/json");
+      void Promise.resolve(handle?.(echo, response)).then(
+        () => response.writableEnded || response.end(JSON.stringify(echo)),
+      );
+    });
+  });
+  await once(server.listen(0, address).unref(), "listening");
+  return { name, address, port: (server.address() as AddressInfo).port, server, requests };
+}

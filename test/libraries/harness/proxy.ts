@@ -1,0 +1,146 @@
+/** One real HAProxy that serves a render on a loopback address of its own. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import { connect, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:tls";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import type { Echo } from "./backend.ts";
+import type { Rendered } from "./render.ts";
+
+interface Request {
+  readonly host?: string;
+  /** Sent as written. */
+  readonly path?: string;
+  readonly method?: string;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string;
+  /** Default: 8080, or 8443 with TLS. */
+  readonly port?: number;
+  readonly address?: string;
+  /** The SNI name defaults to the host. */
+  readonly tls?: boolean | ConnectionOptions;
+  /** The client's loopback address. */
+  readonly from?: string;
+  /** Sent before anything else, such as a PROXY header. */
+  readonly preamble?: string;
+}
+
+interface Response {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: string;
+  /** What the backend received, if the request reached one. */
+  readonly echo: Echo | undefined;
+  /** The Service that responded, or else the status. */
+  readonly outcome: string | number;
+  /** The common name of the server's certificate. */
+  readonly certificate: string | undefined;
+}
+
+export interface Proxy {
+  readonly address: string;
+  request(options: Request): Promise<Response>;
+  /** Waits for an access log line that contains the text. */
+  logLine(part: string): Promise<string>;
+  /** What HAProxy has written to stderr. */
+  stderr(): string;
+  close(): Promise<void>;
+}
+
+async function send(address: string, options: Request): Promise<Response> {
+  const { host = "unknown.test", path = "/", method, tls = false, port = tls ? 8443 : 8080 } = options;
+  let socket: Socket = connect({ host: options.address ?? address, port, localAddress: options.from });
+  try {
+    await once(socket, "connect");
+    if (options.preamble !== undefined) await new Promise((done) => socket.write(options.preamble!, done));
+    if (tls) {
+      socket = connectTls({
+        socket,
+        servername: host.split(":")[0],
+        rejectUnauthorized: false,
+        ...(tls !== true && tls),
+      });
+      await once(socket, "secureConnect");
+    }
+    const certificate = socket instanceof TLSSocket ? String(socket.getPeerCertificate().subject.CN) : undefined;
+    const sent = request({ createConnection: () => socket, path, method, headers: { host, ...options.headers } });
+    const [response] = (await once(sent.end(options.body), "response")) as [IncomingMessage];
+    const body = await text(response);
+    const echo = body.startsWith('{"service"') ? (JSON.parse(body) as Echo) : undefined;
+    const status = response.statusCode!;
+    return { status, headers: response.headers, body, echo, outcome: echo?.service ?? status, certificate };
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function poll<T>(read: () => T | Promise<T>, describe: () => string): Promise<NonNullable<T>> {
+  for (let attempt = 0; attempt < 2_000; attempt++) {
+    const value = await read();
+    if (value) return value;
+    await sleep(10);
+  }
+  throw new Error(describe());
+}
+
+/** Starts HAProxy. It fails with HAProxy's message if the configuration is rejected. */
+export async function serve({ files, version }: Rendered, environment: Record<string, string> = {}): Promise<Proxy> {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-libraries-"));
+  for (const [path, content] of files) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), content);
+  }
+  const block = await takeAddresses();
+  const address = block.pod(0);
+  const socket = join(folder, "worker.sock");
+  const child = spawn(testHaproxy(version)!, ["-db", "-f", join(folder, "haproxy.cfg")], {
+    cwd: folder,
+    env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket, ...environment },
+  });
+  const closed = once(child, "close");
+  let [stdout, stderr] = ["", ""];
+  child.stdout.on("data", (chunk) => (stdout += chunk));
+  child.stderr.on("data", (chunk) => (stderr += chunk));
+  const cleanUp = () => {
+    child.kill("SIGKILL");
+    block.release();
+    rmSync(folder, { recursive: true, force: true });
+    process.off("exit", cleanUp);
+  };
+  process.on("exit", cleanUp);
+  const close = async () => {
+    cleanUp();
+    await closed;
+  };
+  const hasExited = () => (child.exitCode ?? child.signalCode) !== null;
+  await poll(
+    async () => hasExited() || text(connect(socket).end("show version\n")).catch(() => ""),
+    () => stderr,
+  );
+  if (hasExited()) {
+    await close();
+    throw new Error(`HAProxy ${version} did not start:\n${stderr}`);
+  }
+  return {
+    address,
+    request: (options) => send(address, options),
+    logLine: (part) =>
+      poll(
+        () =>
+          stdout
+            .split("\n")
+            .slice(0, -1)
+            .find((line) => line.includes(part)),
+        () => `no ${part} in:\n${stdout}`,
+      ),
+    stderr: () => stderr,
+    close,
+  };
+}

@@ -1,0 +1,145 @@
+/** Renders the bundled libraries in process, over real stores. */
+import {
+  assertUsable,
+  dataplaneOf,
+  type HAProxyTemplateLibrary,
+  judge,
+  resolveConfig,
+  toTemplateSources,
+  watchSpecs,
+  withBundledLibraries,
+} from "../../../src/config/index.ts";
+import { capabilitiesOf } from "../../../src/haproxy/index.ts";
+import { joinBlocks } from "../../../src/plan/index.ts";
+import { createRenderService, type RenderResult, type RenderService } from "../../../src/render/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore } from "../../../src/stores/index.ts";
+import type { HaproxyVersion } from "../../support/parts.ts";
+
+interface Options {
+  /** In addition to the default set. */
+  readonly libraries?: readonly string[];
+  readonly extraContext?: Record<string, unknown>;
+  /** A user's own snippets, by name. */
+  readonly snippets?: Record<string, string>;
+  readonly version?: HaproxyVersion;
+}
+
+export interface Rendered {
+  readonly version: HaproxyVersion;
+  readonly result: RenderResult;
+  readonly cfg: string;
+  readonly files: ReadonlyMap<string, string>;
+  /** `REASON KIND NAMESPACE/NAME: MESSAGE`. */
+  readonly events: readonly string[];
+  /** The entries of a map. */
+  map(name: string): string[];
+  /** The server lines of a backend, without the keyword. */
+  servers(backend: string): string[];
+  /** The status variants that were rendered for an object. */
+  status(kind: string, name: string, namespace?: string): unknown;
+}
+
+const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
+
+export class Libraries {
+  readonly #stores = createStoreSet();
+  readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
+  readonly #service: RenderService;
+  readonly #version: HaproxyVersion;
+
+  constructor({ libraries = [], extraContext = {}, snippets = {}, version = "3.4" }: Options = {}) {
+    this.#version = version;
+    const bundled = withBundledLibraries(libraries, {
+      apiVersion: "haproxy-haptic.org/v1alpha1",
+      kind: "HAProxyTemplateConfig",
+      metadata: { name: "haptic", namespace: "default" },
+      spec: {
+        templatingSettings: { extraContext },
+        templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
+      },
+    });
+    const judged = judge(
+      bundled.config,
+      bundled.libraries.map(({ object }) => object as HAProxyTemplateLibrary),
+    );
+    if (!("assembled" in judged)) throw new Error(judged.message);
+    assertUsable(judged.problems);
+    const { assembled } = resolveConfig(judged.assembled);
+    for (const watch of watchSpecs(assembled.spec)) {
+      const store = new ObjectStore(watch, watch.target.apiVersion);
+      this.#stores.attach(watch.alias, store);
+      this.#watches.push({ resource: watch.target.resource, labelSelector: watch.labelSelector, store });
+    }
+    const { service, problems } = createRenderService({
+      spec: assembled.spec,
+      sources: toTemplateSources(assembled, bundled.libraries),
+      dataplane: dataplaneOf(assembled.spec),
+    });
+    if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));
+    this.#service = service;
+  }
+
+  /** Creates or replaces objects. Lists are flattened. */
+  put(...objects: readonly object[]): this {
+    for (const object of objects.flat(2) as KubeObject[])
+      for (const store of this.#storesOf(object)) store.upsert(object);
+    return this;
+  }
+
+  remove(...objects: readonly object[]): this {
+    for (const object of objects.flat(2) as KubeObject[])
+      for (const store of this.#storesOf(object)) store.remove(object);
+    return this;
+  }
+
+  #storesOf({ kind, metadata }: KubeObject): ObjectStore[] {
+    const labels = new Set([
+      "",
+      ...Object.entries(metadata.labels ?? {}).flatMap(([key, value]) => [key, `${key}=${value}`]),
+    ]);
+    const watches = this.#watches.filter(({ resource }) => resource === pluralOf(kind));
+    if (watches.length === 0) throw new Error(`no library watches ${kind}`);
+    return watches
+      .filter(({ labelSelector }) => labelSelector.split(",").every((term) => labels.has(term)))
+      .map(({ store }) => store);
+  }
+
+  /** Throws if any template fails, even for a single object. */
+  async render(): Promise<Rendered> {
+    const { result, problems, isolated } = await this.#service.render(
+      {
+        snapshot: this.#stores.snapshot(),
+        haproxyPods: undefined,
+        capabilities: capabilitiesOf(this.#version),
+        renderMode: "reconcile",
+      },
+      new AbortController().signal,
+    );
+    const failures = [...problems, ...isolated.map(({ problem }) => problem)];
+    if (result === undefined || failures.length > 0)
+      throw new Error([...new Set(failures.map(({ text }) => text))].join("\n"));
+    const files = new Map(
+      [...result.plan.files.entries()].map(([path, file]) => [path, joinBlocks(file.blocks).toString()]),
+    );
+    const cfg = files.get("haproxy.cfg")!;
+    return {
+      version: this.#version,
+      result,
+      cfg,
+      files,
+      events: [...result.effects.events.values()].map(
+        ({ object, reason, message }) => `${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`,
+      ),
+      map: (name) => files.get(`maps/${name}`)!.match(/^[^#\s].*/gm) ?? [],
+      servers: (backend) => {
+        const section = cfg.split(/^(?=\S)/m).find((text) => text.startsWith(`backend ${backend} `));
+        if (section === undefined) throw new Error(`there is no backend ${backend}`);
+        return section.match(/(?<=^ +server ).*/gm) ?? [];
+      },
+      status: (kind, name, namespace = "default") =>
+        [...result.effects.statusPatches.values()].find(
+          ({ object }) => object.kind === kind && object.name === name && (object.namespace || namespace) === namespace,
+        )?.variants,
+    };
+  }
+}
