@@ -46,7 +46,7 @@ async function main(): Promise<void> {
     return;
   }
 
-  const needed = new Set(tests.flatMap((test) => test.needs));
+  const needed = new Set(tests.flatMap((test) => [...test.needs, ...(tier === "full" ? test.fullNeeds : [])]));
   if (needed.size > 0) await (await import("./support/runner/provide.ts")).provideParts(needed, tier);
 
   const env: NodeJS.ProcessEnv = { HAPTIC_TEST_TIER: tier, ...(values.quick && { HAPTIC_BENCH_QUICK: "1" }) };

@@ -101,6 +101,24 @@ const noLeftOutTests = {
   },
 };
 
+/** uvu treats a string in `assert.throws(fn, "text")` as the failure message, and then accepts any error. */
+const throwsNeedsMatcher = {
+  meta: {
+    type: "problem",
+    messages: { any: "This accepts any error. Pass a RegExp or a predicate as the second argument." },
+  },
+  create(context) {
+    return {
+      CallExpression(node) {
+        if (node.callee.object?.name !== "assert" || node.callee.property?.name !== "throws") return;
+        const matcher = node.arguments[1];
+        if (typeof matcher?.value === "string" || matcher?.type === "TemplateLiteral")
+          context.report({ node, messageId: "any" });
+      },
+    };
+  },
+};
+
 export default {
   meta: { name: "haptic" },
   rules: {
@@ -108,5 +126,6 @@ export default {
     "no-ambient-time": noAmbientTime,
     "subscribe-handles-errors": subscribeHandlesErrors,
     "no-left-out-tests": noLeftOutTests,
+    "throws-needs-matcher": throwsNeedsMatcher,
   },
 };

@@ -75,6 +75,8 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
       const { deployments, reloads: count } = await countersOf(session);
       return deployments > 0 ? count : undefined;
     });
+    // Watches are ordered: once the scale-up is served, the controller also knows this earlier EndpointSlice.
+    await createWorkload(session);
     const seen = new FirstAnswers();
     for (const { spec } of session.pods) lanes.push(...startTraffic(spec.name, spec.address, scenario, seen));
     await requestsMade(lanes, FIRST_REQUESTS);
@@ -196,8 +198,7 @@ async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswe
   return rounded(Math.max(...took));
 }
 
-/** A new host on a new backend; from the object's being stored to the first 200, of the slowest pod. */
-async function addHost({ session }: DevCluster, scenario: Scenario, reports: LaneReport[]): Promise<number> {
+async function createWorkload(session: DevSession): Promise<void> {
   for (const object of newWorkload) session.api.objects.create(object);
   await within("the new workload's endpoint", () => {
     const slice = session.api.objects.get({
@@ -207,8 +208,10 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
     });
     return (slice as unknown as EndpointSliceShape | undefined)?.endpoints?.length === 1 ? true : undefined;
   });
-  // Its watch is another one than the new object's: a moment later its endpoint is known, and a 503 would be a fault.
-  await sleep(50);
+}
+
+/** A new host on a new backend; from the object's being stored to the first 200, of the slowest pod. */
+async function addHost({ session }: DevCluster, scenario: Scenario, reports: LaneReport[]): Promise<number> {
   const first = new Map<string, number>();
   const lanes = session.pods.map(({ spec }) =>
     startLane({

@@ -1,3 +1,4 @@
+// runner: needs-in-full kubernetes
 /** The CRDs are taken by the embedded API and by a real kube-apiserver, and both judge the same objects alike. */
 // runner: limit 300 s
 import { readdirSync, readFileSync } from "node:fs";
@@ -10,6 +11,7 @@ import { loadFiles } from "../../../src/config/index.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { needing } from "../../support/skip.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const root = new URL("../../../", import.meta.url);
 const EXAMPLES = new URL("test/unit/config/seed-examples/", root);
@@ -306,12 +308,13 @@ contract(suite("CRDs on the embedded API"), async () => {
   return { url: embedded.url, ca: undefined, token: undefined, close: () => embedded.close() };
 });
 
-contract(needing(suite("CRDs on a real kube-apiserver"), missingRealPlane()), async () => {
-  const plane = await startRealPlane("127.77.31.2");
-  return {
-    url: `https://${plane.host}:${plane.port}`,
-    ca: plane.ca,
-    token: plane.adminToken,
-    close: () => plane.close(),
-  };
-});
+if (isFullTier)
+  contract(needing(suite("CRDs on a real kube-apiserver"), missingRealPlane()), async () => {
+    const plane = await startRealPlane("127.77.31.2");
+    return {
+      url: `https://${plane.host}:${plane.port}`,
+      ca: plane.ca,
+      token: plane.adminToken,
+      close: () => plane.close(),
+    };
+  });

@@ -1,3 +1,4 @@
+// runner: needs-in-full kubernetes
 /** Publishing before the embedded API and before a real kube-apiserver, there with no other rights than the page says it needs. */
 // runner: limit 240 s
 import { execFileSync } from "node:child_process";
@@ -19,6 +20,7 @@ import type { KubeObject } from "../../../src/stores/types.ts";
 import { kubernetesFolder } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const root = new URL("../../../", import.meta.url);
 const GROUP = "haproxy-haptic.org/v1alpha1";
@@ -242,45 +244,46 @@ contract(suite("publishing on the embedded API"), async () => {
   };
 });
 
-contract(needing(suite("publishing on a real kube-apiserver"), missingRealPlane()), async () => {
-  const plane = await startRealPlane("127.77.32.2");
-  const { ca = "" } = plane;
-  const server = `https://${plane.host}:${plane.port}`;
-  const admin = createKubeClient(directConnection({ server, ca, token: plane.adminToken ?? "" }));
-  await define(admin);
-  const page = readFileSync(new URL("docs/concepts/publishing.md", root), "utf8");
-  const [, rules = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page.slice(page.indexOf("## Rights"))) ?? [];
-  const rbac = "rbac.authorization.k8s.io/v1";
-  const account = { kind: "ServiceAccount", name: "controller", namespace: NAMESPACE };
-  const make = (apiVersion: string, resource: string, kind: string, rest: object): Promise<KubeObject> =>
-    admin.create(
-      { apiVersion, resource, namespace: NAMESPACE },
-      {
-        apiVersion,
-        kind,
-        metadata: { name: "controller", namespace: NAMESPACE },
-        ...rest,
+if (isFullTier)
+  contract(needing(suite("publishing on a real kube-apiserver"), missingRealPlane()), async () => {
+    const plane = await startRealPlane("127.77.32.2");
+    const { ca = "" } = plane;
+    const server = `https://${plane.host}:${plane.port}`;
+    const admin = createKubeClient(directConnection({ server, ca, token: plane.adminToken ?? "" }));
+    await define(admin);
+    const page = readFileSync(new URL("docs/concepts/publishing.md", root), "utf8");
+    const [, rules = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page.slice(page.indexOf("## Rights"))) ?? [];
+    const rbac = "rbac.authorization.k8s.io/v1";
+    const account = { kind: "ServiceAccount", name: "controller", namespace: NAMESPACE };
+    const make = (apiVersion: string, resource: string, kind: string, rest: object): Promise<KubeObject> =>
+      admin.create(
+        { apiVersion, resource, namespace: NAMESPACE },
+        {
+          apiVersion,
+          kind,
+          metadata: { name: "controller", namespace: NAMESPACE },
+          ...rest,
+        },
+      );
+    await make("v1", "serviceaccounts", "ServiceAccount", {});
+    await make(rbac, "roles", "Role", { rules: parse(rules) as object });
+    await make(rbac, "rolebindings", "RoleBinding", {
+      subjects: [account],
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "controller" },
+    });
+    const token = execFileSync(
+      join(kubernetesFolder(), "kubectl"),
+      ["--kubeconfig", plane.kubeconfig, "create", "token", "controller", "-n", NAMESPACE],
+      { encoding: "utf8" },
+    ).trim();
+    const controller = createKubeClient(directConnection({ server, ca, token }));
+    return {
+      admin,
+      controller,
+      close: async () => {
+        await admin.close();
+        await controller.close();
+        await plane.close();
       },
-    );
-  await make("v1", "serviceaccounts", "ServiceAccount", {});
-  await make(rbac, "roles", "Role", { rules: parse(rules) as object });
-  await make(rbac, "rolebindings", "RoleBinding", {
-    subjects: [account],
-    roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name: "controller" },
+    };
   });
-  const token = execFileSync(
-    join(kubernetesFolder(), "kubectl"),
-    ["--kubeconfig", plane.kubeconfig, "create", "token", "controller", "-n", NAMESPACE],
-    { encoding: "utf8" },
-  ).trim();
-  const controller = createKubeClient(directConnection({ server, ca, token }));
-  return {
-    admin,
-    controller,
-    close: async () => {
-      await admin.close();
-      await controller.close();
-      await plane.close();
-    },
-  };
-});

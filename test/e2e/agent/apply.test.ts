@@ -16,6 +16,7 @@ import {
   startServers,
   type Pod,
 } from "./harness.ts";
+import { haproxyVersions } from "../../support/tier.ts";
 
 const root = scratch("apply");
 const identities = await makeIdentities(root);
@@ -41,7 +42,7 @@ function filesOf(
   };
 }
 
-for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
+for (const [i, version] of haproxyVersions.entries()) {
   test(`HAProxy ${version} starts from nothing, takes the full set by a reload, then a server without one`, async () => {
     const pod = await startPod({
       binary: testHaproxy(version)!,

@@ -4,11 +4,12 @@ import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { fuzz } from "./fuzz/campaign.ts";
+import { testSeed } from "../../support/tier.ts";
 
 const check = needing(test, missingHaproxy("3.4"));
 
 // Another seed each day; `npm run fuzz:agent -- --seed N` does it again.
-const seed = Number(process.env["HAPTIC_FUZZ_SEED"] ?? Math.floor(Date.now() / 86_400_000));
+const seed = Number(process.env["HAPTIC_FUZZ_SEED"] ?? testSeed(1));
 
 check(
   `requests that break the contract are refused by name, change nothing, and end nothing (seed ${seed})`,

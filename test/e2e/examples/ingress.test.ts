@@ -12,8 +12,8 @@ import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { ingress, service, slice } from "../../unit/examples/objects.ts";
 import { Example, objectsOf } from "../../unit/examples/rendering.ts";
+import { haproxyVersions } from "../../support/tier.ts";
 
-const VERSIONS: readonly HaproxyVersion[] = ["3.0", "3.2", "3.4"];
 const POD_NETWORK = "127.77.20";
 /** Not a port that others bind on every address. */
 const POD_PORT = 47_080;
@@ -170,7 +170,7 @@ base.after(() => {
   }
 });
 
-for (const [index, version] of VERSIONS.entries()) {
+for (const [index, version] of haproxyVersions.entries()) {
   const test = needing(base, testHaproxy(version) === undefined ? `HAProxy ${version} is not installed` : undefined);
   const address = `127.77.21.${index + 1}`;
 

@@ -1,5 +1,7 @@
 /** Runs the uvu suites of one test file and sends the counts to the runner. */
+import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+import { testSeed } from "../tier.ts";
 import type { Outcome } from "./execute.ts";
 
 type UvuRun = () => Promise<[errors: string | true, passed: number, skipped: number, total: number]>;
@@ -9,6 +11,8 @@ async function runFile(file: string): Promise<void> {
   Object.assign(uvu, { UVU_DEFER: 1, UVU_INDEX: 0, UVU_QUEUE: [[null]] });
   await explainHooks();
   const { skips, rows } = await import("../report.ts");
+  if (readFileSync(file, "utf8").includes("fast-check"))
+    (await import("fast-check")).configureGlobal({ seed: testSeed(1) });
   await import(pathToFileURL(file).href);
   const suites = uvu.UVU_QUEUE[0]!.filter((run): run is UvuRun => run !== null);
   let [passed, failed, skipped] = [0, 0, 0];

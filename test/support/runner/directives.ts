@@ -19,6 +19,8 @@ export interface TestFile {
   quick: boolean;
   limitMs: number;
   readonly needs: Part[];
+  /** Parts needed only in the full tier. */
+  readonly fullNeeds: Part[];
   readonly areas: string[];
 }
 
@@ -36,6 +38,7 @@ function apply(test: TestFile, directive: string, source: string): void {
   else if (/^limit \d+ s$/.test(directive)) test.limitMs = Number(values[0]) * 1_000;
   else if (keyword === "tier") test.tier = oneOf(TIERS, values.join(" "), source);
   else if (keyword === "needs") test.needs.push(...values.map((value) => oneOf(PARTS, value, source)));
+  else if (keyword === "needs-in-full") test.fullNeeds.push(...values.map((value) => oneOf(PARTS, value, source)));
   else if (keyword === "area") test.areas.push(...values);
   else throw new Error(`${source}: unknown runner directive "${directive}"`);
 }
@@ -56,6 +59,7 @@ export function readDirectives(file: string, root: string): TestFile {
     quick: false,
     limitMs: 120_000,
     needs: [],
+    fullNeeds: [],
     areas: [],
   };
   applyFolder(test, dirname(resolve(file)), root);

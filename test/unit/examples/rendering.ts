@@ -13,8 +13,8 @@ import { capabilitiesOf, type Checker, createChecker, createSpawner } from "../.
 import { joinBlocks } from "../../../src/plan/index.ts";
 import { createRenderService, type RenderOutcome, type RenderService } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/stores/index.ts";
-import { installableVersions } from "../../../src/haproxy/locate.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
+import { haproxyVersions } from "../../support/tier.ts";
 
 export const examplePath = (name: string): string =>
   fileURLToPath(new URL(`../../../examples/${name}`, import.meta.url));
@@ -142,7 +142,7 @@ export class Example {
 }
 
 /** The HAProxy versions that are installed here. */
-export const installedVersions = installableVersions.filter((version) => testHaproxy(version) !== undefined);
+export const installedVersions = haproxyVersions.filter((version) => testHaproxy(version) !== undefined);
 
 const spawner = createSpawner();
 const checkers = new Map<string, Checker>();

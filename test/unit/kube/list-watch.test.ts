@@ -11,6 +11,7 @@ import {
   type WatchSignal,
 } from "../../../src/kube/index.ts";
 import { scriptedServer, type Exchange, type ScriptedServer } from "./scripted-server.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const TARGET = { apiVersion: "demo.io/v1", resource: "things" };
 const thing = (name: string, version: string): object => ({
@@ -245,7 +246,7 @@ test("After an outage that made the pauses long, an expired version is listed an
   (await bench.server.take(isWatch)).json(410, gone);
   const before = Date.now();
   (await bench.server.take(isList)).json(200, listOf("40", ["c"]));
-  assert.ok(Date.now() - before < 75, `the list came after ${Date.now() - before} ms`);
+  if (isFullTier) assert.ok(Date.now() - before < 75, `the list came after ${Date.now() - before} ms`);
   (await bench.server.take(isWatch)).open();
   await bench.close();
 });
@@ -418,7 +419,7 @@ test("A flood of events is handed on in order and leaves the process turns for o
     Array.from({ length: 5_000 }, (_, i) => `t${i}`),
   );
   assert.is((bench.signals.at(-1) as unknown as { object: { padding: string } }).object.padding, padding);
-  assert.ok(longest < 500, `the longest stall was ${longest} ms`);
+  if (isFullTier) assert.ok(longest < 500, `the longest stall was ${longest} ms`);
   await bench.close();
 });
 

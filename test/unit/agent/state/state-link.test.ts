@@ -61,8 +61,14 @@ test("no place that the agent or HAProxy needs becomes the link", () => {
         error.hint !== undefined,
       stateFile,
     );
-  assert.throws(() => agentPaths({ baseDir, config: "conf/haproxy.cfg", stateFile: "conf/state.json" }), "conf");
-  assert.throws(() => agentPaths({ baseDir, drainSocket: "/run/d.sock", stateFile: "/run/d.sock" }), "/run/d.sock");
+  assert.throws(
+    () => agentPaths({ baseDir, config: "conf/haproxy.cfg", stateFile: "conf/state.json" }),
+    /--state-file.*conf/,
+  );
+  assert.throws(
+    () => agentPaths({ baseDir, drainSocket: "/run/d.sock", stateFile: "/run/d.sock" }),
+    /--state-file.*\/run\/d\.sock/,
+  );
   for (const stateFile of ["haproxy.cfg.json", "../state.json", "currents/s.json"]) agentPaths({ baseDir, stateFile });
 });
 
