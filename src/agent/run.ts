@@ -55,7 +55,7 @@ export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   return (await import("./lifecycle/prepare.ts")).prepareStart(options);
 }
 
-export type DrainTiming = Omit<DrainOptions, "workerSocket">;
+export type DrainTiming = Omit<DrainOptions, "workerSocket" | "masterSocket">;
 
 /** `haptic agent drain` and the agent's drain socket. */
 export const drainDefaults: DrainTiming = { quietMs: 5_000, limitMs: 45_000, ignoredFrontends: [] };
@@ -218,7 +218,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         ? undefined
         : await serveDrain(
             paths.drainSocket,
-            { ...drainDefaults, ...options.drain, workerSocket: paths.workerSocket },
+            { ...drainDefaults, ...options.drain, workerSocket: paths.workerSocket, masterSocket: paths.masterSocket },
             () => {
               log.info("HAProxy is being stopped: letting go of it");
               ready = false;

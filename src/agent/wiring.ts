@@ -69,7 +69,10 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         return ok;
       }),
       adopt: fromPromise(() => desk.adopt()),
-      restore: fromPromise(({ input }: { input: ByReload }) => {
+      restore: fromPromise(async ({ input }: { input: ByReload }) => {
+        // The master re-executes itself even for a rejected reload, which ends a session that it relays.
+        if (holding.session?.isRelayed === true)
+          await holding.attach().catch((error: unknown) => deps.onFailure("attach", error));
         holding.note({ what: "rollback" });
         return desk.restore(input.id);
       }),
@@ -117,6 +120,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       removals,
       weigh: fromPromise(() => deps.weigh()),
     },
+    guards: { isLost: (_, { end }) => end === "lost" || holding.session?.closed !== false },
     actions: {
       refuseBusy: (_, { id }) => desk.refuse([id], "too many applies are waiting"),
       refuseWaiting: (_, { ids }) => desk.refuse(ids, "HAProxy is not there"),

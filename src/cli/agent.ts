@@ -143,7 +143,7 @@ Socket and state file paths are relative to the base directory.`,
     if (verb === "drain") {
       const asked = paths.drainSocket === undefined ? undefined : await askAgent(paths.drainSocket, "GET", "/drain");
       // Without an agent traffic still has to end before HAProxy does.
-      const drained = asked ?? (await drain({ ...timing, workerSocket: paths.workerSocket }));
+      const drained = asked ?? (await drain({ ...timing, ...paths }));
       process.stdout.write(`${JSON.stringify(drained)}\n`);
       return 0;
     }

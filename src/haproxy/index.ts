@@ -27,3 +27,4 @@ export type { OpOutcome } from "./runtime-protocol.ts";
 export { type Removal, removeBackend, removeServer } from "./runtime-removal.ts";
 export { readServers, type ServerRow } from "./runtime-servers.ts";
 export { RuntimeSession, sameWorker, type WorkerIdentity, type WorkerInfo } from "./runtime.ts";
+export { connectWorker, type HaproxySockets } from "./worker-connection.ts";

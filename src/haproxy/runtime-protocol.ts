@@ -75,13 +75,20 @@ export function isFailure(reply: RuntimeReply): boolean {
 export class ReplyFramer {
   #rest = "";
   #lines: string[] = [];
+  readonly #prompt: RegExp;
+
+  /** `relayTo`: PID of the worker that a master socket relays to. The master's prompts name their target. */
+  constructor(relayTo?: number) {
+    this.#prompt =
+      relayTo === undefined ? /^> / : new RegExp(`^(?:(?:master|${relayTo})(?:\\(\\w+\\))?(?:\\[\\w+\\])?> )+`);
+  }
 
   /** Returns the answers completed by `chunk`, in order. */
   push(chunk: string): RuntimeReply[] {
     const replies: RuntimeReply[] = [];
     let text = this.#rest + chunk;
     for (;;) {
-      if (this.#lines.length === 0) text = text.replace(/^> /, "").replace(/^(?:\+ )+/, "");
+      if (this.#lines.length === 0) text = text.replace(this.#prompt, "").replace(/^(?:\+ )+/, "");
       const end = text.indexOf("\n");
       if (end < 0) break;
       const line = text.slice(0, end);

@@ -1,4 +1,4 @@
-/** A persistent connection to one worker's stats socket (`level admin`). */
+/** A persistent connection to one worker's runtime API, on its stats socket (`level admin`) or relayed by the master. */
 import { connect, type Socket } from "node:net";
 import { RuntimeError } from "../errors.ts";
 import { joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./runtime-protocol.ts";
@@ -34,24 +34,28 @@ const DEFAULT_TIMEOUT_MS = 10_000;
  */
 export class RuntimeSession {
   readonly #socket: Socket;
-  readonly #framer = new ReplyFramer();
+  readonly #framer: ReplyFramer;
+  /** Commands go through the master socket. */
+  readonly isRelayed: boolean;
   readonly #waiters: Waiter[] = [];
   #info: WorkerInfo | undefined;
   #closed: Error | undefined;
   #onClose: (() => void) | undefined;
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, relayTo: number | undefined) {
+    this.isRelayed = relayTo !== undefined;
+    this.#framer = new ReplyFramer(relayTo);
     this.#socket = socket;
   }
 
   /**
-   * Connects, chooses the silent interactive mode, asks who answers.
-   * @throws RuntimeError when nothing listens or the answer is not HAProxy's.
+   * Connects in interactive mode and identifies the worker. With `relayTo` (a worker's PID), `path` is the master socket.
+   * @throws RuntimeError when nothing listens, the response is not HAProxy's, or the socket is not `level admin`.
    */
-  static async connect(path: string, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<RuntimeSession> {
+  static async connect(path: string, timeoutMs = DEFAULT_TIMEOUT_MS, relayTo?: number): Promise<RuntimeSession> {
     const socket = connect(path);
     socket.setEncoding("utf8");
-    const session = new RuntimeSession(socket);
+    const session = new RuntimeSession(socket, relayTo);
     socket.on("data", (chunk: string) => session.#receive(chunk));
     socket.on("error", (error) =>
       session.#fail(new RuntimeError(`HAProxy's runtime socket: ${error.message}`, { cause: error })),
@@ -60,9 +64,16 @@ export class RuntimeSession {
     socket.on("timeout", () => session.#giveUp());
     socket.on("close", () => session.#fail(new RuntimeError("HAProxy closed the runtime connection")));
     try {
-      await session.#send("prompt i", 1, timeoutMs);
-      // The first command makes failures tell themselves; the second lifts `stats timeout` (10 s) from this connection.
-      await session.#send("set severity-output number;set timeout cli 24h", 2, timeoutMs);
+      if (relayTo === undefined) {
+        await session.#send("prompt i", 1, timeoutMs);
+        // Severities make failures recognizable; the timeout lifts `stats timeout` (10 s) from this connection.
+        const setup = "set severity-output number;set timeout cli 24h;show cli level";
+        const level = (await session.#send(setup, 3, timeoutMs))[2]?.text;
+        if (level === "operator" || level === "user") throw new RuntimeError(`${path} has level ${level}, not admin`);
+      } else {
+        // The master handles these itself and sends no response.
+        socket.write(`prompt i\nset severity-output number\n@!${relayTo}\n`);
+      }
       session.#info = await session.refreshInfo(timeoutMs);
     } catch (error) {
       session.close();
@@ -112,6 +123,12 @@ export class RuntimeSession {
       }),
     );
     return lines.length === 1 && replies[0] !== undefined ? replies[0] : replies.flat();
+  }
+
+  /** Allows experimental commands for the rest of the session. */
+  async enableExperimental(timeoutMs = DEFAULT_TIMEOUT_MS): Promise<void> {
+    if (this.isRelayed) this.#socket.write("experimental-mode on\n");
+    else await this.#send("experimental-mode on", 1, timeoutMs);
   }
 
   close(): void {

@@ -2,13 +2,11 @@
 import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
 import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
-import { RuntimeSession } from "../../haproxy/index.ts";
+import { connectWorker, type HaproxySockets } from "../../haproxy/index.ts";
 import { listenPlain } from "../../plain-server.ts";
 import { answerOf } from "../http/server.ts";
 
-export interface DrainOptions {
-  /** Absolute. */
-  readonly workerSocket: string;
+export interface DrainOptions extends HaproxySockets {
   /** No new connection for so long = quiet. */
   readonly quietMs: number;
   /** Quiet or not, it ends after this. */
@@ -24,7 +22,7 @@ export interface Drained {
 }
 
 /** Draining configurations answer their readiness path by `var(proc.haptic.draining) -m bool`. */
-const SAY_NOT_READY = "experimental-mode on;set var proc.haptic.draining bool(true)";
+const SAY_NOT_READY = "set var proc.haptic.draining bool(true)";
 /** Every proxy, frontends alone, every server. */
 const SHOW_FRONTENDS = "show stat -1 1 -1";
 const LOOK_TIMEOUT_MS = 2_000;
@@ -59,10 +57,11 @@ export async function drain(options: DrainOptions): Promise<Drained> {
   }
 }
 
-async function lookAt({ workerSocket, ignoredFrontends }: DrainOptions): Promise<DrainReading> {
-  const session = await RuntimeSession.connect(workerSocket, LOOK_TIMEOUT_MS);
+async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<DrainReading> {
+  const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
   try {
-    await session.batch(SAY_NOT_READY.split(";"), LOOK_TIMEOUT_MS);
+    await session.enableExperimental(LOOK_TIMEOUT_MS);
+    await session.command(SAY_NOT_READY, undefined, LOOK_TIMEOUT_MS);
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);
     const { pid, startMicros } = session.info;
     return { worker: `${pid}@${startMicros}`, accepted: acceptedConnections(text, new Set(ignoredFrontends)) };

@@ -5,7 +5,8 @@
 import { join } from "node:path";
 import { AgentTreeError, RuntimeError, RuntimeTokenError } from "../../errors.ts";
 import {
-  RuntimeSession,
+  connectWorker,
+  type RuntimeSession,
   masterProcesses,
   runOps,
   sameWorker,
@@ -197,7 +198,7 @@ export class StateStore {
     this.detach();
     this.#attaching += 1;
     const mine = this.#attaching;
-    const session = await RuntimeSession.connect(this.options.workerSocket);
+    const session = await connectWorker(this.options);
     try {
       if (session.info.stopping) throw new RuntimeError("the worker is stopping");
       await masterProcesses(this.options.masterSocket, 5_000);

@@ -1,6 +1,11 @@
 /** What the agent tells of its work as it happens, to whoever counts it. */
 import type { OpKind } from "../../plan/ops.ts";
-import type { Difference } from "../worker/verify.ts";
+
+export interface Difference {
+  readonly object: "server" | "backend" | "map" | "certificate" | "ca" | "crt-list";
+  /** In words: which object, and what of it; a map's key, never its value. */
+  readonly text: string;
+}
 
 /** Rules that the agent must never break; `haptic_agent_invariant_violations_total` counts the times that it did. */
 export type Invariant =

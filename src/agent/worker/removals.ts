@@ -1,5 +1,5 @@
 /** The slow half of a deletion: servers and backends that take no traffic any more leave the worker. */
-import { type Removal, RuntimeSession, removeBackend, removeServer, sameWorker } from "../../haproxy/index.ts";
+import { type Removal, connectWorker, removeBackend, removeServer, sameWorker } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import { LIMITS } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
@@ -25,7 +25,7 @@ export async function removePending(holding: StateStore, cut: boolean, signal: A
   for (const name of [...model.pendingServers, ...model.pendingBackends])
     if (!removalsSince.has(name)) removalsSince.set(name, options.now());
   const isOverdue = (name: string): boolean => options.now() - (removalsSince.get(name) ?? 0) >= grace;
-  const session = await RuntimeSession.connect(holding.options.workerSocket);
+  const session = await connectWorker(holding.options);
   const stop = (): void => session.close();
   // After a reload this connection is the old worker's: what it says of a name is nothing to the new one.
   const isPending = (names: ReadonlySet<string>, name: string): boolean =>
@@ -89,7 +89,7 @@ export async function makeRoom(holding: StateStore, ops: readonly Op[]): Promise
   const removed: string[] = [];
   let busyServers = model.pendingServers.size;
   let busyBackends = model.pendingBackends.size;
-  const session = await RuntimeSession.connect(holding.options.workerSocket);
+  const session = await connectWorker(holding.options);
   const remove = async (names: Set<string>, name: string, ask: Promise<Removal>): Promise<boolean> => {
     if ((await ask) === "busy") return false;
     names.delete(name);

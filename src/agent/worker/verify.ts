@@ -5,6 +5,7 @@ import { RuntimeError } from "../../errors.ts";
 import { getEntry, parseMapFile, readServers, type RuntimeSession, type ServerRow } from "../../haproxy/index.ts";
 import { pemBlocks } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
+import type { Difference } from "../telemetry/events.ts";
 import type { StateStore } from "../state/state-store.ts";
 
 /** What is expected of one server after all operations. Absent fields were not touched. */
@@ -14,12 +15,6 @@ interface ExpectedServer {
   port?: number;
   weight?: number;
   maint?: boolean;
-}
-
-export interface Difference {
-  readonly object: "server" | "backend" | "map" | "certificate" | "ca" | "crt-list";
-  /** In words: which object, and what of it; a map's key, never its value. */
-  readonly text: string;
 }
 
 /** What operations were to leave in the worker; later ones win. */
