@@ -22,7 +22,7 @@ export type EventRecorderEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.HELD" | "CONFIG.INVALID" }>
   | ControllerEmitted
   | CoordinatorEmitted
-  | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" }>
+  | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" | "POD.FAILED" }>
   | Extract<RenderGateEmitted, { type: "PLAN.REFUSED" | "GATE.RECOVERED" }>
   | Extract<LeaderElectionEmitted, { type: "TERM.UNDISPUTED" }>
   | Extract<WatcherEmitted, { type: "WATCH.FAULTED" | "WATCH.RECOVERED" }>
@@ -37,6 +37,7 @@ export const eventRecorderReads = [
   "RENDER.FAILED",
   "PLAN.REFUSED",
   "DEPLOYMENT.COMPLETED",
+  "POD.FAILED",
   "GATE.RECOVERED",
   "TERM.UNDISPUTED",
   "WATCH.FAULTED",
@@ -88,6 +89,7 @@ export const eventRecorderMachine = setup({
         "RENDER.FAILED": "looking",
         "PLAN.REFUSED": "looking",
         "DEPLOYMENT.COMPLETED": "looking",
+        "POD.FAILED": "looking",
         "GATE.RECOVERED": "looking",
         "TERM.UNDISPUTED": "looking",
         "WATCH.FAULTED": "looking",

@@ -28,7 +28,7 @@ const MAX_MESSAGE = 32_768;
 const PASSED: Verdict = {
   status: "True",
   reason: "ValidationSucceeded",
-  message: "The configuration is valid and in force",
+  message: "The configuration is valid",
 };
 
 export function noteEvent(book: ConditionState, event: BusEvent): ConditionState {
@@ -41,7 +41,7 @@ export function noteEvent(book: ConditionState, event: BusEvent): ConditionState
     case "CONFIG.INVALID":
       return failed(event.generation, "ConfigInvalid", event.message);
     case "CONFIG.HELD":
-      return failed(event.generation, "ConfigInvalid", `StateStore the last-good configuration: ${event.message}`);
+      return failed(event.generation, "ConfigInvalid", `Holding the last-good configuration: ${event.message}`);
     case "ITERATION.REFUSED":
       return failed(event.generation, event.reason, event.message);
     case "ITERATION.ACCEPTED":

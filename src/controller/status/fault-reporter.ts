@@ -44,6 +44,9 @@ const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
   "TooLarge",
 ]);
 
+/** Single failures are normal while a pod starts or stops, and get no Event. */
+const LASTING_APPLY_FAILURES = 3;
+
 const MISSING =
   "the configuration object does not exist; kubectl apply of it (with haptic dev: saving its file again) brings it back";
 
@@ -108,7 +111,7 @@ export class FaultReporter {
           this.ledger.note({
             object: this.#deps.subject(),
             reason: "Validated",
-            message: `generation ${event.generation} is valid and in force`,
+            message: `generation ${event.generation} is valid`,
           });
         }
         this.ledger.state("render", []);
@@ -167,6 +170,7 @@ export class FaultReporter {
         for (const id of this.#podNames.keys()) {
           if (names.has(id)) continue;
           faults.state(`pod:${id}`, []);
+          this.#applyRecovered(id);
           this.#putOff.delete(id);
         }
         for (const id of names.keys()) faults.state(`probe:${id}`, []);
@@ -184,6 +188,7 @@ export class FaultReporter {
           { object: `Pod ${event.name}`, reason: "AgentUnreachable", message: event.message },
         ]);
       case "POD.FAILED":
+        this.#applyFailed(event.pod, event.message);
         return faults.state(`pod:${event.pod}`, [
           {
             object: this.#podNames.get(event.pod) ?? `Pod ${event.pod}`,
@@ -193,6 +198,7 @@ export class FaultReporter {
         ]);
       case "POD.APPLIED":
       case "POD.REVERTED":
+        this.#applyRecovered(event.pod);
         return faults.state(`pod:${event.pod}`, []);
       case "DEPLOYMENT.COMPLETED":
         this.counters.deployments += 1;
@@ -228,6 +234,23 @@ export class FaultReporter {
         return faults.state("events", []);
       default:
     }
+  }
+
+  /** Consecutive failed applies, by pod. */
+  readonly #applyFailures = new Map<string, number>();
+
+  #applyFailed(pod: string, message: string): void {
+    const failures = (this.#applyFailures.get(pod) ?? 0) + 1;
+    this.#applyFailures.set(pod, failures);
+    if (failures !== LASTING_APPLY_FAILURES) return;
+    const name = this.#podNames.get(pod) ?? `Pod ${pod}`;
+    this.ledger.state(`pod:${pod}`, [
+      this.#warning("ApplyFailed", `${name} does not run the latest configuration: ${message}`),
+    ]);
+  }
+
+  #applyRecovered(pod: string): void {
+    if (this.#applyFailures.delete(pod)) this.ledger.state(`pod:${pod}`, []);
   }
 
   readonly #probed = new Set<string>();

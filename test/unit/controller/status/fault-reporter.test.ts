@@ -29,4 +29,27 @@ test("a configuration object that is gone is a fault that says how it comes back
   assert.equal(ended, ["ConfigMissing"]);
 });
 
+test("repeated apply failures give one Warning Event on the configuration, which a success resolves", () => {
+  const records = new FaultReporter({
+    faults: new FaultRegistry(
+      () => new Date(0),
+      () => {},
+    ),
+    configName: "HAProxyTemplateConfig default/main",
+    subject: () => ({ apiVersion: "v1", kind: "HAProxyTemplateConfig", name: "main", namespace: "default", uid: "u" }),
+    observedGeneration: () => 1,
+    isWatched: () => false,
+  });
+  const fail = () => records.note({ type: "POD.FAILED", pod: "a", planId: "p", message: "cannot bind" });
+  fail();
+  assert.is(records.ledger.hasWork, false);
+  for (let attempt = 0; attempt < 5; attempt++) fail();
+  const warning = records.ledger.next()!;
+  assert.equal([warning.type, warning.reason, warning.object.name], ["Warning", "ApplyFailed", "main"]);
+  assert.match(warning.message, "cannot bind");
+  records.ledger.done(warning);
+  records.note({ type: "POD.APPLIED", pod: "a", planId: "p", mode: "reload" });
+  assert.is(records.ledger.next()?.reason, "Resolved");
+});
+
 test.run();
