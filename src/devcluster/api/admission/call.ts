@@ -4,10 +4,8 @@ import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
 import { isFields } from "../objects.ts";
 import type { Fields } from "../objects.ts";
+import { CallFailure } from "./call-failure.ts";
 import type { Endpoint } from "./endpoint.ts";
-
-/** A webhook that could not be asked or did not answer as one. */
-export class CallFailure extends Error {}
 
 interface NodeFailure extends Error {
   readonly code?: string;

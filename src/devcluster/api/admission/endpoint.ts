@@ -6,7 +6,7 @@ import { at, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import type { ApiState } from "../operations/context.ts";
 import { rangeOf } from "../storage/sorted-records.ts";
-import { CallFailure } from "./call.ts";
+import { CallFailure } from "./call-failure.ts";
 
 export interface Endpoint {
   /** As error messages and the webhook's own logs show it, without a query. */

@@ -2,11 +2,17 @@
  * The switchboard: what an API server does on a bad day, on demand. Rules (rules.ts) hit requests as they come; the rest acts on
  * what is open or stored at once. Tests in the same process use this handle, others the HTTP side of it (http/switchboard.ts).
  */
-import type { Watches } from "../http/watch.ts";
 import type { Database } from "../storage/database.ts";
 import type { StatusError } from "../status.ts";
 import { concerns, statusError } from "./rules.ts";
 import type { ActiveRule, Fault, FaultRule, Subject } from "./rules.ts";
+
+/** The open watches, as far as fault injection controls them. */
+interface Watches {
+  release(rule: ActiveRule["id"]): void;
+  drop(): void;
+  stall(on: boolean): void;
+}
 
 export type { FaultRule } from "./rules.ts";
 
