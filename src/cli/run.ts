@@ -52,6 +52,7 @@ const flagSpecs = {
     help: "Port of /metrics; 0 disables it",
   },
   "metrics-address": { value: "host", help: "Listen address of the metrics port (default: all addresses)" },
+  "relative-base-dir": { help: "Resolve the base directory to HAProxy's working directory; used by haptic dev" },
   "lease-times": {
     value: "l,d,r",
     env: "LEASE_TIMES",
@@ -139,6 +140,7 @@ export const command = defineCommand({
           : { basicSecret },
       haproxyBinary: haproxy.path,
       identity: env["POD_NAME"] ?? hostname(),
+      relativeBaseDir: flags["relative-base-dir"],
       ...(leaseTimes !== undefined && { leaseTimes }),
       ...(debugPort > 0 && { debugPort }),
       debugHost: flags["debug-address"],

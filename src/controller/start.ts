@@ -15,6 +15,7 @@ import type { Bus } from "./runtime/bus.ts";
 import { createController } from "./compose.ts";
 import type { ControllerCore } from "./compose.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
+import { withRelativeBaseDir } from "./config/relative-base-dir.ts";
 import { readResourceSchemas } from "./config/resource-schemas.ts";
 
 export interface ControllerOptions {
@@ -34,6 +35,8 @@ export interface ControllerOptions {
   readonly haproxyBinary: string;
   /** Where HAProxy's folder is on a pod; default /etc/haproxy. */
   readonly baseDir?: string;
+  /** Pods are local processes whose base directory is their working directory. */
+  readonly relativeBaseDir?: boolean;
   /** Loopback port of `/debug/vars` and the health paths; 0 = any free one, absent = no server. */
   readonly debugPort?: number;
   /** Default 127.0.0.1. */
@@ -106,7 +109,8 @@ export async function startController(options: ControllerOptions): Promise<Contr
       wallClock: options.wallClock ?? Date.now,
       log,
       connect,
-      compile: async (assembled, signal) => {
+      compile: async (original, signal) => {
+        const assembled = options.relativeBaseDir === true ? withRelativeBaseDir(original) : original;
         const { spec } = assembled;
         const { schemas, typings } = await readResourceSchemas(options.kube, spec, signal);
         const { service, problems } = await createRenderServiceInSlices({

@@ -31,6 +31,9 @@ function backoffMs(recent: number): number {
 /** Of several controllers one stays away for longer than a Lease lasts, as a pod that is made anew does: another leads. */
 const CONTROLLER_PAUSE_MS = 10_000;
 
+const readinessHint = ({ httpPort }: DevOptions): string =>
+  `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port`;
+
 export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = false): DevCluster {
   const placed = (message: string): string => withPlaces(message, options.manifests);
   const narrator = new ConsoleReporter({
@@ -55,7 +58,11 @@ export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = f
   const live = new Promise<void>((resolve, reject) => {
     actor.on("CLUSTER.LIVE", () => resolve());
     actor.on("CLUSTER.FAILED", ({ message, error }) =>
-      reject(error instanceof HapticError ? error : new DevClusterError(message)),
+      reject(
+        error instanceof HapticError
+          ? error
+          : new DevClusterError(message, error === undefined ? readinessHint(options) : undefined),
+      ),
     );
     actor.subscribe({
       complete: () => reject(new DevClusterError("stopped before there was live traffic")),

@@ -24,6 +24,9 @@ export interface ConsoleReporterOptions {
 
 const KEPT_LINES = 20;
 
+const BIND_HINT =
+  '\n  hint: all pods share this machine; give each its own address with bind "${HAPTIC_BIND_ADDRESS-*}:PORT"';
+
 /** What HAProxy adds to every refusal, after it has said what is wrong. */
 const CLOSING_REMARK = /Error\(s\) found in configuration file|Fatal errors found in configuration\./;
 
@@ -93,7 +96,7 @@ export class ConsoleReporter implements DevListener {
     const entry = parse(line);
     if (entry !== undefined && source.startsWith("controller")) this.#controllerSaid(source, entry);
     else if (!this.#options.verbose && /\[ALERT\]/.test(line) && !CLOSING_REMARK.test(line))
-      this.say(`${source}: ${line}`);
+      this.say(`${source}: ${line}${line.includes("Address already in use") ? BIND_HINT : ""}`);
   }
 
   /** From now on containers end because they shall: what they say about it is no news. */

@@ -71,6 +71,7 @@ export class DevController {
       `--debug-port=${DEBUG_PORT + 2 * this.#index}`,
       `--metrics-port=${METRICS_PORT + 2 * this.#index}`,
       `--metrics-address=${host}`,
+      "--relative-base-dir",
       `--lease-times=${LEASE_TIMES}`,
     ]);
     this.#process = keeper.start({
