@@ -1,4 +1,5 @@
 /** Reads PEM texts as HAProxy's runtime CLI takes them. */
+import type { Block } from "./types.ts";
 
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 
@@ -15,4 +16,17 @@ export function withoutEmptyLines(text: string): string {
     .map((line) => line.trim())
     .filter((line) => line !== "");
   return `${lines.join("\n")}\n`;
+}
+
+const scanned = new WeakMap<Block, boolean>();
+
+/** Blocks end at line ends, so a PEM header never spans two. Each block is scanned once. */
+export function containsPrivateKey(block: Block): boolean {
+  let found = scanned.get(block);
+  if (found === undefined) {
+    const bytes = Buffer.from(block.bytes.buffer, block.bytes.byteOffset, block.bytes.length);
+    found = bytes.includes("PRIVATE KEY") && /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/.test(bytes.toString("latin1"));
+    scanned.set(block, found);
+  }
+  return found;
 }

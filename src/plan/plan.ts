@@ -14,6 +14,7 @@ import type {
   PlanSummary,
   RenderPlan,
 } from "./types.ts";
+import { containsPrivateKey } from "./pem.ts";
 
 /** Version of the plan's canonical encoding and of its blob. */
 export const PLAN_SCHEMA_VERSION = 1;
@@ -70,7 +71,7 @@ export function planFile(
     size: totalSize(blocks),
     reloadOnChange: options.reloadOnChange ?? true,
     blocks,
-    secret: options.secret ?? kind === "cert",
+    secret: options.secret === true || kind === "cert" || blocks.some(containsPrivateKey),
   };
 }
 

@@ -40,6 +40,7 @@ export interface ServerRecord {
   readonly name: string;
   /** Literal IP address (no brackets). */
   readonly address: string;
+  /** 0 when the address has no port, as with a Unix socket. */
   readonly port: number;
   /** 0–256; undefined = HAProxy's default (1), as written in the section. */
   readonly weight?: number;

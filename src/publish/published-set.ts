@@ -69,8 +69,8 @@ export async function describeSet(
     assertReadable(file);
     // Thousands of small files are long work, too.
     if (++sinceHashing % 64 === 0) await pause();
-    if (file.kind === "config") continue;
-    const carrier = carrierOf(file.kind, file.secret);
+    if (file.kind === "config" && !file.secret) continue;
+    const carrier = carrierOf(file.kind === "config" ? "general" : file.kind, file.secret);
     const checksum = await checksums.of(file, pause);
     files.push({ carrier, path, checksum, file });
   }

@@ -64,6 +64,12 @@ function withoutContent(object: KubeObject): HAProxyCfg {
 
 const toldOf = (file: ReportedFile): Told => ({ ...file, key: toldBy(file) });
 
+const WITHHELD = {
+  content:
+    "# haproxy.cfg contains a private key. It is published as a Secret: see status.auxiliaryFiles.generalFiles.\n",
+  compressed: false,
+};
+
 interface Reference {
   readonly uid?: string;
 }
@@ -152,7 +158,7 @@ export class PublishedObjects {
   }
 
   async writeCfg(found: Found, set: PublishedSet, owner: Owner, threshold: number, signal: AbortSignal): Promise<void> {
-    const { content, compressed } = await storedContent(set.cfg, threshold);
+    const { content, compressed } = set.cfg.secret ? WITHHELD : await storedContent(set.cfg, threshold);
     signal.throwIfAborted();
     const object: KubeObject = {
       apiVersion: API_VERSION,

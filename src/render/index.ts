@@ -4,3 +4,5 @@ export type { RenderSpec } from "./compile/entry-points.ts";
 export { providedFamilies } from "./globals/reference.ts";
 export { resourceTypes } from "./compile/resource-types.ts";
 export type * from "./types.ts";
+
+export { type DeployedState, deployedStateFromPlan, deployedStateFromText } from "./globals/deployed-state.ts";

@@ -192,7 +192,7 @@ class Service implements RenderService {
     if (!this.#profileStays && started - this.#profileAsked > PROFILE_MS) this.#profile = undefined;
     for (const [alias, holder] of this.#stores) holder.view = context.snapshot.alias(alias);
     this.#pods.view = context.haproxyPods;
-    this.#host.begin(context.capabilities, context.renderMode);
+    this.#host.begin(context.capabilities, context.renderMode, context.deployed);
     this.#graph.advance(context);
     const idle =
       this.#graph.pending.size === 0 && this.#graph.gone.length === 0 && this.#roots.every((root) => root.clean);

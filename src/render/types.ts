@@ -4,6 +4,7 @@ import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow } from "../templating/index.ts";
 import type { HttpAuth } from "./globals/http.ts";
 import type { TemplateProblem } from "../templating/types.ts";
+import type { DeployedState } from "./globals/deployed-state.ts";
 
 /** Everything a render reads besides the stores. Equal inputs give equal bytes. */
 export interface RenderContext {
@@ -13,6 +14,8 @@ export interface RenderContext {
   /** snake_case capability → supported; lowest HAProxy version of the fleet. */
   readonly capabilities: Readonly<Record<string, boolean>>;
   readonly renderMode: "reconcile" | "admission";
+  /** `currentConfig` and `currentFiles`; absent before the first deployment. */
+  readonly deployed?: DeployedState | undefined;
 }
 
 /** An Event a template asked for with recordEvent (always Warning). */

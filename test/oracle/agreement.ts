@@ -1,13 +1,13 @@
 /** Runs generated programs through engine and oracle until something differs. */
-import { families } from "../../src/templating/index.ts";
+import { functionTable } from "./functions/index.ts";
 import { compileFiles, difference, parseFiles, runEngine, runOracle } from "./compare.ts";
 import { frozen, inputs } from "./generate/data.ts";
 import { Coverage } from "./generate/expressions.ts";
 import { generate, type Generated } from "./generate/program.ts";
 import { Random } from "./generate/random.ts";
 
-/** Functions of the product, and the builtins that the generator calls by name. */
-export const functionNames: readonly string[] = families.flatMap(({ functions }) => functions.map(({ name }) => name));
+/** Functions that the oracle models. Other functions need only input/output cases. */
+export const functionNames: readonly string[] = [...functionTable.keys()];
 
 export interface Tally {
   programs: number;

@@ -36,6 +36,8 @@ import type { Slices } from "../graph/time-slicer.ts";
 import { SettingsMaps } from "./settings-maps.ts";
 import { ConfigStructure } from "./structure.ts";
 import { Instance, Root, type RunResult } from "../graph/nodes.ts";
+import { findInheritance } from "../registry/base-profile.ts";
+import { markSensitiveFiles } from "../registry/sensitive-files.ts";
 
 /** A root's text as blocks, with places for mounts and profiles. */
 type RootPart = readonly Block[] | { readonly mount: string } | "profiles";
@@ -120,6 +122,9 @@ export class Assembly {
       for (const snippet of symmetricDifference(this.#mainMounted, root.mounted))
         for (const instance of all(snippet)) retext.add(instance);
       this.#mainMounted = root.mounted;
+      const { segments } = root.result;
+      const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
+      this.#profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.#placeText)));
     }
     for (const instance of gone) {
       retext.delete(instance);
@@ -196,7 +201,11 @@ export class Assembly {
   }
 
   plan(): RenderPlan {
-    return { ...assemblePlan(this.#trees), origins: this.#origins.origins };
+    const files = markSensitiveFiles(
+      this.#trees.files,
+      this.#roots.flatMap((root) => [...root.result.declared.sensitive]),
+    );
+    return { ...assemblePlan({ ...this.#trees, files }), origins: this.#origins.origins };
   }
 
   #declare(owner: Instance | Root, order: string, declared: RunResult["declared"]): void {

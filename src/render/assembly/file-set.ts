@@ -51,7 +51,7 @@ export class RegisteredSet {
     if (known !== undefined && sameFile(known.file, file) && (known.plan.defaultFirst ?? true) === defaultFirst)
       return known;
     const blocks = wholeLines(cutBytes(bytesOfText(file.content)));
-    const plan = planFile(file.path, file.kind, blocks, { reloadOnChange: file.reloadOnPush });
+    const plan = planFile(file.path, file.kind, blocks, { reloadOnChange: file.reloadOnPush, secret: file.secret });
     return { file, plan: file.kind === "crtlist" && !defaultFirst ? { ...plan, defaultFirst } : plan };
   }
 }

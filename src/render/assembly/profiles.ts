@@ -2,6 +2,7 @@
 import { ChunkedTree, cutBlocks, profileDigest } from "../../plan/index.ts";
 import type { Block, PlanProfile } from "../../plan/types.ts";
 import type { Declared } from "../registry/plan-registry.ts";
+import { inheritBase } from "../registry/base-profile.ts";
 
 interface Entry {
   readonly profile: PlanProfile;
@@ -19,6 +20,13 @@ export class Profiles {
   #blocks: readonly Block[] = [];
   #grouped = 0;
   #stale = false;
+  #inheritance = "";
+
+  inherit(inheritance: string): void {
+    if (inheritance === this.#inheritance) return;
+    this.#inheritance = inheritance;
+    for (const name of this.#entries.keys()) this.#touched.add(name);
+  }
 
   declare(before: Declared, after: Declared): void {
     for (const name of before.profiles.keys()) {
@@ -54,7 +62,7 @@ export class Profiles {
       const entry = this.#entries.get(name);
       const declared = entry !== undefined && entry.declared > 0;
       if (!declared) this.#entries.delete(name);
-      changes.set(name, declared ? entry.profile : undefined);
+      changes.set(name, declared ? inheritBase(entry.profile, entry.placed > 0 ? "" : this.#inheritance) : undefined);
       if ((this.#users.get(name) ?? 0) <= 0) this.#users.delete(name);
       if (this.#users.has(name) && !declared) this.undeclared.add(name);
       else this.undeclared.delete(name);

@@ -21,6 +21,7 @@ export function hostTypes(
   return {
     ...Object.fromEntries(typed.map((alias) => [storeTypeName(alias), typedStore(alias)])),
     Stores: {
+      element: "Store",
       members: Object.fromEntries(
         aliases.map((alias) => [alias, resources.get(alias) === undefined ? "Store" : storeTypeName(alias)]),
       ),
@@ -34,8 +35,8 @@ export function hostTypes(
         APIVersion: "func() string",
       },
     },
-    Controller: { members: { haproxy_pods: "Store" }, unknownHint: "controller has haproxy_pods" },
-    PathResolver: { methods: { GetPath: "func(name string, kind string) string", GetBaseDir: "func() string" } },
+    Controller: { element: "Store", members: { haproxy_pods: "Store" }, unknownHint: "controller has haproxy_pods" },
+    PathResolver: { methods: { GetPath: "func(name string, kind string) (any, error)", GetBaseDir: "func() string" } },
     FileRegistry: {
       methods: { Register: "func(kind string, name string, content string, reloadOnPush ...bool) (string, error)" },
     },
@@ -43,11 +44,13 @@ export function hostTypes(
       methods: {
         Profile: "func(record any) (string, error)",
         Section: "func(kind string, name string, text string) (string, error)",
-        Fragment: "func(name string, text string) string",
+        Fragment: "func(name string, text string) (string, error)",
         Backend: "func(record any, text string) (string, error)",
         ProfileGroup: "func() string",
-        MapMeta: "func(path string, ordered bool) any",
-        CrtListMeta: "func(path string, defaultFirst bool) any",
+        MapMeta: "func(path string, ordered bool) error",
+        SensitiveMap: "func(name string) error",
+        SensitiveFile: "func(name string) error",
+        CrtListMeta: "func(path string, defaultFirst bool) error",
       },
     },
     ComponentPlanRegistry: {
@@ -60,7 +63,7 @@ export function hostTypes(
     },
     Http: {
       methods: {
-        Fetch: "func(url string, optionsAndAuth ...any) (string, error)",
+        Fetch: "func(url string, optionsAndAuth ...any) (any, error)",
         Pending: "func(url string) bool",
       },
     },
@@ -95,6 +98,8 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   extraContext: { type: "map[string]any" },
   runtimeEnvironment: { type: "map[string]any" },
   http: { type: "Http" },
+  renderMode: { type: "string" },
+  item: { type: "any" },
   resource: { type: "func(name string) Store", effect: false },
   deriveResource: { type: "func(name string, item any, path string, value any) any" },
   statusPatch: { type: "func(resource any, variants any) string" },
@@ -114,7 +119,6 @@ export const GLOBALS: {
     planRegistry: { type: "PlanRegistry" },
     currentConfig: { type: "any" },
     currentFiles: { type: "map[string]string" },
-    renderMode: { type: "string" },
     admissionSubject: { type: "map[string]any" },
   },
   component: {
@@ -122,7 +126,6 @@ export const GLOBALS: {
     shared: { type: "ComponentShared" },
     planRegistry: { type: "ComponentPlanRegistry" },
     source: { type: "string" },
-    item: { type: "any" },
     props: { type: "map[string]any" },
     renderSubject: { type: "map[string]any" },
   },

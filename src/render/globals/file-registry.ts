@@ -8,6 +8,8 @@ export interface RegisteredFile {
   readonly kind: FileKind;
   readonly content: string;
   readonly reloadOnPush: boolean;
+  /** Published only as a Secret. */
+  readonly secret: boolean;
 }
 
 const KINDS: Readonly<Record<string, FileKind>> = {
@@ -16,6 +18,8 @@ const KINDS: Readonly<Record<string, FileKind>> = {
   map: "map",
   "crt-list": "crtlist",
   "ca-file": "ca",
+  secret: "general",
+  "sensitive-file": "general",
 };
 
 export class FileRecorder {
@@ -31,16 +35,17 @@ export class FileRecorder {
     if (!Object.hasOwn(KINDS, kind))
       throw new TemplateFault(
         `file kind ${JSON.stringify(kind)} is unknown`,
-        `known are ${Object.keys(KINDS).join(", ")}`,
+        `valid kinds: ${Object.keys(KINDS).join(", ")}`,
       );
-    if (reloadOnPush !== undefined && kind !== "file")
-      throw new TemplateFault("only a file of kind file takes reloadOnPush");
+    if (reloadOnPush !== undefined && KINDS[kind] !== "general")
+      throw new TemplateFault("reloadOnPush applies only to the kinds file, sensitive-file and secret");
     if (name === "") throw new TemplateFault(`a ${kind} has no name`);
     const file: RegisteredFile = {
       path: this.#paths.resolve(name, kind),
       kind: KINDS[kind] as FileKind,
       content,
       reloadOnPush: reloadOnPush ?? true,
+      secret: kind === "secret" || kind === "sensitive-file",
     };
     const known = this.#files.get(file.path);
     if (known !== undefined && !sameFile(known, file))
@@ -55,5 +60,5 @@ export class FileRecorder {
 }
 
 export function sameFile(a: RegisteredFile, b: RegisteredFile): boolean {
-  return a.kind === b.kind && a.content === b.content && a.reloadOnPush === b.reloadOnPush;
+  return a.kind === b.kind && a.content === b.content && a.reloadOnPush === b.reloadOnPush && a.secret === b.secret;
 }

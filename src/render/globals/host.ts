@@ -19,6 +19,7 @@ import type { SharedValues } from "./shared.ts";
 import { PODS, storeObject, type ViewHolder } from "./resources.ts";
 import type { TemplateEvent } from "../types.ts";
 import type { Instance, Root } from "../graph/nodes.ts";
+import { type DeployedState, NOTHING_DEPLOYED } from "./deployed-state.ts";
 
 /** What stays the same for all renders of a configuration. */
 export interface HostConstants {
@@ -57,6 +58,7 @@ export class Host {
   readonly #forComponents: Readonly<Record<string, unknown>>;
   #capabilities: Readonly<Record<string, boolean>> = {};
   #renderMode = "reconcile";
+  #deployed: DeployedState = NOTHING_DEPLOYED;
   #current: CurrentRun | undefined;
 
   constructor(
@@ -128,9 +130,7 @@ export class Host {
     this.#forRoots = {
       ...this.#common,
       ...this.#rootObjects(),
-      currentConfig: null,
-      currentFiles: {},
-      admissionSubject: { namespace: "", name: "", stores: {} },
+      admissionSubject: Object.freeze({}),
     };
     this.#forComponents = {
       ...this.#common,
@@ -141,7 +141,12 @@ export class Host {
   }
 
   /** What holds for one render. */
-  begin(capabilities: Readonly<Record<string, boolean>>, renderMode: string): void {
+  begin(
+    capabilities: Readonly<Record<string, boolean>>,
+    renderMode: string,
+    deployed: DeployedState = NOTHING_DEPLOYED,
+  ): void {
+    this.#deployed = deployed;
     this.#capabilities = capabilities;
     this.#renderMode = renderMode;
     this.#plans = { ...this.#plans, latest: capabilities["supports_dynamic_backends"] === true };
@@ -151,7 +156,7 @@ export class Host {
     const recorder = this.#start(() => {}, root.main, shared);
     return {
       recorder,
-      globals: { ...this.#forRoots, capabilities: this.#capabilities, renderMode: this.#renderMode },
+      globals: { ...this.#forRoots, ...this.#deployed, capabilities: this.#capabilities, renderMode: this.#renderMode },
     };
   }
 
@@ -173,7 +178,14 @@ export class Host {
     };
     return {
       recorder,
-      globals: { ...this.#forComponents, capabilities: this.#capabilities, source, item, renderSubject },
+      globals: {
+        ...this.#forComponents,
+        capabilities: this.#capabilities,
+        source,
+        item,
+        renderSubject,
+        renderMode: this.#renderMode,
+      },
     };
   }
 
@@ -207,6 +219,10 @@ export class Host {
         Backend: (record: unknown, text: string): string => this.#plan("Backend").backend(record, text),
         ProfileGroup: (): string => this.#plan("ProfileGroup").profileGroup(),
         MapMeta: (path: string, ordered: boolean): null => (this.#run.recorder.plan.mapMeta(path, ordered), null),
+        SensitiveMap: (name: string): void =>
+          this.#run.recorder.plan.markSensitive(this.#constants.paths.resolveNameOrPath(name, "map")),
+        SensitiveFile: (name: string): void =>
+          this.#run.recorder.plan.markSensitive(this.#constants.paths.resolveNameOrPath(name, "file")),
         CrtListMeta: (path: string, defaultFirst: boolean): null => (
           this.#run.recorder.plan.crtListMeta(path, defaultFirst),
           null

@@ -32,16 +32,28 @@ export class PathResolver {
       ["cert", certs],
       ["crt-list", general],
       ["ca-file", certs],
+      ["sensitive-file", general],
+      ["secret", "secrets"],
     ]);
+  }
+
+  /** Like `resolve`, but also accepts a path that is already resolved. */
+  resolveNameOrPath(name: string, type: string): string {
+    if (name === "") throw new TemplateFault(`the ${type} name is empty`);
+    const prefix = `${this.resolve("", type)}/`;
+    return this.resolve(name.startsWith(prefix) ? name.slice(prefix.length) : name, type);
   }
 
   /** `maps/host.map`, `general/503.http`, `ssl/example_com.pem`; an empty name gives the folder. Throws TemplateFault. */
   resolve(name: string, type: string): string {
     const folder = this.#folders.get(type);
     if (folder === undefined)
-      throw new TemplateFault(`${JSON.stringify(type)} is no file type`, "it is one of map, file, cert and crt-list");
+      throw new TemplateFault(
+        `unknown file type ${JSON.stringify(type)}`,
+        `valid types: ${[...this.#folders.keys()].join(", ")}`,
+      );
     if (name === "") return folder;
-    const file = type === "map" || type === "file" ? name : sanitizeName(name);
+    const file = type === "cert" || type === "crt-list" || type === "ca-file" ? sanitizeName(name) : name;
     const path = `${folder}/${file}`;
     if (
       file.split("/").some((part) => part === "" || part.startsWith(".")) ||

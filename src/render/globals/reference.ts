@@ -72,7 +72,7 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "item",
     where: "component",
-    doc: "The object that the incremental snippet is rendered for.",
+    doc: "The object that the incremental snippet is rendered for. Root templates see nil, so a snippet that both kinds use compiles.",
     examples: [["{{ item.metadata.name }}\n", "api\nweb\n"]],
   },
   {
@@ -128,7 +128,7 @@ const SETTINGS: readonly Provided[] = [
   },
   {
     name: "renderMode",
-    where: "root",
+    where: "both",
     doc: "reconcile, or admission where a change is only judged.",
     examples: [["{{ renderMode }}", "reconcile\n"]],
   },
@@ -136,7 +136,7 @@ const SETTINGS: readonly Provided[] = [
     name: "admissionSubject",
     where: "root",
     doc: "What an admission judges: namespace, name, stores (a map of aliases) and, where one alias alone is concerned, store.",
-    examples: [['{{ admissionSubject.name == "" }}', "true\n"]],
+    examples: [["{{ len(admissionSubject) }}", "0\n"]],
   },
   {
     name: "currentConfig",
@@ -250,6 +250,18 @@ const OUTPUTS: readonly Provided[] = [
     where: "root",
     doc: "Says whether the order of a map's entries matters.",
     examples: [['{{ planRegistry.MapMeta("maps/host.map", false) }}done', "done\n"]],
+  },
+  {
+    name: "planRegistry.SensitiveMap",
+    where: "root",
+    doc: "Marks a map, by name or path, as secret. It is published only as a Secret and left out of currentFiles.",
+    examples: [['{{ planRegistry.SensitiveMap("api-keys.map") }}done', "done\n"]],
+  },
+  {
+    name: "planRegistry.SensitiveFile",
+    where: "root",
+    doc: "Like SensitiveMap, for a general file such as an entry of spec.files.",
+    examples: [['{{ planRegistry.SensitiveFile("tickets.keys") }}done', "done\n"]],
   },
   {
     name: "planRegistry.CrtListMeta",

@@ -1,3 +1,5 @@
+import { textOf } from "../../templating/index.ts";
+
 /** `shared`: values that the roots of one render compute once. */
 
 export class SharedValues {
@@ -23,7 +25,8 @@ export class SharedValues {
   /** True the first time that these parts are seen. */
   firstSeen(parts: readonly unknown[]): boolean {
     this.onUse();
-    const key = JSON.stringify(parts.map((part) => part ?? ""));
+    if (parts.length === 0) return true;
+    const key = JSON.stringify(parts.map(textOf));
     if (this.#seen.has(key)) return false;
     this.#seen.add(key);
     return true;

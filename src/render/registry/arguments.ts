@@ -18,8 +18,17 @@ const BACKEND_KEYS = new Set([
   "shape",
   "shapeReason",
 ]);
-const SERVER_KEYS = new Set(["name", "address", "port", "weight", "disabled", "guid", "comment", "extra"]);
-const PROFILE_KEYS = new Set(["mode", "balance", "hashType", "defaultServer", "body", "backend", "settings"]);
+const SERVER_KEYS = new Set(["name", "address", "port", "weight", "disabled", "guid", "comment", "extra", "template"]);
+const PROFILE_KEYS = new Set([
+  "mode",
+  "balance",
+  "hashType",
+  "defaultServer",
+  "profile",
+  "body",
+  "backend",
+  "settings",
+]);
 
 export interface ProfileRecord {
   readonly mode: string;
@@ -41,7 +50,7 @@ export function backendRecord(value: unknown): BackendRecord {
   const shape = text(record, "shape", where) ?? "structural";
   if (shape !== "dynamic" && shape !== "structural")
     throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "it is dynamic or structural");
-  const servers = list(record["servers"], `${where}: servers`).map((server) => serverRecord(server, where));
+  const servers = list(record["servers"], `${where}: servers`).flatMap((server) => serverRecord(server, where));
   const names = new Set<string>();
   for (const server of servers) {
     if (names.has(server.name)) throw new TemplateFault(`${where} has two servers named ${server.name}`);
@@ -52,13 +61,14 @@ export function backendRecord(value: unknown): BackendRecord {
     ...texts(record, ["guid", "mode", "balance", "hashType", "profile", "defaultServer", "body", "shapeReason"], where),
     ...(record["comments"] === undefined || record["comments"] === null
       ? {}
-      : { comments: list(record["comments"], `${where}: comments`).map(String) }),
+      : { comments: text(record, "comments", where)?.split("\n") ?? [] }),
     servers,
     shape,
   };
 }
 
-function serverRecord(value: unknown, backend: string): ServerRecord {
+/** A `server-template` yields no record: HAProxy manages its servers, and its line is compared as section text. */
+function serverRecord(value: unknown, backend: string): ServerRecord | [] {
   const record = plainObject(value, `${backend}: a server`);
   const name = required(record, "name", `a server of ${backend}`);
   const where = `${backend}, server ${name}`;
@@ -67,8 +77,8 @@ function serverRecord(value: unknown, backend: string): ServerRecord {
   if (disabled !== undefined && disabled !== null && typeof disabled !== "boolean")
     throw new TemplateFault(`${where}: disabled is not true or false`);
   const weight = integer(record["weight"], `${where}: weight`, 0, 256);
-  const port = integer(record["port"], `${where}: port`, 0, 65_535);
-  if (port === undefined) throw new TemplateFault(`${where} has no port`);
+  const port = integer(record["port"], `${where}: port`, 0, 65_535) ?? 0;
+  if ((integer(record["template"], `${where}: template`, 0, 1_000_000) ?? 0) > 0) return [];
   return {
     name,
     address: required(record, "address", where),
@@ -82,7 +92,10 @@ function serverRecord(value: unknown, backend: string): ServerRecord {
 export function profileRecord(value: unknown): ProfileRecord {
   const record = plainObject(value, "planRegistry.Profile");
   refuseUnknown(record, PROFILE_KEYS, "a profile");
-  const body = (text(record, "body", "a profile") ?? "").replace(/\n+$/, "");
+  const body = ["profile", "body"]
+    .flatMap((key) => text(record, key, "a profile") ?? [])
+    .join("\n")
+    .replace(/\n+$/, "");
   const mode = text(record, "mode", "a profile") ?? "http";
   const settings = record["settings"];
   return { mode, body, settings, ...texts(record, ["balance", "hashType", "defaultServer", "backend"], "a profile") };
@@ -122,7 +135,8 @@ function required(record: Plain, key: string, where: string): string {
 
 /** "" counts as absent: that is what an unset variable of a template holds. */
 function text(record: Plain, key: string, where: string): string | undefined {
-  const value = record[key];
+  const given = record[key];
+  const value = Array.isArray(given) ? joinList(key, given, where) : given;
   if (value === undefined || value === null || value === "") return undefined;
   if (typeof value !== "string") throw new TemplateFault(`${where}: ${key} is not a string`);
   return value;
@@ -144,4 +158,29 @@ function integer(value: unknown, what: string, min: number, max: number): number
     throw new TemplateFault(`${what} is not a whole number from ${min} to ${max}`);
   }
   return number;
+}
+
+/** Converts the list form of a field to its string form. */
+function joinList(key: string, items: readonly unknown[], where: string): string {
+  const what = `${where}: ${key}`;
+  if (key === "defaultServer" || key === "extra") return items.map((item) => keywordText(item, what)).join(" ");
+  if (key === "body" || key === "profile" || key === "comments")
+    return items.map((item) => scalar(item, what)).join("\n");
+  throw new TemplateFault(`${what} is not a string`);
+}
+
+const KEYWORD_KEYS = new Set(["name", "args"]);
+
+/** Formats a server keyword given as `{name, args}`. */
+function keywordText(item: unknown, what: string): string {
+  const keyword = plainObject(item, what);
+  refuseUnknown(keyword, KEYWORD_KEYS, what);
+  const args = list(keyword["args"], `${what}: args`).map((arg) => scalar(arg, what));
+  if (args.some((arg) => /[\r\n]/.test(arg))) throw new TemplateFault(`${what}: an argument contains a line break`);
+  return [required(keyword, "name", what), ...args].join(" ");
+}
+
+function scalar(item: unknown, what: string): string {
+  if (typeof item === "string" || typeof item === "number") return String(item);
+  throw new TemplateFault(`${what} must contain only strings`);
 }

@@ -39,6 +39,8 @@ export interface Declared {
   readonly mapOrder: ReadonlyMap<string, boolean>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
   readonly crtLists: ReadonlyMap<string, boolean>;
+  /** Paths of maps and files that are published only as Secrets. */
+  readonly sensitive: ReadonlySet<string>;
   /** Settings that the profiles read from maps. */
   readonly settings: ReadonlySet<string>;
   readonly groups: number;
@@ -50,6 +52,7 @@ export const NOTHING_DECLARED: Declared = {
   placedProfiles: new Set(),
   mapOrder: new Map(),
   crtLists: new Map(),
+  sensitive: new Set(),
   settings: new Set(),
   groups: 0,
 };
@@ -135,6 +138,7 @@ export class PlanRecorder {
   readonly #profiles = new Map<string, PlanProfile>();
   // Most runs declare one backend and one profile: what is empty is not made, and what is the same is shared.
   #placed: Set<string> | undefined;
+  #sensitive: Set<string> | undefined;
   #sections: Map<string, { readonly text: string; readonly token: string }> | undefined;
   #mapOrder: Map<string, boolean> | undefined;
   #crtLists: Map<string, boolean> | undefined;
@@ -155,6 +159,7 @@ export class PlanRecorder {
       profiles.size,
       this.#mapOrder?.size ?? 0,
       this.#crtLists?.size ?? 0,
+      this.#sensitive?.size ?? 0,
       this.#groups,
     ];
     if (nothing.every((count) => count === 0)) return NOTHING_DECLARED;
@@ -166,6 +171,7 @@ export class PlanRecorder {
       placedProfiles: this.#placed ?? NOTHING_DECLARED.placedProfiles,
       mapOrder: this.#mapOrder ?? NOTHING_DECLARED.mapOrder,
       crtLists: this.#crtLists ?? NOTHING_DECLARED.crtLists,
+      sensitive: this.#sensitive ?? NOTHING_DECLARED.sensitive,
       settings: this.#settings,
       groups: this.#groups,
     };
@@ -227,6 +233,10 @@ export class PlanRecorder {
   profileGroup(): string {
     this.#groups++;
     return this.#tokens.make({ kind: "profiles" });
+  }
+
+  markSensitive(path: string): void {
+    (this.#sensitive ??= new Set()).add(path);
   }
 
   /** Says whether the order of a map's entries matters. */

@@ -16,6 +16,8 @@ export interface HostTypeDeclaration {
   readonly methods?: Readonly<Record<string, string | MethodDeclaration>>;
   /** Members that are values, with their types: `{ ingresses: "Store" }`. */
   readonly members?: Readonly<Record<string, string>>;
+  /** Type of `object[name]` when the name is computed. Without it, the object cannot be indexed. */
+  readonly element?: string;
   /** Shown when an unknown member is asked for. */
   readonly unknownHint?: string;
   /** Its objects are values: they may be kept in variables, and their String method shows them. */

@@ -6,7 +6,7 @@ import { TemplateError } from "../../../src/errors.ts";
 import { functionsPage, hostObject, readSchemas, valueMethods } from "../../../src/templating/index.ts";
 import { compile, render, type Setup } from "./engine.ts";
 
-const page = (name: string): URL => new URL(`../../../docs/${name}`, import.meta.url);
+const page = (name: string): URL => new URL(`../../../docs/reference/${name}`, import.meta.url);
 
 test("docs/reference/functions.md says what the functions say", () => {
   // Written anew by node tools/generate/functions-page.ts.

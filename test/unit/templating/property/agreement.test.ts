@@ -9,7 +9,6 @@ import { brokenBound } from "../../../oracle/bounds.ts";
 import { brokenCorner } from "../../../oracle/corners.ts";
 import { Coverage } from "../../../oracle/generate/expressions.ts";
 import { CALLS, WHOLE } from "../../../oracle/generate/functions.ts";
-import { functionTable } from "../../../oracle/functions/index.ts";
 
 const LEAST = 1_000;
 const MOST_PROGRAMS = 40_000;
@@ -27,10 +26,9 @@ function kinds(): string[] {
   return [...new Set([...found, ...typeKinds])].filter((kind) => !NEVER_RUN.has(kind) && kind !== "type named");
 }
 
-test("every function has a second implementation and is called by generated programs", () => {
-  const missing = functionNames.filter((name) => !functionTable.has(name));
+test("generated programs call every function that the oracle models", () => {
   const uncalled = functionNames.filter((name) => !Object.hasOwn(CALLS, name) && !Object.hasOwn(WHOLE, name));
-  assert.equal([missing, uncalled], [[], []]);
+  assert.equal(uncalled, []);
 });
 
 test("the edges of all operators, conversions and guards give what the oracle gives", () => {

@@ -1,0 +1,27 @@
+/** Profiles inherit from `defaults haptic-base` when haproxy.cfg has that section before the profile group. */
+import { meaningfulLines, planProfile } from "../../plan/index.ts";
+import type { PlanProfile } from "../../plan/types.ts";
+
+const BASE_HEADER = /^[ \t]*defaults[ \t]+haptic-base(?![^\s#]).*/m;
+const NEXT_SECTION = /^[ \t]*(?:defaults|frontend|backend|listen|peers|ring|global)(?!\S)/m;
+/** Servers added at runtime inherit nothing, so the plan reads these directives from the profile's own text. */
+const REPEATED = /^(?:balance|hash-type|default-server)\s/;
+
+/** Returns the text that follows a profile's name, or "" when `textBeforeGroup` has no base section. */
+export function findInheritance(textBeforeGroup: string): string {
+  const [, rest] = textBeforeGroup.split(BASE_HEADER, 2);
+  if (rest === undefined) return "";
+  const [section = ""] = rest.split(NEXT_SECTION, 1);
+  const lines = meaningfulLines(section).filter((line) => REPEATED.test(line));
+  return [" from haptic-base", ...lines].join("\n    ");
+}
+
+/** Applies the result of `findInheritance` to a profile of the group. */
+export function inheritBase(profile: PlanProfile, inheritance: string): PlanProfile {
+  return inheritance === ""
+    ? profile
+    : planProfile(
+        profile.name,
+        profile.text.replace("\n", () => `${inheritance}\n`),
+      );
+}
