@@ -3,13 +3,13 @@ import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
 import type { BackoffOptions } from "./backoff.ts";
 import { systemClock, type Clock } from "./clock.ts";
-import type { KubeConnection } from "./connection.ts";
+import type { KubeConnection } from "./connection/connection.ts";
 import { discover, discoverGroupVersion } from "./discovery.ts";
 import { readPages } from "./list.ts";
 import { listWatch } from "./list-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
-import { objectName, resourcePath } from "./resource-path.ts";
-import { KubeTransport, type KubeRequest } from "./transport.ts";
+import { objectName, resourcePath } from "./http/resource-path.ts";
+import { KubeTransport, type KubeRequest } from "./http/transport.ts";
 import type {
   KubeClient,
   ListOptions,
@@ -78,7 +78,7 @@ class Client implements KubeClient {
     const items: KubeObject[] = [];
     let resourceVersion = "";
     for await (const page of readPages(this.#transport, target, options, signal, () => this.#count("list"))) {
-      items.push(...page.items);
+      items.push(...page.items.filter(options.filter ?? (() => true)));
       resourceVersion = page.resourceVersion;
     }
     return { items, resourceVersion };

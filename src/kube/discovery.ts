@@ -1,7 +1,7 @@
 /** What the server serves: aggregated discovery in two requests, or one request a group version where that is not known. */
 import { KubeError } from "../errors.ts";
-import { groupVersionPath } from "./resource-path.ts";
-import type { KubeTransport } from "./transport.ts";
+import { groupVersionPath } from "./http/resource-path.ts";
+import type { KubeTransport } from "./http/transport.ts";
 import type { ServedResource } from "./types.ts";
 
 const AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";

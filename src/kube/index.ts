@@ -3,12 +3,13 @@ export type * from "./types.ts";
 export { createKubeClient, FIELD_MANAGER, type KubeClientDeps } from "./client.ts";
 export {
   directConnection,
-  findConnection,
   inClusterConnection,
   type Credentials,
   type KubeConnection,
-} from "./connection.ts";
-export { systemClock, type Clock } from "./clock.ts";
+} from "./connection/connection.ts";
+export { findConnection } from "./connection/find.ts";
+export { selectProxy } from "./connection/proxy.ts";
+export { sleep, systemClock, type Clock } from "./clock.ts";
 export {
   claimLease,
   EPOCH_ANNOTATION,

@@ -6,13 +6,13 @@
 import { Observable, type Subscriber } from "rxjs";
 import { KubeError } from "../errors.ts";
 import type { KubeObject } from "../stores/types.ts";
-import { unreachable, watchRefusal } from "./answers.ts";
+import { unreachable, watchRefusal } from "./http/errors.ts";
 import { Backoff, WATCH_BACKOFF, type BackoffOptions } from "./backoff.ts";
-import type { Clock } from "./clock.ts";
-import { LineSplitter } from "./json-lines.ts";
+import { type Clock, sleep } from "./clock.ts";
+import { LineSplitter } from "./http/json-lines.ts";
 import { readPages } from "./list.ts";
-import { objectName, resourcePath } from "./resource-path.ts";
-import type { KubeTransport } from "./transport.ts";
+import { objectName, resourcePath } from "./http/resource-path.ts";
+import type { KubeTransport } from "./http/transport.ts";
 import type { ResourceTarget, WatchOptions, WatchSignal } from "./types.ts";
 
 export interface ListWatchDeps {
@@ -25,6 +25,7 @@ export interface ListWatchDeps {
   readonly counted?: (verb: "list" | "watch") => void;
 }
 
+const METADATA_ONLY = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json";
 const DEFAULT_IDLE_LIMIT_MS = 90_000;
 /** How long events may be handed on before other work of the process gets a turn. */
 const SLICE_MS = 4;
@@ -65,7 +66,7 @@ class Relist extends Error {
 class ListWatchSession {
   readonly #deps: ListWatchDeps;
   readonly #target: ResourceTarget;
-  readonly #options: WatchOptions;
+  #options: WatchOptions;
   readonly #subscriber: Subscriber<WatchSignal>;
   readonly #abort = new AbortController();
   readonly #backoff: Backoff;
@@ -106,12 +107,20 @@ class ListWatchSession {
         else if (this.#doubtful) await this.#probe(this.#version);
         this.#doubtful = !(await this.#watch());
       } catch (error) {
+        if (this.#dropUnsupportedSelector(error)) continue;
         failure = error;
         this.#doubtful = true;
       }
       if (this.stopped) return;
       await this.#pause(failure, this.#deps.clock.now() - started);
     }
+  }
+
+  #dropUnsupportedSelector(error: unknown): boolean {
+    const { fieldSelector: _, fieldSelectorOptional, ...rest } = this.#options;
+    if (fieldSelectorOptional !== true || !(error instanceof KubeError) || error.status !== 400) return false;
+    this.#options = rest;
+    return true;
   }
 
   /** Says what went wrong, if anything, and waits before the next attempt. */
@@ -208,6 +217,7 @@ class ListWatchSession {
           labelSelector: this.#options.labelSelector,
           fieldSelector: this.#options.fieldSelector,
         },
+        ...(this.#options.metadataOnly === true && { accept: METADATA_ONLY }),
         signal: abort.signal,
         what,
       });
@@ -264,15 +274,7 @@ class ListWatchSession {
   }
 
   #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#deps.clock.clearTimeout(timer);
-        this.#abort.signal.removeEventListener("abort", done);
-        resolve();
-      };
-      const timer = this.#deps.clock.setTimeout(done, ms);
-      this.#abort.signal.addEventListener("abort", done, { once: true });
-    });
+    return sleep(this.#deps.clock, ms, this.#abort.signal);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Paged lists. */
 import type { KubeObject } from "../stores/types.ts";
-import { objectName, resourcePath } from "./resource-path.ts";
-import type { KubeTransport } from "./transport.ts";
+import { objectName, resourcePath } from "./http/resource-path.ts";
+import type { KubeTransport } from "./http/transport.ts";
 import type { ListOptions, ResourceTarget } from "./types.ts";
 
 const PAGE_SIZE = 100;

@@ -2,7 +2,7 @@
  * The server's OpenAPI v3 documents, one a group version. Each is fetched once: its address holds the hash of its content, and the
  * index of `/openapi/v3` tells the present addresses. Every authenticated client may read them (ClusterRole `system:discovery`).
  */
-import type { KubeTransport } from "./transport.ts";
+import type { KubeTransport } from "./http/transport.ts";
 import type { OpenApiAnswer } from "./types.ts";
 
 const INDEX = "/openapi/v3";

@@ -18,11 +18,15 @@ export interface WatchOptions {
   readonly pageSize?: number;
   /** Watch considered dead when nothing (not even a bookmark) came for so long; default 90 s (bookmarks come each 60 s). */
   readonly idleLimitMs?: number;
+  /** Objects come without spec, status and data. */
+  readonly metadataOnly?: boolean;
+  /** Watch without `fieldSelector` if the server does not support it for this resource. The caller filters as well. */
+  readonly fieldSelectorOptional?: boolean;
 }
 
 export interface ListOptions extends WatchOptions {
-  /** Objects come without spec, status and data. */
-  readonly metadataOnly?: boolean;
+  /** Applied page by page, so that unwanted objects are never all in memory. */
+  readonly filter?: (object: KubeObject) => boolean;
 }
 
 /** What a list+watch tells. Between RELIST and SYNCED come PAGEs with the full content; afterwards single changes. */

@@ -4,7 +4,7 @@
  */
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { AddressInfo, Socket } from "node:net";
 import type { PastEvent } from "./tracing/event-history.ts";
 import type { LiveServer } from "./live/server.ts";
 import { LOG_LEVELS, readLogLevel } from "./logging/log-level.ts";
@@ -38,9 +38,14 @@ type Answer = readonly [status: number, body: unknown];
 const isLoopback = (address: string | undefined): boolean =>
   address !== undefined && (address === "::1" || /^(::ffff:)?127\./.test(address));
 
-/** `kubectl port-forward` and people say localhost or an address; a name of the DNS has no business here. */
+/** Rejecting DNS names blocks DNS rebinding. */
 const isLocalName = (host: string | undefined): boolean =>
   host === undefined || /^(?:localhost|[0-9.]+|\[[0-9a-f:.]+\])(?::\d+)?$/i.test(host);
+
+/** A service mesh sidecar forwards other pods' connections from a loopback address (Istio: 127.0.0.6) to the pod's address. */
+export function isLocalConnection({ localAddress, remoteAddress }: Pick<Socket, "localAddress" | "remoteAddress">): boolean {
+  return isLoopback(localAddress) && isLoopback(remoteAddress) && !remoteAddress?.endsWith("127.0.0.6");
+}
 
 const MAX_BODY = 1_024;
 const MAX_EVENTS = 1_000;
@@ -60,7 +65,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
 
   const events = (query: URLSearchParams): Answer => {
     const limit = Number(query.get("limit") ?? 100);
-    if (!Number.isInteger(limit) || limit < 1) return [400, { error: "limit: a whole number from 1" }];
+    if (!Number.isInteger(limit) || limit < 1) return [400, { error: "limit must be a positive integer" }];
     const id = query.get("correlation_id") ?? undefined;
     return [200, { events: options.events?.(Math.min(limit, MAX_EVENTS), id) ?? [] }];
   };
@@ -83,12 +88,12 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
     if (name === "all")
       return [200, Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, value()]))];
     if (name !== undefined && Object.hasOwn(variables, name)) return [200, variables[name]?.()];
-    return [404, { error: `nothing is at ${path}` }];
+    return [404, { error: `not found: ${path}` }];
   };
 
   const setLevel = async (request: IncomingMessage, level: LogLevel): Promise<Answer> => {
     const wanted = readLogLevel(await bodyOf(request));
-    if (wanted === undefined) return [400, { error: `the body is none of ${LOG_LEVELS.join(", ")}` }];
+    if (wanted === undefined) return [400, { error: `the level must be one of ${LOG_LEVELS.join(", ")}` }];
     level.set(wanted);
     return [200, { level: level.get() }];
   };
@@ -99,15 +104,15 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
       response.end(`${JSON.stringify(body, undefined, 2)}\n`);
     };
     const url = URL.parse(request.url ?? "/", "http://localhost");
-    if (url === null) return send([400, { error: "the address cannot be read" }]);
+    if (url === null) return send([400, { error: "invalid URL" }]);
     const { pathname } = url;
     if (/^\/(debug|live)(\/|$)/.test(pathname)) {
-      if (!isLoopback(request.socket.remoteAddress)) return send([403, { error: "loopback only" }]);
-      if (!isLocalName(request.headers.host)) return send([403, { error: "by an address or as localhost only" }]);
+      if (!isLocalConnection(request.socket)) return send([403, { error: "available on loopback only; use kubectl port-forward" }]);
+      if (!isLocalName(request.headers.host)) return send([403, { error: "the Host header must be localhost or an IP address" }]);
     }
     if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined)
       return send(await setLevel(request, logLevel));
-    if (request.method !== "GET") return send([405, { error: "GET only" }]);
+    if (request.method !== "GET") return send([405, { error: "method not allowed" }]);
     if (live !== undefined && /^\/live(\/|$)/.test(pathname)) return live.answer(pathname, request, response);
     return send(answer(url));
   };
@@ -126,7 +131,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
           server,
           "/live/inspect",
           live.feed,
-          (request) => isLoopback(request.socket.remoteAddress) && isLocalName(request.headers.host),
+          (request) => isLocalConnection(request.socket) && isLocalName(request.headers.host),
         );
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);

@@ -153,7 +153,7 @@ test("No answer, a broken one and one that is not JSON are told apart", async ()
     async (client) => {
       const error = await failure(client.get(TARGET, "a"));
       assert.is(error.code, "HAPTIC_E_KUBE_TIMEOUT");
-      assert.match(error.message, "get things.demo.io n/a: no answer within 50 ms");
+      assert.match(error.message, "get things.demo.io n/a: timed out after 50 ms");
     },
     { requestTimeoutMs: 50 },
   );

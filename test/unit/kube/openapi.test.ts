@@ -90,7 +90,7 @@ test("A server that falls silent leaves what it said last in force", async () =>
     broken.set("/openapi/v3", 0);
     const answers = await read("v1", "apps/v1");
     assert.is(answers["v1"], "/openapi/v3/api/v1 A");
-    assert.match(answers["apps/v1"] ?? "", "no answer within 2000 ms");
+    assert.match(answers["apps/v1"] ?? "", "timed out after 2000 ms");
     broken.clear();
     index["api/v1"] = "/openapi/v3/api/v1?hash=A2";
     broken.set("/openapi/v3/api/v1", 500);

@@ -2,11 +2,14 @@
  * HTTP/1.1 to one API server over undici. Watches have connections of their own: behind a busy or an open stream a write
  * would wait. Credentials are read again as files rotate and after a 401.
  */
-import { Agent, EnvHttpProxyAgent, type Dispatcher } from "undici";
-import { KubeError } from "../errors.ts";
-import { brokenConnection, refusal, unreachable } from "./answers.ts";
-import type { Clock } from "./clock.ts";
-import type { Credentials, KubeConnection } from "./connection.ts";
+import { promisify } from "node:util";
+import { gunzip } from "node:zlib";
+import { Agent, ProxyAgent, type Dispatcher } from "undici";
+import { KubeError } from "../../errors.ts";
+import { brokenConnection, refusal, unreachable } from "./errors.ts";
+import { type Clock, sleep } from "../clock.ts";
+import { selectProxy } from "../connection/proxy.ts";
+import type { Credentials, KubeConnection } from "../connection/connection.ts";
 
 export interface TransportOptions {
   readonly clock: Clock;
@@ -42,7 +45,10 @@ interface Session {
   readonly tls: string;
 }
 
-const MAX_REQUEST_CONNECTIONS = 16;
+/** More than status writes, resource applies and on-demand reads use together, so that Lease renewal never queues behind them. */
+const MAX_REQUEST_CONNECTIONS = 48;
+/** As in client-go. */
+const MAX_THROTTLED_RETRIES = 10;
 
 export class KubeTransport {
   readonly #connection: KubeConnection;
@@ -51,32 +57,50 @@ export class KubeTransport {
   readonly #prefix: string;
   #session: Promise<Session> | undefined;
   #checkedAt = 0;
-  #closed = false;
+  readonly #proxy: URL | undefined;
+  readonly #closing = new AbortController();
 
   constructor(connection: KubeConnection, options: TransportOptions) {
     this.#connection = connection;
     this.#options = options;
     const url = new URL(connection.server);
+    this.#proxy = selectProxy(connection, options.env ?? {});
     this.#origin = url.origin;
     this.#prefix = url.pathname.replace(/\/+$/, "");
   }
 
-  /** A request with a JSON answer. Throws KubeError, or the signal's reason when it was aborted. */
+  /**
+   * A request with a JSON response. Throws KubeError, or the signal's reason when it was aborted. A throttled read is repeated
+   * after `Retry-After`; writers retry on their own, with current data.
+   */
   async json(request: KubeRequest): Promise<{ body: unknown; contentType: string }> {
+    for (let retries = 0; ; retries++) {
+      try {
+        return await this.#attempt(request);
+      } catch (error) {
+        const delayMs = error instanceof KubeError && error.status === 429 ? error.retryAfterMs : undefined;
+        const mayRetry = request.method === "GET" && request.limitMs === undefined && retries < MAX_THROTTLED_RETRIES;
+        if (delayMs === undefined || !mayRetry) throw error;
+        await sleep(this.#options.clock, delayMs, request.signal);
+      }
+    }
+  }
+
+  async #attempt(request: KubeRequest): Promise<{ body: unknown; contentType: string }> {
     const limit = Math.min(request.limitMs ?? Infinity, this.#options.requestTimeoutMs ?? 30_000);
     const abort = new AbortController();
     const stop = (): void => abort.abort(request.signal?.reason);
     if (request.signal?.aborted) stop();
     request.signal?.addEventListener("abort", stop, { once: true });
-    const late = new KubeError("HAPTIC_E_KUBE_TIMEOUT", `${request.what}: no answer within ${limit} ms`);
+    const late = new KubeError("HAPTIC_E_KUBE_TIMEOUT", `${request.what}: timed out after ${limit} ms`);
     const timer = this.#options.clock.setTimeout(() => abort.abort(late), limit);
     try {
       const response = await this.#send(request, abort.signal, false);
-      const text = await response.body.text();
+      const text = await readText(response);
       try {
         return { body: JSON.parse(text) as unknown, contentType: String(response.headers["content-type"] ?? "") };
       } catch (cause) {
-        throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the answer is not JSON`, {
+        throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the response is not JSON`, {
           status: response.statusCode,
           cause,
         });
@@ -101,13 +125,13 @@ export class KubeTransport {
   }
 
   async close(): Promise<void> {
-    this.#closed = true;
+    this.#closing.abort();
     const session = await this.#session?.catch(() => undefined);
     await Promise.all([session?.requests.destroy(), session?.watches.destroy()]);
   }
 
   async #send(request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {
-    let session = await this.#current(false);
+    let session = await abortable(this.#current(false), signal);
     let response: Response;
     try {
       response = await this.#dispatch(session, request, signal, watch);
@@ -118,11 +142,11 @@ export class KubeTransport {
     }
     if (response.statusCode === 401) {
       await response.body.dump();
-      session = await this.#current(true);
+      session = await abortable(this.#current(true), signal);
       response = await this.#dispatch(session, request, signal, watch);
     }
     if (response.statusCode < 300) return response;
-    const text = await response.body.text();
+    const text = await readText(response);
     let status: unknown;
     try {
       status = JSON.parse(text);
@@ -147,6 +171,7 @@ export class KubeTransport {
       signal,
       headers: {
         accept: request.accept ?? "application/json",
+        ...(!watch && { "accept-encoding": "gzip" }),
         "user-agent": this.#options.userAgent,
         ...(body !== null && { "content-type": request.contentType ?? "application/json" }),
         ...session.credentials.headers,
@@ -156,7 +181,7 @@ export class KubeTransport {
 
   /** The session for the next request; one read of the credentials serves all that wait for it. */
   #current(refused: boolean): Promise<Session> {
-    if (this.#closed)
+    if (this.#closing.signal.aborted)
       return Promise.reject(
         new KubeError("HAPTIC_E_KUBE_UNREACHABLE", "the connection to the Kubernetes API was closed"),
       );
@@ -177,7 +202,7 @@ export class KubeTransport {
     const old = await previous?.catch(() => undefined);
     let credentials: Credentials;
     try {
-      credentials = await this.#connection.credentials(refused);
+      credentials = await this.#connection.credentials(refused, this.#closing.signal);
     } catch (error) {
       // Half-written files during a rotation: what worked a moment ago is better than nothing.
       if (old !== undefined && !refused) return old;
@@ -200,7 +225,7 @@ export class KubeTransport {
 
   #dispatcher(credentials: Credentials, watch: boolean): Dispatcher {
     const tls = {
-      ...(credentials.ca !== undefined && { ca: credentials.ca }),
+      ...(credentials.ca !== undefined && { ca: credentials.ca, allowPartialTrustChain: true }),
       ...(credentials.cert !== undefined && { cert: credentials.cert }),
       ...(credentials.key !== undefined && { key: credentials.key }),
       ...(credentials.serverName !== undefined && { servername: credentials.serverName }),
@@ -215,18 +240,23 @@ export class KubeTransport {
       connect: { ...tls, timeout: 10_000, keepAlive: true, keepAliveInitialDelay: 30_000 },
       ...(watch ? {} : { connections: MAX_REQUEST_CONNECTIONS }),
     };
-    const proxy = this.#proxy();
-    return proxy === undefined ? new Agent(options) : new EnvHttpProxyAgent({ ...options, ...proxy, requestTls: tls });
+    const proxy = this.#proxy;
+    return proxy === undefined ? new Agent(options) : new ProxyAgent({ ...options, uri: proxy.href, requestTls: tls });
   }
+}
 
-  /** The kubeconfig's proxy, or the settings of the environment in the usual names and either case. */
-  #proxy(): { httpProxy: string; httpsProxy: string; noProxy: string } | undefined {
-    const { proxyUrl } = this.#connection;
-    if (proxyUrl !== undefined) return { httpProxy: proxyUrl, httpsProxy: proxyUrl, noProxy: "" };
-    const env = this.#options.env ?? {};
-    const read = (name: string): string => env[name.toLowerCase()] ?? env[name.toUpperCase()] ?? "";
-    const [httpProxy, httpsProxy] = [read("http_proxy"), read("https_proxy")];
-    if (httpProxy === "" && httpsProxy === "") return undefined;
-    return { httpProxy, httpsProxy, noProxy: `${read("no_proxy")},localhost,127.0.0.1,::1` };
-  }
+const decompress = promisify(gunzip);
+
+async function readText({ body, headers }: Response): Promise<string> {
+  return headers["content-encoding"] === "gzip" ? (await decompress(await body.bytes())).toString() : body.text();
+}
+
+/** Stops waiting when the signal is aborted. The work continues for other requests that share it. */
+function abortable<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const abort = (): void => reject(signal.reason);
+  if (signal.aborted) abort();
+  signal.addEventListener("abort", abort);
+  work.then(resolve, reject);
+  return promise.finally(() => signal.removeEventListener("abort", abort));
 }

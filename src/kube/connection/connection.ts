@@ -1,8 +1,7 @@
-/** Where the API server is and how to prove who we are: in-cluster, a kubeconfig, or a plain address. */
+/** The API server's address and the credentials for it. */
 import { readFile } from "node:fs/promises";
-import { homedir } from "node:os";
 import { join } from "node:path";
-import { KubeConfigError } from "../errors.ts";
+import { KubeConfigError } from "../../errors.ts";
 
 /** What one request needs besides its address. PEM texts. */
 export interface Credentials {
@@ -10,7 +9,7 @@ export interface Credentials {
   readonly cert?: string;
   readonly key?: string;
   /** Ready values of request headers: `authorization`, impersonation. */
-  readonly headers?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string | string[]>>;
   /** Name to check the server's certificate against, when it is not the address. */
   readonly serverName?: string;
   /** Do not check the server's certificate. */
@@ -26,8 +25,8 @@ export interface KubeConnection {
   readonly origin: string;
   /** Namespace of the pod or of the kubeconfig's context. */
   readonly namespace: string;
-  /** Reads the credentials as they are now; files may have been rotated. `refused` = the last ones were answered by 401. */
-  credentials(refused: boolean): Promise<Credentials>;
+  /** Reads the current credentials; files may have been rotated. `rejected` = the previous ones got a 401. */
+  credentials(rejected: boolean, signal?: AbortSignal): Promise<Credentials>;
 }
 
 /** Files that a pod's service account brings. */
@@ -51,14 +50,8 @@ export interface DirectConnectionOptions {
 
 /** A connection from its parts, for the embedded API, tests and in-cluster use. Files are read anew as they rotate. */
 export function directConnection(options: DirectConnectionOptions): KubeConnection {
-  const file = async (path: string | undefined, inline: string | undefined): Promise<string | undefined> => {
-    if (path === undefined) return inline;
-    try {
-      return await readFile(path, "utf8");
-    } catch (cause) {
-      throw new KubeConfigError(`cannot read ${path}`, { cause, hint: "the file must exist and be readable" });
-    }
-  };
+  const file = async (path: string | undefined, inline: string | undefined): Promise<string | undefined> =>
+    path === undefined ? inline : readCredentialFile(path);
   return {
     server: options.server.replace(/\/+$/, ""),
     origin: options.origin ?? options.server,
@@ -103,17 +96,10 @@ export async function inClusterConnection(
   });
 }
 
-/**
- * Finds the API server as kubectl does: an explicit kubeconfig, then `KUBECONFIG`, then the pod's service account, then
- * `~/.kube/config`. Throws KubeConfigError (HAPTIC_E_KUBE_CONFIG).
- */
-export async function findConnection(
-  options: { kubeconfig?: string; context?: string; env?: NodeJS.ProcessEnv } = {},
-): Promise<KubeConnection> {
-  const env = options.env ?? process.env;
-  const named = options.kubeconfig ?? (env["KUBECONFIG"] === "" ? undefined : env["KUBECONFIG"]);
-  if (named === undefined && (env["KUBERNETES_SERVICE_HOST"] ?? "") !== "") return inClusterConnection(env);
-  // client-node costs a second and tens of megabytes, so it is loaded only where a kubeconfig is used.
-  const { kubeconfigConnection } = await import("./kubeconfig.ts");
-  return kubeconfigConnection(named ?? join(env["HOME"] ?? homedir(), ".kube", "config"), options.context);
+export async function readCredentialFile(path: string): Promise<string> {
+  try {
+    return await readFile(path, "utf8");
+  } catch (cause) {
+    throw new KubeConfigError(`cannot read ${path}`, { cause, hint: "the file must exist and be readable" });
+  }
 }

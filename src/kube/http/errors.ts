@@ -1,6 +1,6 @@
 /** From an answer that is not a success to a KubeError that names object and verb, and no content. */
 import { errors as undici } from "undici";
-import { HapticError, KubeError, type KubeErrorCode } from "../errors.ts";
+import { HapticError, KubeError, type KubeErrorCode } from "../../errors.ts";
 
 interface StatusBody {
   readonly kind?: string;

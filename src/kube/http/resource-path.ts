@@ -1,5 +1,5 @@
 /** URL paths of resources. */
-import type { ResourceTarget } from "./types.ts";
+import type { ResourceTarget } from "../types.ts";
 
 /** `/api/v1` or `/apis/GROUP/VERSION`. */
 export function groupVersionPath(apiVersion: string): string {
