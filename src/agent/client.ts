@@ -7,6 +7,7 @@ import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";
 
 export { type BasicCredentials, checkBasic } from "./auth/basic-auth.ts";
+export type { ReloadTimings } from "./reload/timings.ts";
 
 export type ClientTls =
   | {
@@ -75,7 +76,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
   const secure = (): object => {
     if (tls === undefined) return {};
     const { cert, key, ca } = directory?.current ?? (tls as Credentials);
-    return { cert, key, ca, servername: tls.serverName, minVersion: "TLSv1.3" };
+    return { cert, key, ca, allowPartialTrustChain: true, servername: tls.serverName, minVersion: "TLSv1.3" };
   };
   const open = (): Pool =>
     new Pool(options.url, {

@@ -16,6 +16,7 @@ import { agentPaths, type PathFlags } from "./options.ts";
 import { PlanStore } from "./state/plan-store.ts";
 import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 import { ReloadLimiter, pacingDefaults, readOldWorkers, type ReloadLimits } from "./reload/rate-limit.ts";
+import { readReloadTimings, type ReloadTimings } from "./reload/timings.ts";
 import { createAgentServer, EarlyAnswer } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
 import { PrepareHandler } from "./lifecycle/prepare-handler.ts";
@@ -102,10 +103,13 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     await plans.load();
     const starts = new PrepareHandler(holding);
     let ready = false;
+    let timings: ReloadTimings = {};
     const desk: ApplyHandler = new ApplyHandler({
       holding,
       plans,
-      reloadTimeoutMs: Math.min(options.reloadTimeoutMs ?? 60_000, 60_000),
+      get reloadTimeoutMs() {
+        return timings.reload_timeout_ms ?? Math.min(options.reloadTimeoutMs ?? 60_000, 60_000);
+      },
       now,
       monotonic,
       nextReloadAt: () => now() + pacer.restMs,
@@ -116,7 +120,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       holding,
       desk,
       starts,
-      reloadIntervalMs,
+      reloadIntervalMs: () => pacer.minIntervalMs,
       onReady: () => {
         if (!ready) log.info({ worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
         ready = true;
@@ -126,7 +130,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       onReloadStarted: () => pacer.reloadBegins(),
       tidyMemory: () => memory.tidy(),
       weigh: async () => {
-        if (reloadIntervalMs === 0) return 0;
+        if (pacer.minIntervalMs === 0) return 0;
         const before = pacer.intervalMs;
         const old = await readOldWorkers(paths.masterSocket, holding.session?.info.pid);
         const restMs = pacer.weigh(old);
@@ -179,6 +183,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           checkManifest(candidate, reserved);
           const refusal = desk.preview(candidate);
           if (refusal !== undefined) throw new EarlyAnswer(refusal);
+          timings = readReloadTimings(candidate);
+          pacer.minIntervalMs = timings.reload_interval_ms ?? reloadIntervalMs;
         },
         stagingPath: () => holding.tree.stagingPath(),
         apply: async (body) => {

@@ -15,7 +15,7 @@ export interface AgentDeps {
   readonly holding: StateStore;
   readonly desk: ApplyHandler;
   readonly starts: PrepareHandler;
-  readonly reloadIntervalMs: number;
+  readonly reloadIntervalMs: () => number;
   readonly onReady: () => void;
   /** `what` failed; the charts go on. */
   readonly onFailure: (what: string, error: unknown) => void;
@@ -91,6 +91,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     },
   });
   const machine = agentMachine.provide({
+    delays: { reloadInterval: deps.reloadIntervalMs },
     actors: {
       recover: fromPromise(async () => {
         await holding.recover();
@@ -135,6 +136,6 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     },
   });
   return createActor(machine, {
-    input: { reloadIntervalMs: deps.reloadIntervalMs, maxWaiting: 8, reloadAttempts: 500 },
+    input: { reloadIntervalMs: deps.reloadIntervalMs(), maxWaiting: 8, reloadAttempts: 500 },
   });
 }

@@ -7,7 +7,7 @@ import { type LeaseTimes, parseDuration } from "../config/index.ts";
 import { startController } from "../controller/index.ts";
 import { UsageError } from "../errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
-import { createKubeClient, findConnection } from "../kube/index.ts";
+import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
 import { haproxyFlag, kubeconfigFlag, port } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
@@ -123,7 +123,15 @@ export const command = defineCommand({
     const namespace = flags.namespace ?? connection.namespace;
     const { "debug-port": debugPort, "metrics-port": metricsPort, "lease-times": leaseTimes } = flags;
     const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: env, say: (line) => log.info(line) });
-    log.info({ server: connection.server, origin: connection.origin, haproxy: haproxy.path }, "Connecting");
+    log.info(
+      {
+        server: connection.server,
+        proxy: selectProxy(connection, env)?.host ?? null,
+        origin: connection.origin,
+        haproxy: haproxy.path,
+      },
+      "Connecting",
+    );
     const kube = createKubeClient(connection, { env });
     const controller = await startController({
       kube,

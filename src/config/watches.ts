@@ -16,6 +16,7 @@ export interface WatchSpec {
   readonly fieldSelector: string;
   /** Refractory window after a change; 0 = none. */
   readonly debounceMs: number;
+  readonly onDemand?: boolean;
 }
 
 /** Watches in the order of their aliases' names. */
@@ -31,6 +32,7 @@ export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[
       labelSelector: entry.labelSelector ?? "",
       fieldSelector: entry.fieldSelector ?? "",
       debounceMs: debounceMs(entry.debounceInterval),
+      ...(entry.store === "on-demand" && { onDemand: true }),
     }));
 }
 

@@ -1,4 +1,6 @@
 /** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
+import { apiMonitorFeature } from "./config/api-monitor.ts";
+import { logLevelFeature } from "./config/log-level.ts";
 import type { Feature } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
@@ -6,6 +8,8 @@ import { publisherFeature } from "./status/publisher.ts";
 import { statusWriterFeature } from "./status/status-writer.ts";
 
 export const features: readonly ((services: ControllerServices) => Feature)[] = [
+  apiMonitorFeature,
+  logLevelFeature,
   statusWriterFeature,
   eventRecorderFeature,
   publisherFeature,

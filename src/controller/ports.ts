@@ -2,6 +2,7 @@
 import type { LeaseTimes } from "../config/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
+import type { LogLevel } from "../observe/index.ts";
 import type { AgentConnect } from "./agents/port.ts";
 import type { CompileConfig } from "./config/iteration.ts";
 import type { CheckFiles } from "./gate/plan-checker.ts";
@@ -28,6 +29,7 @@ export interface ControllerPorts {
   /** Wall-clock milliseconds. */
   readonly wallClock: () => number;
   readonly log: Log;
+  readonly logLevel?: LogLevel;
   readonly connect: AgentConnect;
   readonly compile: CompileConfig;
   readonly check: CheckFiles;

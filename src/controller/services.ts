@@ -2,6 +2,8 @@
 import type { PodRef } from "../../machines/controller/events.ts";
 import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
 import { FaultRegistry } from "../observe/index.ts";
+import type { HAProxyTemplateConfigSpec } from "../config/index.ts";
+import { withTimings } from "./agents/timings.ts";
 import { Bus } from "./runtime/bus.ts";
 import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
@@ -102,7 +104,11 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const term = new Term();
   const lease = new LeaseLock(ports, term);
   const sessions = new PodSessions({
-    connect: ports.connect,
+    connect: withTimings(
+      ports.connect,
+      (): HAProxyTemplateConfigSpec => iterations.serving?.config.assembled.spec ?? {},
+      clock,
+    ),
     plans,
     epoch: () => term.epoch,
     seq: () => term.seq,

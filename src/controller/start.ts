@@ -108,6 +108,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       random: options.random ?? Math.random,
       wallClock: options.wallClock ?? Date.now,
       log,
+      ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
       connect,
       compile: async (original, signal) => {
         const assembled = options.relativeBaseDir === true ? withRelativeBaseDir(original) : original;

@@ -11,6 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { HaproxyBinaryError } from "../errors.ts";
+import { haproxyEnvironment, maskVariables } from "./environment.ts";
 import { claimScratch, type Scratch } from "./scratch.ts";
 
 const SEPARATOR = "\x1f";
@@ -69,7 +70,7 @@ interface Running {
 
 /** Makes a spawner; its shell is started at the first request, or by `warm`. `environment` is all that children get. */
 export function createSpawner(
-  environment: Readonly<Record<string, string>> = { PATH: process.env["PATH"] ?? "/usr/bin:/bin" },
+  environment: NodeJS.ProcessEnv = haproxyEnvironment(process.env),
 ): Spawner & { warm(): Promise<void> } {
   const running = new Map<number, Running>();
   let shell: ChildProcess | undefined;
@@ -147,7 +148,8 @@ export function createSpawner(
         start().stdin?.write(`${[id, out, ...fields].join(SEPARATOR)}\n`);
       });
       request.signal.throwIfAborted();
-      return { code, output: await readHead(out, request.outputLimit ?? 64 * 1024) };
+      const output = await readHead(out, request.outputLimit ?? 64 * 1024);
+      return { code, output: code === 0 ? output : maskVariables(output, process.env) };
     } finally {
       await unlink(out).catch(() => {});
     }

@@ -43,7 +43,10 @@ const isLocalName = (host: string | undefined): boolean =>
   host === undefined || /^(?:localhost|[0-9.]+|\[[0-9a-f:.]+\])(?::\d+)?$/i.test(host);
 
 /** A service mesh sidecar forwards other pods' connections from a loopback address (Istio: 127.0.0.6) to the pod's address. */
-export function isLocalConnection({ localAddress, remoteAddress }: Pick<Socket, "localAddress" | "remoteAddress">): boolean {
+export function isLocalConnection({
+  localAddress,
+  remoteAddress,
+}: Pick<Socket, "localAddress" | "remoteAddress">): boolean {
   return isLoopback(localAddress) && isLoopback(remoteAddress) && !remoteAddress?.endsWith("127.0.0.6");
 }
 
@@ -107,8 +110,10 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
     if (url === null) return send([400, { error: "invalid URL" }]);
     const { pathname } = url;
     if (/^\/(debug|live)(\/|$)/.test(pathname)) {
-      if (!isLocalConnection(request.socket)) return send([403, { error: "available on loopback only; use kubectl port-forward" }]);
-      if (!isLocalName(request.headers.host)) return send([403, { error: "the Host header must be localhost or an IP address" }]);
+      if (!isLocalConnection(request.socket))
+        return send([403, { error: "available on loopback only; use kubectl port-forward" }]);
+      if (!isLocalName(request.headers.host))
+        return send([403, { error: "the Host header must be localhost or an IP address" }]);
     }
     if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined)
       return send(await setLevel(request, logLevel));

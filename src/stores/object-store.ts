@@ -159,12 +159,13 @@ export class ObjectStore {
   upsert(object: KubeObject): boolean {
     const id = objectId(object);
     this.#seen?.add(id);
-    const kept = this.admit(object);
-    if (kept === undefined) {
+    const admitted = this.admit(object);
+    if (admitted === undefined) {
       this.#unindexed.delete(id);
       return this.#drop(id);
     }
     const old = this.#objects.get(id);
+    const kept = this.toStored(admitted, old);
     if (old !== undefined && sameContent(old, kept)) return false;
     const keys = this.keysOf(kept);
     const lacking = keys.indexOf(undefined);
@@ -185,6 +186,11 @@ export class ObjectStore {
     this.#objects.set(id, kept);
     this.#changed();
     return true;
+  }
+
+  /** What is kept of a selected and trimmed object. */
+  protected toStored(object: KubeObject, _previous: KubeObject | undefined): KubeObject {
+    return object;
   }
 
   /** Takes a deleted object out. Returns whether it was there. */

@@ -15,8 +15,13 @@ export function streamKey({ apiVersion, resource, namespace = "", labelSelector 
 }
 
 /** The key of a store among those that one stream fills. Order matters in `indexBy` only; the alias is not part of it. */
-export function storeKey({ fieldSelector, indexBy, ignoreFields }: Omit<StoreOptions, "alias">): string {
-  return JSON.stringify([fieldSelector, indexBy, [...new Set(ignoreFields)].toSorted()]);
+export function storeKey({
+  fieldSelector,
+  indexBy,
+  ignoreFields,
+  onDemand = false,
+}: Omit<StoreOptions, "alias">): string {
+  return JSON.stringify([fieldSelector, indexBy, [...new Set(ignoreFields)].toSorted(), onDemand]);
 }
 
 export interface Shared<T> {

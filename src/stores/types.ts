@@ -26,6 +26,8 @@ export interface StoreOptions {
   readonly ignoreFields: readonly string[];
   /** Client-side equality `path=value`; "" = everything. */
   readonly fieldSelector: string;
+  /** `store: on-demand` */
+  readonly onDemand?: boolean;
 }
 
 /** One object that differs between two snapshots of an alias. */

@@ -180,7 +180,7 @@ test("a configuration refused for an object is tried again when the object chang
 for (const [status, what] of [
   [404, "does not serve gadgets in example.com/v1"],
   [403, "may not list and watch"],
-  [400, "refuses the request"],
+  [400, "rejected the request"],
 ] as const) {
   test(`a watched resource that the API server answers ${status} for is named, harms nothing else, and is forgotten when it is served or not watched any more`, async () => {
     const world = await startWorld(11);

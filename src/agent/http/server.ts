@@ -7,6 +7,7 @@ import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOpt
 import { AgentRequestError, HapticError } from "../../errors.ts";
 import { LIMITS } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
+import { trustForClientAuth } from "../auth/trust-anchors.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
 import { basicGate, certificateGate, type AgentIdentity, type Gate } from "../auth/authenticate.ts";
 import { readApplyBody, type ApplyBody, type BodyOptions } from "./multipart.ts";
@@ -68,7 +69,12 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
     return plain.createServer(common, answering(basicGate(identity.basic)));
   }
   const directory = new CredentialDirectory(identity.tlsDir, onUnusable);
-  const secure = (): object => ({ ...directory.current, minVersion: "TLSv1.3", maxVersion: "TLSv1.3" });
+  const secure = (): object => ({
+    ...directory.current,
+    ca: trustForClientAuth(directory.current.ca),
+    minVersion: "TLSv1.3",
+    maxVersion: "TLSv1.3",
+  });
   const server = createServer(
     { ...common, ...secure(), requestCert: true, rejectUnauthorized: false, handshakeTimeout: 10_000 },
     answering(certificateGate(identity.tlsClientName)),

@@ -69,7 +69,7 @@ export function anonymousMemory(status: string): number | undefined {
 
 /** When the last reload began, and what the interval is since old workers were counted last. */
 export class ReloadLimiter {
-  readonly #rules: ReloadLimits;
+  #rules: ReloadLimits;
   readonly #monotonic: () => number;
   #lastMs = Number.NEGATIVE_INFINITY;
   #intervalMs: number;
@@ -87,6 +87,16 @@ export class ReloadLimiter {
   /** Milliseconds until a reload may begin. */
   get restMs(): number {
     return Math.max(0, this.#lastMs + this.#intervalMs - this.#monotonic());
+  }
+
+  get minIntervalMs(): number {
+    return this.#rules.leastMs;
+  }
+
+  set minIntervalMs(leastMs: number) {
+    if (leastMs === this.#rules.leastMs) return;
+    this.#rules = { ...this.#rules, leastMs };
+    this.#intervalMs = leastMs;
   }
 
   reloadBegins(): void {

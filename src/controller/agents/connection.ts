@@ -5,7 +5,8 @@ import type { AgentConnect } from "./port.ts";
 export function connectAgents(transport: AgentTransport): AgentConnect {
   const scheme = transport.tls === undefined ? "http" : "https";
   return (address) => {
-    const client = createAgentClient({ ...transport, url: `${scheme}://${address}` });
+    // Callers limit each request with its signal.
+    const client = createAgentClient({ ...transport, answerTimeoutMs: 0, url: `${scheme}://${address}` });
     return {
       state: ({ verify, plan }, signal) => client.state({ verify, plan }, signal),
       apply: (manifest, parts, signal) =>

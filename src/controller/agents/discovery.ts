@@ -9,6 +9,8 @@ import { onBus, registered } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import type { Term } from "../leader/term.ts";
 
+const PROBE_TIMEOUT_MS = 75_000;
+
 export function wireDiscovery(connect: AgentConnect, term: Term, bus: Bus, registry: ActorRegistry) {
   const podProbe = registered(
     podProbeMachine.provide({
@@ -16,7 +18,10 @@ export function wireDiscovery(connect: AgentConnect, term: Term, bus: Bus, regis
         probe: fromPromise<ProbeReply, { pod: string; address: string }>(async ({ input, signal }) => {
           const port = connect(input.address);
           try {
-            const state = await port.state({ verify: false, plan: false }, signal);
+            const state = await port.state(
+              { verify: false, plan: false },
+              AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]),
+            );
             term.saw(state.applied_token.leader_epoch);
             return { version: state.haproxy?.version ?? "" };
           } finally {

@@ -41,6 +41,7 @@ export class ConfigSource {
   #config: HAProxyTemplateConfig | undefined;
   readonly #libraries = new Map<string, HAProxyTemplateLibrary>();
   #loaded: LoadedConfig | undefined;
+  #notifyChanged: (() => void) | undefined;
 
   constructor(options: ConfigSourceOptions) {
     this.#options = options;
@@ -62,10 +63,16 @@ export class ConfigSource {
       this.#config = written as HAProxyTemplateConfig;
   }
 
-  /** Says SOURCE.CHANGED when the spec of the configuration or of a library changed; a status write is none. */
+  /** Assembles and validates the configuration again although no object has changed. */
+  reload(): void {
+    if (this.#config !== undefined) this.#notifyChanged?.();
+  }
+
+  /** Emits SOURCE.CHANGED when the spec of the configuration or of a library changed; a status write is none. */
   stream() {
     return fromCallback<{ type: "unused" }>(({ sendBack }) => {
       const { kube, namespace, name } = this.#options;
+      this.#notifyChanged = () => sendBack({ type: "SOURCE.CHANGED" });
       const seen = new Map<string, KubeObject>();
       const synced = { haproxytemplateconfigs: false, haproxytemplatelibraries: false };
       let told = "";
@@ -139,7 +146,8 @@ export class ConfigSource {
 
   assemble(): AssembleReply {
     const config = this.#config;
-    if (config === undefined) return { kind: "invalid", generation: 0, message: "the configuration object is gone" };
+    if (config === undefined)
+      return { kind: "invalid", generation: 0, message: "the configuration object was deleted" };
     const generation = config.metadata.generation ?? 0;
     const judged = judge(config, [...this.#libraries.values()]);
     if ("state" in judged) return { kind: "held", generation, message: judged.message };

@@ -3,13 +3,14 @@
  * nothing. Aliases that ask the API server for the same objects and differ in index, trimming or field selector are stores of
  * one stream. Each watch has a `watcher` actor that lives as long as somebody holds it.
  */
+import { exhaustMap, Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
 import { watcherMachine } from "../../../machines/controller/watcher.ts";
 import type { Tally, WatcherEvent } from "../../../machines/controller/watcher.ts";
-import type { Clock } from "../../kube/index.ts";
-import type { KubeClient } from "../../kube/types.ts";
+import { type Clock, readObjects, sleep } from "../../kube/index.ts";
+import type { KubeClient, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
-import { ObjectStore, storeKey, streamKey } from "../../stores/index.ts";
+import { ObjectStore, OnDemandStore, storeKey, streamKey } from "../../stores/index.ts";
 import type { Shared } from "../../stores/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
@@ -26,6 +27,7 @@ export interface WatchRequest {
   readonly fieldSelector: string;
   readonly indexBy: readonly string[];
   readonly ignoreFields: readonly string[];
+  readonly onDemand?: boolean;
   readonly windowMs: number;
 }
 
@@ -82,6 +84,12 @@ export class WatchPool {
     return this.#open.has(id);
   }
 
+  /** Whether the watch has synced and is not failing. */
+  isCurrent(id: string): boolean {
+    const watch = this.#open.get(id);
+    return watch !== undefined && watch.isSynced() && watch.fault() === undefined;
+  }
+
   /** A watch for all requests that one stream and one debounce can answer, in the order of their first. */
   acquire(requests: readonly WatchRequest[]): readonly Acquired[] {
     const streams = Map.groupBy(requests, (request) => `${streamKey(request)} ${request.windowMs}`);
@@ -127,6 +135,15 @@ function isRefusal(error: Error): boolean {
   return [400, 403, 404, 422].includes((error as { status?: number }).status ?? 0);
 }
 
+const READ_RETRY_MS = 2_000;
+
+/** Lets the API server filter when all stores of a stream share a selector that has the same meaning there. */
+function serverSideSelector(requests: readonly WatchRequest[]): WatchOptions {
+  const [fieldSelector = "", ...others] = new Set(requests.map((request) => request.fieldSelector));
+  const isPlain = /^\w+(\.\w+)*==?[\w./-]+$/.test(fieldSelector);
+  return isPlain && others.length === 0 ? { fieldSelector, fieldSelectorOptional: true } : {};
+}
+
 /** `requests`: of one stream, by the keys of their stores; at least one. */
 function openWatch(
   id: string,
@@ -135,8 +152,22 @@ function openWatch(
   { kube, bus, registry, clock }: WatchPoolDeps,
 ): OpenWatch {
   const [first] = requests.values();
-  const { alias, apiVersion, resource, namespace, labelSelector, windowMs } = first!;
-  const byKey = new Map([...requests].map(([key, request]) => [key, new ObjectStore(request, apiVersion)]));
+  const { alias, apiVersion, resource, namespace, windowMs } = first!;
+  const target = { apiVersion, resource, ...(namespace !== undefined && { namespace }) };
+  // Published objects must not come back as input: a template that copies every Secret would never stop.
+  const labelSelector = [first!.labelSelector, `!${CFG_LABEL}`].filter((part) => part !== "").join(",");
+  const failedReads = new Subject<void>();
+  const createStore = (request: WatchRequest): ObjectStore => {
+    if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
+    const store: ObjectStore = new OnDemandStore(request, apiVersion, (stubs, signal) =>
+      readObjects(kube, { target, labelSelector, size: store.size }, stubs, signal).catch((error: unknown) => {
+        if (!signal.aborted) failedReads.next();
+        throw error;
+      }),
+    );
+    return store;
+  };
+  const byKey = new Map([...requests].map(([key, request]) => [key, createStore(request)]));
   const holders = new Map<string, number>();
   let stores = [...byKey.values()];
   let count = 0;
@@ -171,11 +202,7 @@ function openWatch(
       tell({ type: "STREAM.DIRTY" });
     };
     const subscription = kube
-      .listWatch(
-        { apiVersion, resource, ...(namespace !== undefined && { namespace }) },
-        // What is published must not come back as input: a template that takes every Secret would make one more of each, without end.
-        { labelSelector: labelSelector === "" ? `!${CFG_LABEL}` : `${labelSelector},!${CFG_LABEL}` },
-      )
+      .listWatch(target, { labelSelector, ...serverSideSelector([...requests.values()]) })
       .subscribe({
         next: (signal) => {
           if (signal.type === "FAULT") {
@@ -219,6 +246,9 @@ function openWatch(
           throw error;
         },
       });
+    // A failed on-demand read fails its render, and no watch event may follow to trigger another.
+    const retries = failedReads.pipe(exhaustMap(() => sleep(clock, READ_RETRY_MS)));
+    subscription.add(retries.subscribe({ next: () => changed(1), error: () => changed(1) }));
     return () => {
       subscription.unsubscribe();
     };

@@ -78,9 +78,11 @@ export function loadContext(paths: string, contextName: string | undefined): Sel
       hint: "set --kubeconfig or KUBECONFIG; in a pod the service account is used",
     });
   }
-  const name = contextName ?? files.map(({ content }) => content["current-context"]).find((each) => typeof each === "string");
+  const name =
+    contextName ?? files.map(({ content }) => content["current-context"]).find((each) => typeof each === "string");
   const context = findEntry(files, "context", name)?.value;
-  if (name !== undefined && context === undefined) throw new KubeConfigError(`the kubeconfig ${paths} has no context "${name}"`);
+  if (name !== undefined && context === undefined)
+    throw new KubeConfigError(`the kubeconfig ${paths} has no context "${name}"`);
   const cluster = findEntry(files, "cluster", context?.cluster);
   if (name === undefined || typeof cluster?.value.server !== "string") {
     throw new KubeConfigError(`the kubeconfig ${paths} has no current cluster`, {
@@ -98,11 +100,15 @@ export function loadContext(paths: string, contextName: string | undefined): Sel
   };
 }
 
-function findEntry<K extends keyof Entries>(files: readonly KubeconfigFile[], kind: K, name: string | undefined): { value: Entries[K]; directory: string } | undefined {
+function findEntry<K extends keyof Entries>(
+  files: readonly KubeconfigFile[],
+  kind: K,
+  name: string | undefined,
+): { value: Entries[K]; directory: string } | undefined {
   for (const { content, directory } of files) {
     const list = content[`${kind}s`];
     const entry = (Array.isArray(list) ? list : []).map(withoutEmpty).find((each) => each["name"] === name);
-    if (entry !== undefined) return { value: withoutEmpty(entry[kind]) as Entries[K], directory };
+    if (entry !== undefined) return { value: withoutEmpty(entry[kind]) as unknown as Entries[K], directory };
   }
   return undefined;
 }
@@ -119,6 +125,9 @@ function readKubeconfig(path: string): KubeconfigFile[] {
     return [{ directory: dirname(resolve(path)), content: withoutEmpty(content) }];
   } catch (cause) {
     if ((cause as { code?: unknown }).code === "ENOENT") return [];
-    throw new KubeConfigError(`cannot load the kubeconfig ${path}`, { cause, hint: "check the file with `kubectl config view`" });
+    throw new KubeConfigError(`cannot load the kubeconfig ${path}`, {
+      cause,
+      hint: "check the file with `kubectl config view`",
+    });
   }
 }

@@ -11,7 +11,11 @@ import { loadContext, type SelectedContext, type User } from "./kubeconfig-files
  * A credential plugin runs again when its credential has expired or was rejected.
  */
 export function kubeconfigConnection(paths: string, contextName?: string): KubeConnection {
-  const { name, namespace, cluster: { server, "proxy-url": proxyUrl } } = loadContext(paths, contextName);
+  const {
+    name,
+    namespace,
+    cluster: { server, "proxy-url": proxyUrl },
+  } = loadContext(paths, contextName);
   let plugin: ExecCredential | undefined;
   return {
     server: server.replace(/\/+$/, ""),
@@ -22,11 +26,18 @@ export function kubeconfigConnection(paths: string, contextName?: string): KubeC
       // By name: after `kubectl config use-context`, another cluster's credentials must not be sent to this server.
       const context = loadContext(paths, name);
       const { cluster, user, clusterDirectory, userDirectory } = context;
-      const ca = await readPem(cluster["certificate-authority-data"], cluster["certificate-authority"], clusterDirectory);
+      const ca = await readPem(
+        cluster["certificate-authority-data"],
+        cluster["certificate-authority"],
+        clusterDirectory,
+      );
       const authorization = await readAuthorization(context);
       if (user.exec === undefined || authorization !== undefined) plugin = undefined;
-      else if (rejected || plugin === undefined || hasExpired(plugin)) plugin = await runExecPlugin(user.exec, context, ca, signal);
-      const cert = (await readPem(user["client-certificate-data"], user["client-certificate"], userDirectory)) ?? plugin?.clientCertificateData;
+      else if (rejected || plugin === undefined || hasExpired(plugin))
+        plugin = await runExecPlugin(user.exec, context, ca, signal);
+      const cert =
+        (await readPem(user["client-certificate-data"], user["client-certificate"], userDirectory)) ??
+        plugin?.clientCertificateData;
       const key = (await readPem(user["client-key-data"], user["client-key"], userDirectory)) ?? plugin?.clientKeyData;
       return {
         ...(ca !== undefined && { ca }),
@@ -49,7 +60,11 @@ function hasExpired({ expirationTimestamp = "" }: ExecCredential): boolean {
   return Date.parse(expirationTimestamp) <= Date.now();
 }
 
-async function readPem(base64: string | undefined, path: string | undefined, directory: string): Promise<string | undefined> {
+async function readPem(
+  base64: string | undefined,
+  path: string | undefined,
+  directory: string,
+): Promise<string | undefined> {
   if (base64 !== undefined) return Buffer.from(base64, "base64").toString();
   return path === undefined ? undefined : readCredentialFile(resolve(directory, path));
 }
@@ -64,7 +79,8 @@ async function readAuthorization({ user, userDirectory }: SelectedContext): Prom
     }
   }
   if (user.token !== undefined) return `Bearer ${user.token}`;
-  if (user.username !== undefined) return `Basic ${Buffer.from(`${user.username}:${user.password ?? ""}`).toString("base64")}`;
+  if (user.username !== undefined)
+    return `Basic ${Buffer.from(`${user.username}:${user.password ?? ""}`).toString("base64")}`;
   return user["auth-provider"] && authorizeWithProvider(user["auth-provider"]);
 }
 
@@ -72,7 +88,10 @@ async function readAuthorization({ user, userDirectory }: SelectedContext): Prom
 async function authorizeWithProvider(authProvider: object): Promise<string | undefined> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();
-  config.loadFromClusterAndUser({ name: "unused", server: "https://unused.invalid", skipTLSVerify: false }, { name: "user", authProvider });
+  config.loadFromClusterAndUser(
+    { name: "unused", server: "https://unused.invalid", skipTLSVerify: false },
+    { name: "user", authProvider },
+  );
   const headers: Record<string, string> = {};
   await config.applyToHTTPSOptions({ headers } satisfies RequestOptions).catch((cause: unknown) => {
     throw new KubeConfigError("the kubeconfig's auth-provider failed", { cause, hint: "log in again" });
@@ -85,6 +104,7 @@ function impersonationHeaders(user: User): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = { "impersonate-user": user.as };
   if (user["as-uid"] !== undefined) headers["impersonate-uid"] = user["as-uid"];
   if (user["as-groups"] !== undefined) headers["impersonate-group"] = [...user["as-groups"]];
-  for (const [key, values] of Object.entries(user["as-user-extra"] ?? {})) headers[`impersonate-extra-${encodeURIComponent(key)}`] = [...values];
+  for (const [key, values] of Object.entries(user["as-user-extra"] ?? {}))
+    headers[`impersonate-extra-${encodeURIComponent(key)}`] = [...values];
   return headers;
 }

@@ -4,7 +4,10 @@ import { KubeConfigError } from "../../errors.ts";
 import type { KubeConnection } from "./connection.ts";
 
 /** Undefined = connect directly. The URL may hold a password: log only its `host`. */
-export function selectProxy({ server, proxyUrl }: Pick<KubeConnection, "server" | "proxyUrl">, env: NodeJS.ProcessEnv): URL | undefined {
+export function selectProxy(
+  { server, proxyUrl }: Pick<KubeConnection, "server" | "proxyUrl">,
+  env: NodeJS.ProcessEnv,
+): URL | undefined {
   if (proxyUrl !== undefined) return parseProxy(proxyUrl, "proxy-url in the kubeconfig");
   const read = (name: string): string => env[name] || env[name.toLowerCase()] || "";
   const url = new URL(server);
@@ -20,7 +23,8 @@ const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, "$1
 
 function parseProxy(text: string, source: string): URL {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`);
-  if (url === null) throw new KubeConfigError(`${source} is not a valid proxy address`, { hint: "use http://HOST:PORT" });
+  if (url === null)
+    throw new KubeConfigError(`${source} is not a valid proxy address`, { hint: "use http://HOST:PORT" });
   return url;
 }
 

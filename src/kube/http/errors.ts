@@ -25,7 +25,9 @@ function codeOf(status: number): KubeErrorCode {
 
 /** The server repeats rejected values in some messages; they may be secret, and always are noise. */
 function withoutValues(message: string): string {
-  const cleaned = message.replace(/((?:Invalid|Unsupported|Duplicate) value: )("(?:[^"\\]|\\.)*"|[^\s:,\]]+)/g, "$1…");
+  const cleaned = message
+    .replace(/((?:Invalid|Unsupported|Duplicate) value: )("(?:[^"\\]|\\.)*"|[^\s:,\]]+)/g, "$1…")
+    .replace(/, got &.*/g, "");
   return cleaned.length > LONGEST_MESSAGE ? `${cleaned.slice(0, LONGEST_MESSAGE)}…` : cleaned;
 }
 

@@ -19,10 +19,6 @@ const examples = readdirSync(FOLDER).sort();
 
 /** What each example asks for that this version refuses; all others are accepted whole. */
 const REFUSED: Readonly<Record<string, readonly string[]>> = {
-  "05-watched-candidates.yaml": [
-    "spec.watchedResources.tcproutes.apiVersions",
-    "spec.watchedResources.tcproutes.optional",
-  ],
   "11-bindings-template.yaml": ["spec.templateSnippets.routed.incremental.bindingsTemplate"],
   "12-resource-projection.yaml": [
     "spec.templateSnippets.selected-certificate.incremental.bindingsTemplate",

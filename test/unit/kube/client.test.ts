@@ -126,7 +126,7 @@ test("A refusal carries status, reason and a code, names verb and object, and re
     await withServer(
       (exchange) => exchange.json(status, body),
       async (client) => {
-        const error = await failure(client.get(TARGET, "a"));
+        const error = await failure(status === 429 ? client.delete(TARGET, "a") : client.get(TARGET, "a"));
         assert.is(error.code, code);
         assert.is(error.status, status);
         assert.is(error.reason, (body as { reason?: string }).reason ?? "");

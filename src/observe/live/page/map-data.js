@@ -11,6 +11,7 @@
 export const nodes = [
   { id: "api", label: "Kubernetes API", wide: [0, 1], tall: [0, 0], outside: "watched and written" },
   { id: "configLoader", label: "configLoader", wide: [1, 0], tall: [1, 0] },
+  { id: "apiMonitor", label: "apiMonitor", wide: [0, 0], tall: [0, 9] },
   { id: "watcher", label: "watchers", wide: [1, 1], tall: [0, 1] },
   { id: "discovery", label: "discovery", wide: [1, 2], tall: [1, 3] },
   { id: "leaderElection", label: "leaderElection", wide: [1, 3], tall: [1, 2] },

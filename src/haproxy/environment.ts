@@ -1,0 +1,28 @@
+/** The environment of `haproxy -c`. HAProxy expands variables while it parses, so the check needs the ones that the pods have. */
+
+const PREFIX = "HAPTIC_HAPROXY_ENV_";
+/** Shorter values are ports and counts; masking them would garble line numbers. */
+const MIN_MASKED_LENGTH = 6;
+
+function forwardedVariables(env: NodeJS.ProcessEnv): (readonly [string, string])[] {
+  return Object.entries(env).flatMap(([name, value = ""]) =>
+    name.startsWith(PREFIX) ? [[name.slice(PREFIX.length), value] as const] : [],
+  );
+}
+
+/** `HAPTIC_HAPROXY_ENV_NAME` becomes `NAME`. Other variables are inherited only outside a pod, where the user's shell sets them. */
+export function haproxyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return {
+    ...(env["KUBERNETES_SERVICE_HOST"] === undefined && env),
+    ...Object.fromEntries(forwardedVariables(env)),
+    PATH: env["PATH"] ?? "/usr/bin:/bin",
+  };
+}
+
+/** HAProxy quotes expanded arguments in its errors, which end up in logs and Events. A variable may hold a password. */
+export function maskVariables(output: string, env: NodeJS.ProcessEnv): string {
+  return forwardedVariables(env)
+    .filter(([, value]) => value.length >= MIN_MASKED_LENGTH)
+    .sort(([, a], [, b]) => b.length - a.length)
+    .reduce((text, [name, value]) => text.replaceAll(value, () => `\${${name}}`), output);
+}
