@@ -81,6 +81,8 @@ export interface CompilerOptions {
 
 export class Compiler extends Eta {
   readonly problems: TemplateProblem[] = [];
+  /** Keyed by location, because a snippet may be compiled in several contexts. */
+  readonly warnings = new Map<string, TemplateProblem>();
   /** Emitted units by number: `haptic-unit-N` is the file name that stacks show. */
   readonly maps: UnitMap[] = [];
   /** Places of pieces of output, by the numbers that emitted code has for them. */
@@ -292,6 +294,11 @@ export class Compiler extends Eta {
       requireImport: (name, from) => this.#requireImport(name, kind, from),
       ...(this.#options.provenance === true && { piece: (place: Place) => this.pieces.push(place) - 1 }),
       report: (place, message, hint) => this.#report(place, message, hint),
+      warn: (place, message, hint) =>
+        this.warnings.set(
+          `${place.source.name}:${place.offset}`,
+          makeProblem("HAPTIC_E_TEMPLATE_COMPILE", place, `warning: ${message}`, hint),
+        ),
     };
   }
 

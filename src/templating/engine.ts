@@ -1,6 +1,6 @@
 /** The template engine: sources in, a compiled set out. */
 import { TemplateError } from "../errors.ts";
-import { Declarations, type GlobalDeclaration, type HostTypeDeclaration } from "./check/declarations.ts";
+import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
 import { Compiler } from "./compiler.ts";
 import { natives } from "./functions/registry.ts";
@@ -16,6 +16,7 @@ import type {
   TemplateRun,
   TemplateSource,
 } from "./types.ts";
+import type { HostTypeDeclaration } from "./runtime/host-types.ts";
 
 export interface EngineOptions {
   readonly sources: readonly TemplateSource[];
@@ -81,6 +82,10 @@ class Engine implements CompiledSet {
 
   get problems(): readonly TemplateProblem[] {
     return this.#compiler.problems;
+  }
+
+  get warnings(): readonly TemplateProblem[] {
+    return [...this.#compiler.warnings.values()];
   }
 
   get pieces(): readonly Place[] {

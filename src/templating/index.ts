@@ -21,7 +21,7 @@ export { LimitFault, RestartNeeded, TemplateFault } from "./runtime/faults.ts";
 export { DEFAULT_DEPTH, DEFAULT_FUEL, DEFAULT_OUTPUT } from "./runtime/limits.ts";
 export { plainJson } from "./functions/values.ts";
 export { setAtPath } from "./functions/jsonpath.ts";
-export { durationOf } from "./functions/durations.ts";
+export { durationOf } from "./runtime/durations.ts";
 export { bytesOfText, textOfBytes } from "./runtime/bytes.ts";
 export { textOf } from "./runtime/text.ts";
 export { families } from "./functions/registry.ts";
@@ -29,7 +29,8 @@ export { functionsPage, type FunctionPageEntry, type FunctionPageFamily } from "
 export { valueMethods } from "./functions/objects.ts";
 export type { TemplateFunction } from "./functions/define.ts";
 export { readSchemas, type ObjectType, type Schemas } from "./schema/index.ts";
-export type { GlobalDeclaration, HostTypeDeclaration, MethodDeclaration } from "./check/declarations.ts";
+export type { GlobalDeclaration } from "./check/declarations.ts";
+export type { HostTypeDeclaration, MethodDeclaration } from "./runtime/host-types.ts";
 export type {
   CompiledSet,
   EntryKind,

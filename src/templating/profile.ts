@@ -2,7 +2,6 @@
  * Which template ran how often and how long. Handed to runs that are to be measured; others pay one comparison a rendered
  * snippet. Time in which a run is suspended does not count.
  */
-import type { Suspension } from "./types.ts";
 
 export interface ProfileRow {
   readonly template: string;
@@ -55,7 +54,7 @@ export class Profile {
   }
 
   /** Runs a whole run, in which `measure` stands around each template, and stops the clock while it is suspended. */
-  *run(steps: Generator<Suspension, void, unknown>): Generator<Suspension, void, unknown> {
+  *run<Suspension>(steps: Generator<Suspension, void, unknown>): Generator<Suspension, void, unknown> {
     let input: unknown;
     try {
       for (;;) {
@@ -72,7 +71,10 @@ export class Profile {
   }
 
   /** The steps of one template. */
-  *measure<T>(template: string, steps: Generator<Suspension, T, unknown>): Generator<Suspension, T, unknown> {
+  *measure<Suspension, T>(
+    template: string,
+    steps: Generator<Suspension, T, unknown>,
+  ): Generator<Suspension, T, unknown> {
     this.#lap();
     this.#trace?.(`${"  ".repeat(this.#open.length)}Rendering: ${template}`);
     this.#open.push({ template, self: 0, inner: 0 });

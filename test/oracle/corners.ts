@@ -311,10 +311,10 @@ function* programs(): Generator<string> {
 }
 
 /** A corner where engine and oracle differ; undefined = there is none. */
-export function brokenCorner(): string | undefined {
+export function brokenCorner(stride = 1): string | undefined {
   const data = frozen(inputs(new Random(11)));
   let n = 0;
-  for (const text of programs()) {
+  for (const text of [...programs()].filter((_, i) => i % stride === 0)) {
     const files = { ...SNIPPETS, main: text };
     const set = compileFiles(files);
     if (set.problems.length > 0) continue;
@@ -322,5 +322,5 @@ export function brokenCorner(): string | undefined {
     const found = difference(runEngine(set, data, n++ % 2 === 0), oracle);
     if (found !== undefined) return `${found}\n${text}`;
   }
-  return n < 2_500 ? `only ${n} corners compile` : undefined;
+  return n < 2_500 / stride ? `only ${n} corners compile` : undefined;
 }

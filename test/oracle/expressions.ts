@@ -12,6 +12,8 @@ import {
   unary,
   zero,
   type Typed,
+  coerced,
+  declared,
 } from "./operators.ts";
 import {
   ANY,
@@ -40,6 +42,7 @@ import {
   type Type,
   type Value,
 } from "./values.ts";
+import { isDeepStrictEqual } from "node:util";
 
 export interface Variable {
   /** The variable is the name of a type. */
@@ -189,7 +192,7 @@ export abstract class Expressions {
       case "assert": {
         const held = this.value(x.x, env, frame);
         const t = this.type(env, x.type!);
-        if (!this.holds(held.v, t)) throw new Stop("assertion", "interface conversion");
+        if (!this.holds(held.v, t, false)) throw new Stop("assertion", "interface conversion");
         return { v: t.k === "any" ? held.v : convert({ v: held.v, t: ANY }, t), t };
       }
       case "composite":
@@ -260,7 +263,8 @@ export abstract class Expressions {
     if (x.op === "or" || x.op === "||")
       return { v: truth(left.v) || truth(this.value(x.right, env, frame).v), t: BOOL };
     const right = this.value(x.right, env, frame);
-    if (["==", "!=", "<", "<=", ">", ">="].includes(x.op)) return comparison(x.op, left, right);
+    if (["==", "!=", "<", "<=", ">", ">="].includes(x.op))
+      return comparison(x.op, coerced(left, right.t), coerced(right, left.t));
     if (x.op === "contains") return { v: contains(left.v, right.v), t: BOOL };
     return arithmetic(x.op, left, right);
   }
@@ -385,7 +389,9 @@ export abstract class Expressions {
   }
 
   /** Whether an `any` holds a value of the type. */
-  holds(v: Value, t: Type): boolean {
+  holds(v: Value, t: Type, exact = true): boolean {
+    if (exact && t.k !== "any" && (v instanceof Slice || v instanceof Table) && v.type !== undefined)
+      return isDeepStrictEqual(v.type, t);
     if (v === null) return false;
     switch (t.k) {
       case "any":
@@ -446,11 +452,11 @@ export abstract class Expressions {
       }
       n = Math.max(n, 0);
       const all = Array.from({ length: n }, (_, i) => parts.get(BigInt(i)) ?? zero(t.e));
-      if (t.k === "slice") return { v: new Slice(all), t };
+      if (t.k === "slice") return declared(new Slice(all), t);
       return { v: new Composite(all.map((v, i) => [BigInt(i), v])), t: { k: "array", n, e: t.e } };
     }
     if (t.k === "slice")
-      return { v: new Slice(x.elements.map((e) => stored(convert(this.value(e.value, env, frame, t.e), t.e)))), t };
+      return declared(new Slice(x.elements.map((e) => stored(convert(this.value(e.value, env, frame, t.e), t.e)))), t);
     if (t.k !== "map") throw new Stop("unsupported", "composite literal");
     const pairs = x.elements.map(
       (e) =>
@@ -459,7 +465,7 @@ export abstract class Expressions {
           stored(convert(this.value(e.value, env, frame, t.e), t.e)),
         ] as const,
     );
-    return { v: Table.of(pairs), t };
+    return declared(Table.of(pairs), t);
   }
 
   private literal(
@@ -539,6 +545,7 @@ export abstract class Expressions {
         const builtin = this.builtin(fn.name, x, env, frame);
         if (builtin !== undefined) return builtin;
         const native = functionTable.get(fn.name);
+        if (x.piped && native?.results.length === 2) return this.several(x, 2, env, frame)[0]!;
         if (native !== undefined && !this.program.globals.has(fn.name))
           return this.native(fn.name, native, this.arguments(x, env, frame, native.params));
         const basic = Object.hasOwn(BASIC, fn.name) ? BASIC[fn.name] : undefined;
@@ -584,12 +591,14 @@ export abstract class Expressions {
     // Functions see whole floats as ints.
     const given = args.map((a, i) => {
       const to = native.params[Math.min(i, last)]!;
-      return to.k === "any" ? settle(a.v) : convert(a, to);
+      return to.k === "any" ? (name.startsWith("sprint") ? a.v : settle(a.v)) : convert(a, to);
     });
     const t = native.typed?.(args.map((a) => a.t)) ?? native.results[0]!;
     const result = native.run({ seen: this.seen }, ...given);
     bounded(typeof result === "string" || result instanceof Slice ? result.length : 0);
-    return { v: result, t };
+    return isDeepStrictEqual(native.results, [{ k: "slice", e: STRING }])
+      ? declared(result as Slice, t)
+      : { v: result, t };
   }
 
   /** A type where an argument stands. */
@@ -618,13 +627,11 @@ export abstract class Expressions {
         const t: Type = list.t.k === "slice" ? list.t : { k: "slice", e: ANY };
         const element = (t as { e: Type }).e;
         const more = this.arguments({ ...x, args: x.args.slice(1) }, env, frame, [element]);
-        return {
-          v: append(
-            list.v,
-            more.map((m) => stored(convert(m, element))),
-          ),
-          t,
-        };
+        const v = append(
+          list.v,
+          more.map((m) => stored(convert(m, element))),
+        );
+        return list.t.k === "slice" ? declared(v, t) : { v, t };
       }
       case "delete": {
         this.meet("function delete");
@@ -640,10 +647,10 @@ export abstract class Expressions {
         this.meet("function make");
         const of = x.args[0]!;
         const t = this.typeGiven(of, env);
-        if (t.k === "map") return { v: new Table(), t };
+        if (t.k === "map") return declared(new Table(), t);
         const length = x.args.length > 1 ? Number(convert(arg(1), INT)) : 0;
         if (length < 0) throw new Stop("range", "make: negative");
-        return { v: new Slice(Array.from({ length }, () => zero((t as { e: Type }).e))), t };
+        return declared(new Slice(Array.from({ length }, () => zero((t as { e: Type }).e))), t);
       }
       case "cap": {
         this.meet("function cap");

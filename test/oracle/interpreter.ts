@@ -25,6 +25,12 @@ type Signal =
   | { readonly k: "return"; readonly values: readonly Value[] }
   | undefined;
 
+function copyScopes(env: Env): Env {
+  const copy = new Env(env.parent && copyScopes(env.parent));
+  for (const [name, variable] of env.names) copy.names.set(name, { ...variable, v: stored(variable.v) });
+  return copy;
+}
+
 export class Interpreter extends Expressions {
   private readonly modules = new Map<string, ReadonlyMap<string, Variable>>();
 
@@ -359,7 +365,8 @@ export class Interpreter extends Expressions {
   }
 
   private range(n: Statement & { kind: "range" }, env: Env, frame: Frame): Signal {
-    const turns = this.turns(this.target(this.value(n.subject, env, frame)));
+    const subject = this.target(this.value(n.subject, env, frame));
+    const turns = this.turns(subject);
     if (turns.length === 0 && n.otherwise !== undefined) return this.list(n.otherwise, new Env(env), frame);
     for (const [key, value] of turns) {
       const scope = new Env(env);
@@ -369,7 +376,7 @@ export class Interpreter extends Expressions {
         else this.store(to, x, scope, frame);
       };
       bind(n.key, key);
-      bind(n.value, value);
+      bind(n.value, n.key === undefined && subject.v instanceof Table ? key : value);
       const end = this.after(this.list(n.body, new Env(scope), frame), n.label);
       if (end !== undefined) return end.leave;
     }
@@ -481,7 +488,7 @@ export class Interpreter extends Expressions {
   private renderedFiles(names: readonly string[], inherit: boolean, env: Env): string {
     const out: string[] = [];
     for (const name of names) {
-      if (inherit) this.list(this.program.files.get(name)!, new Env(env), { out, file: name, results: [] });
+      if (inherit) this.list(this.program.files.get(name)!, new Env(copyScopes(env)), { out, file: name, results: [] });
       else this.file(name, out);
     }
     return out.join("");

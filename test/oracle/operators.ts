@@ -77,15 +77,36 @@ export function fit(v: bigint, t: Type): bigint {
   return signed ? BigInt.asIntN(size, v) : BigInt.asUintN(size, v);
 }
 
+/** An `any` converted towards a scalar type, where that is possible. */
+export function coerced(x: Typed, to: Type): Typed {
+  const { v, t } = x;
+  if (t.k !== "any" || !(isString(to) || isNumeric(to) || isBool(to))) return x;
+  if (v === null) return { v: zero(to), t };
+  if (typeof v === "object") return x;
+  if (isString(to)) return { v: text(v), t };
+  if (typeof v !== "string") return isInt(to) ? { v: settle(v), t } : x;
+  if (isBool(to)) return ["true", "false"].includes(v) ? { v: v === "true", t } : x;
+  if (isInt(to)) return /^[-+]?[0-9]{1,18}$/.test(v) ? { v: BigInt(v), t } : x;
+  return /^[-+.0-9eE]+$/.test(v) && !Number.isNaN(Number(v)) ? { v: Number(v), t } : x;
+}
+
+/** Marks a new list or map with its declared type. */
+export function declared(v: Slice | Table, t: Type): Typed {
+  v.type = t;
+  return { v, t };
+}
+
 /** A value on its way into a place of type `to`: an `any` must hold it, nil gives the zero value. */
 export function convert(x: Typed, to: Type): Value {
+  if (to.k === "any" && x.v === null && (x.t.k === "slice" || x.t.k === "map"))
+    throw new Stop("unsupported", "typed nil");
   if (to.k === "any" || to.k === "error" || to.k === "host" || to.k === "void") return x.v;
   if (isFloat(to) && typeof x.v === "bigint") return Number(x.v);
   if (isInt(to) && x.t.k === "untyped" && typeof x.v === "number") return BigInt(x.v);
   if (isInt(to) && typeof x.v === "bigint") return fit(x.v, to);
   if (x.t.k !== "any") return x.v;
   if (x.v === null) return zero(to);
-  const held = x.v;
+  const held = coerced(x, to).v;
   const fits =
     (isString(to) && typeof held === "string") ||
     (isInt(to) && isNumber(held)) ||
@@ -128,6 +149,7 @@ export function conversion(to: Type, x: Typed): Typed {
       const valid = v >= 0n && v <= 0x10ffffn && !(v >= 0xd800n && v <= 0xdfffn);
       return { v: valid ? String.fromCodePoint(Number(v)) : "\uFFFD", t: to };
     }
+    if (typeof v === "number" || typeof v === "boolean") throw new Stop("type", "cannot convert to a string");
     return { v: convert({ v, t: x.t }, to), t: to };
   }
   return { v: convert(x, to), t: to };
@@ -202,7 +224,7 @@ export function arithmetic(op: string, left: Typed, right: Typed): Typed {
     return { v: fit(v, t), t };
   }
   // An `any` is involved: what are not two numbers is put together as text.
-  const [a, b] = [left.v, right.v];
+  const [a, b] = [coerced(left, right.t).v, coerced(right, left.t).v];
   if (isNumber(a) && isNumber(b)) {
     if (typeof a === "bigint" && typeof b === "bigint") return { v: wrap(integers(op, a, b)), t: ANY };
     return { v: floats(op, Number(a), Number(b)), t: ANY };

@@ -6,6 +6,7 @@
 /** A slice; one of watched data is frozen. */
 export class Slice {
   frozen = false;
+  type: Type | undefined;
   readonly store: Value[];
   readonly from: number;
   readonly length: number;
@@ -30,6 +31,7 @@ export const keyText = (key: Value): string => (typeof key === "object" ? "" : S
 export class Table {
   readonly entries = new Map<string, { readonly key: Value; value: Value }>();
   frozen = false;
+  type: Type | undefined;
 
   static of(pairs: readonly (readonly [Value, Value])[]): Table {
     const table = new Table();
@@ -272,7 +274,7 @@ export function verb(v: Value): string {
   if (v instanceof Table) return `map[${v.keys.map((key) => `${show(key)}:${verb(v.find(key)!.value)}`).join(" ")}]`;
   if (typeof v === "number" && Number.isFinite(v) && v !== 0) {
     const exponent = Number(v.toExponential().split("e")[1]);
-    if (exponent < -4 || exponent >= 21) return v.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
+    if (exponent < -4 || exponent >= 6) return v.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
   }
   if (v instanceof Func || v instanceof Host) throw new Stop("type", "cannot write this as text");
   return show(v);

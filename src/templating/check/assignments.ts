@@ -3,12 +3,20 @@ import { commas, literal, type Code } from "../emit/code.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import { Calls } from "./calls.ts";
 import type { Symbol_, Value } from "./scope.ts";
-import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type } from "./types.ts";
+import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
 
 export abstract class Assignments extends Calls {
   protected bind(symbol: Symbol_, code: Code): Code {
     if (symbol.name === "_") return [code, ";\n"];
     return [`let ${symbol.js} = `, code, () => (symbol.appended ? `, ${symbol.js}$o = false;\n` : ";\n")];
+  }
+
+  /** Declares a variable with an initial value. An optional field stays optional. */
+  protected bindValue(name: string, value: Value, at: number): Code {
+    return this.bind(
+      this.addName(name, value.type, at, { optional: value.nullable !== undefined }),
+      value.nullable ?? value.code,
+    );
   }
 
   protected declaration(n: Statement & { kind: "var" }): Code {
@@ -39,22 +47,23 @@ export abstract class Assignments extends Calls {
     const values = n.values.map((x) => this.expression(x, type));
     this.iota = undefined;
     if (n.constant) return this.constants(n, values, type);
-    const settled = values.map((value, i) =>
+    const settled = values.map((value, i): Value =>
       type === undefined
         ? this.settled(value, n.values[i]!.at)
         : { code: this.convert(value, type, n.values[i]!.at, "assignment"), type },
     );
-    for (const value of settled)
-      if (this.host.declarations.isBound(value.type))
-        this.fail(n.at, `cannot keep ${typeName(value.type)} in a variable`, "call its methods where they are needed");
+
     // All right sides are read before a name becomes visible.
-    if (n.names.length === 1)
-      return this.bind(this.addName(n.names[0]!.name, settled[0]!.type, n.names[0]!.at), settled[0]!.code);
+    if (n.names.length === 1) return this.bindValue(n.names[0]!.name, settled[0]!, n.names[0]!.at);
     const temporaries = settled.map(() => this.fresh("t"));
     return [
-      settled.map((value, i): Code => [`const ${temporaries[i]!} = `, value.code, ";\n"]),
-      n.names.map((name, i) => this.bind(this.addName(name.name, settled[i]!.type, name.at), temporaries[i]!)),
+      settled.map((value, i): Code => [`const ${temporaries[i]!} = `, value.nullable ?? value.code, ";\n"]),
+      n.names.map((name, i) => this.bindValue(name.name, this.temporary(temporaries[i]!, settled[i]!), name.at)),
     ];
+  }
+
+  private temporary(js: string, { type, nullable }: Value): Value {
+    return this.variable({ name: js, kind: "var", js, type, appended: false, optional: nullable !== undefined }, false);
   }
 
   protected constants(n: Statement & { kind: "var" }, values: readonly Value[], type: Type | undefined): Code {
@@ -79,6 +88,8 @@ export abstract class Assignments extends Calls {
     while (inner.kind === "paren") inner = inner.x;
     if (count === 2 && inner.kind === "index") {
       const object = this.borrowed(inner.x);
+      const entry = this.hostEntry(object, inner);
+      if (entry !== undefined) return { code: ["[$r = ", entry.code, ", $r !== null]"], results: [entry.type, BOOL] };
       if (object.type.kind === "map" || object.type.kind === "any") {
         const [keyType, element] = object.type.kind === "map" ? [object.type.key, object.type.element] : [ANY, ANY];
         const key = this.convert(this.expression(inner.index), keyType, inner.at, "map index");
@@ -99,12 +110,9 @@ export abstract class Assignments extends Calls {
       }
     }
     if (count === 2 && inner.kind === "assert" && inner.type !== undefined) {
-      const value = this.expression(inner.x);
-      if (value.type.kind !== "any" && value.type.kind !== "error")
-        this.fail(inner.at, `invalid type assertion: operand is not any but ${typeName(value.type)}`);
       const type = this.type(inner.type);
       return {
-        code: ["$.assertOk(", value.code, `, ${literal(typeKey(type))}, `, this.zero(type), ")"],
+        code: ["$.assertOk(", this.assertedOperand(inner, type), `, ${literal(typeKey(type))}, `, this.zero(type), ")"],
         results: [type, BOOL],
       };
     }
@@ -125,7 +133,7 @@ export abstract class Assignments extends Calls {
     const bindPart = (name: Expression & { kind: "name" }, value: Value): Code => {
       const existing = this.scope.names.get(name.name);
       if (existing !== undefined) return this.store(name, value, name.at);
-      return name.name === "_" ? "" : this.bind(this.addName(name.name, value.type, name.at), value.code);
+      return name.name === "_" ? "" : this.bindValue(name.name, value, name.at);
     };
     if (n.right.length === 1 && names.length > 1) {
       const { code, results } = this.multiple(n.right[0]!, names.length);
@@ -143,14 +151,12 @@ export abstract class Assignments extends Calls {
         `assignment mismatch: ${names.length} variable${names.length === 1 ? "" : "s"} but ${n.right.length} value${n.right.length === 1 ? "" : "s"}`,
       );
     const values = n.right.map((x) => this.settled(this.expression(x), x.at));
-    for (const value of values)
-      if (this.host.declarations.isBound(value.type))
-        this.fail(n.at, `cannot keep ${typeName(value.type)} in a variable`, "call its methods where they are needed");
+
     if (names.length === 1) return bindPart(names[0]!, values[0]!);
     const temporaries = values.map(() => this.fresh("t"));
     return [
-      values.map((value, i): Code => [`const ${temporaries[i]!} = `, value.code, ";\n"]),
-      names.map((name, i) => bindPart(name, { code: temporaries[i]!, type: values[i]!.type })),
+      values.map((value, i): Code => [`const ${temporaries[i]!} = `, value.nullable ?? value.code, ";\n"]),
+      names.map((name, i) => bindPart(name, this.temporary(temporaries[i]!, values[i]!))),
     ];
   }
 
@@ -283,7 +289,7 @@ export abstract class Assignments extends Calls {
       this.site(right.at),
       `$.append(${js}, [`,
       items,
-      `]); ${js}$o = $.owned(${js}); }\n`,
+      `]${this.appendTag(symbol.type)}); ${js}$o = $.owned(${js}); }\n`,
     ];
   }
 
@@ -306,7 +312,8 @@ export abstract class Assignments extends Calls {
             `cannot assign to ${left.name}`,
             `${left.name} is a ${symbol.kind === "const" ? "constant" : symbol.kind}`,
           );
-        const code = this.convert(value, symbol.type, at, "assignment");
+        const keepsNil = symbol.optional === true && (isNil(value.type) || sameType(value.type, symbol.type));
+        const code = keepsNil ? (value.nullable ?? value.code) : this.convert(value, symbol.type, at, "assignment");
         return [`${symbol.js} = `, code, ";", () => (symbol.appended ? ` ${symbol.js}$o = false;\n` : "\n")];
       }
       case "unary": {
@@ -362,7 +369,7 @@ export abstract class Assignments extends Calls {
           const code = this.convert(value, field, at, "assignment");
           return [this.site(at), "$.setField(", object.code, `, ${literal(left.name)}, `, code, ");\n"];
         }
-        if (type.kind !== "any" && !(type.kind === "map" && isString(type.key)))
+        if (type.kind !== "any" && !(type.kind === "map" && (isString(type.key) || type.key.kind === "any")))
           this.fail(left.at, `cannot assign to a member of ${typeName(type)}`);
         return [
           this.site(at),

@@ -3,7 +3,7 @@ import { literal, type Code } from "../emit/code.ts";
 import type { Case, Expression, Statement } from "../syntax/tree.ts";
 import { Output } from "./output.ts";
 import type { Value } from "./scope.ts";
-import { ANY, INT, isBool, isFloat, isNumber, isString, RUNE, typeKey, typeName, type Type } from "./types.ts";
+import { ANY, INT, isBool, isNumber, isString, RUNE, typeKey, typeName, type Type } from "./types.ts";
 import { CheckFault, type Steps } from "./unit.ts";
 
 export abstract class Branches extends Output {
@@ -12,6 +12,8 @@ export abstract class Branches extends Output {
 
   /** A condition whose own problem does not hide those of the block. */
   protected guarded(x: Expression): Code {
+    if (x.kind === "default")
+      this.host.warn(this.place(x.at), "default is not valid in a condition", "assign the value to a variable first");
     try {
       return this.condition(this.borrowed(x), x.at);
     } catch (fault) {
@@ -95,7 +97,7 @@ export abstract class Branches extends Output {
   }
 
   protected *rangeLoop(n: Statement & { kind: "range" }): Steps<Code> {
-    const subject = this.structOf(this.guardedValue(n.subject), n.subject.at);
+    const subject = this.structOf(this.listed(this.guardedValue(n.subject), n.subject.at), n.subject.at);
     const { type } = subject;
     if (
       isNumber(type) ||
@@ -123,7 +125,8 @@ export abstract class Branches extends Output {
     let key: Code = i;
     let value: Code = `${list}[${i}]`;
     const named = (x: Expression | undefined): boolean => x !== undefined && !(x.kind === "name" && x.name === "_");
-    if (type.kind === "map" || isString(type) || (type.kind === "any" && named(n.key))) {
+    const forIn = n.key === undefined;
+    if ((type.kind === "map" && !forIn) || isString(type) || (type.kind === "any" && named(n.key))) {
       // Both lists come from one helper: sorted keys of a map, byte offsets and runes of a string.
       [keyType, valueType] = type.kind === "map" ? [type.key, type.element] : isString(type) ? [INT, RUNE] : [ANY, ANY];
       source = [this.site(n.subject.at), "$.pairs(", subject.code, ")"];
@@ -131,10 +134,15 @@ export abstract class Branches extends Output {
       value = `${list}.values[${i}]`;
     } else {
       if (type.kind === "slice" || type.kind === "array") valueType = type.element;
+      else if (type.kind === "map") valueType = type.key;
       // The range of an array goes over a copy.
       const copied: Code = type.kind === "array" && named(n.value) ? ["$.copy(", subject.code, ")"] : subject.code;
       source = copied;
-      checked = [`if (!R_isArray(${list})) `, this.site(n.subject.at), `${list} = $.list(${list});\n`];
+      checked = [
+        `if (!R_isArray(${list})) `,
+        this.site(n.subject.at),
+        `${list} = $.${forIn ? "iterated" : "list"}(${list});\n`,
+      ];
     }
     const length = key === i ? `${list}.length` : `${list}.values.length`;
     // The variables of the loop are not those of its else.
@@ -244,7 +252,7 @@ export abstract class Branches extends Output {
         c.types?.length === 1 && !(c.types[0]!.kind === "named" && c.types[0]!.name === "nil")
           ? this.type(c.types[0]!)
           : ANY;
-      const value: Code = isFloat(only) ? `$.asFloat(${subject})` : subject;
+      const value: Code = `$.narrow(${subject}, ${literal(typeKey(only))})`;
       const bound = this.bind(this.addName(n.binding, only, n.at), value);
       return [bound, yield* this.list(c.body)];
     } finally {

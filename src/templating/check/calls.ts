@@ -1,10 +1,8 @@
 /** Checks calls: builtins, conversions, macros, natives, methods of host objects, function values. */
 import { commas, literal, type Code } from "../emit/code.ts";
-import { hostileNames } from "../runtime/guards.ts";
 import { byteLength } from "../runtime/text.ts";
 import { namedType } from "../syntax/expressions.ts";
 import type { Expression } from "../syntax/tree.ts";
-import { Rendering } from "./rendering.ts";
 import { CheckFault } from "./unit.ts";
 import type { InPlace } from "./in-place.ts";
 import { withTexts } from "./in-place.ts";
@@ -13,60 +11,34 @@ import {
   ANY,
   ANY_SLICE,
   basicType,
-  FLOAT,
   INT,
-  isFloat,
   isNil,
   isString,
   STRING,
   typeName,
   VOID,
   type FunctionType,
-  type ObjectField,
-  type ObjectType,
   type Type,
+  DURATION,
+  typeKey,
 } from "./types.ts";
+import type { Call } from "./arguments.ts";
+import { NativeCalls } from "./native-calls.ts";
 
-type Call = Expression & { kind: "call" };
-
-/** Evaluating it has no effect and cannot fail. */
-function evident(x: Expression): boolean {
-  if (x.kind === "paren") return evident(x.x);
-  if (x.kind === "composite")
-    return x.elements.every(({ key, value }) => (key === undefined || evident(key)) && evident(value));
-  return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
-}
-
-const IS_LIST = "R_isArray($r = ";
-/** Functions that give most arguments as they are, and how that is told. */
-const IN_PLACE: ReadonlyMap<string, string> = new Map([
-  ["dig", ""],
-  ["toSlice", IS_LIST],
-  ["tostring", "typeof ($r = "],
-  ["toint", "typeof ($r = "],
-]);
-/** What follows the argument in that test. */
-const TESTS: Readonly<Record<string, string>> = {
-  toSlice: ")",
-  tostring: ') === "string"',
-  // Of numbers, those of 32 bits: they are whole, and no negative zero is among them that would show.
-  toint: ') === "number" && ($r | 0) === $r',
-};
-
-/** A key that emitted code may read in place. */
-const plainKey = (key: string): boolean => !hostileNames.has(key) && !/^\d/.test(key);
-
-export abstract class Calls extends Rendering {
-  /** Static types of the arguments that `args` converted last. */
-  private argumentTypes: readonly Type[] = [];
-
+export abstract class Calls extends NativeCalls {
   /** The text that `{{ x }}` writes. */
   protected abstract shownText(x: Expression): Code;
 
   /** `wanted` = how many values the place takes; 0 = a statement. */
-  protected call(x: Call, wanted: number): Value {
+  protected call(x: Call, wanted: number, hint?: Type): Value {
     let { fn } = x;
     while (fn.kind === "paren" && fn.x.kind !== "func") fn = fn.x;
+    if (fn.kind === "type" && fn.type.kind === "pointer" && fn.type.element.kind === "named") {
+      // The parser cannot tell the call `(*p)(…)` from the conversion `(*T)(…)`.
+      const { name, at } = fn.type.element;
+      if (this.scope.lookup(name)?.kind === "var")
+        return this.valueCall({ ...x, fn: { kind: "unary", op: "*", x: { kind: "name", name, at }, at } }, wanted);
+    }
     if (fn.kind === "type") return this.convertCall(this.type(fn.type), x);
     if (fn.kind === "name") {
       const symbol = this.scope.lookup(fn.name);
@@ -81,7 +53,8 @@ export abstract class Calls extends Rendering {
           const args = this.args(fn.name, global, x, true);
           return this.hostCall(global, this.global(fn.name), args, x, wanted);
         }
-        if (global === undefined && this.host.natives.has(fn.name)) return this.nativeCall(fn.name, x, wanted);
+        if (global === undefined && this.host.natives.has(fn.name)) return this.nativeCall(fn.name, x, wanted, hint);
+        if (global === undefined && fn.name === "Duration") return this.convertCall(DURATION, x);
         const basic = global === undefined ? basicType(fn.name) : undefined;
         if (basic !== undefined) return this.convertCall(basic, x);
       }
@@ -96,6 +69,8 @@ export abstract class Calls extends Rendering {
         return this.valueCall(x, wanted);
       }
       const object = this.borrowed(fn.x);
+      if (object.type.kind === "error" && fn.name === "Error" && x.args.length === 0)
+        return { code: [this.site(x.at), "$.errorText(", object.code, ")"], type: STRING };
       if (object.type.kind === "host") return this.methodCall(object, object.type.name, fn, x, wanted);
     }
     return this.valueCall(x, wanted);
@@ -105,69 +80,6 @@ export abstract class Calls extends Rendering {
     if (x.args.length !== 1 || x.spread)
       this.fail(x.at, `conversion to ${typeName(to)} takes one value, got ${x.args.length}`);
     return this.conversion(to, this.expression(x.args[0]!, to), x.at);
-  }
-
-  private notUsed(name: string, at: number): never {
-    this.fail(at, `${name}(…) evaluated but not used`, "show it with {{ }} or assign it");
-  }
-
-  private arity(name: string, expected: string, got: number, few: boolean, at: number): never {
-    this.fail(at, `${few ? "not enough" : "too many"} arguments in call to ${name}: have ${got}, want ${expected}`);
-  }
-
-  /**
-   * Arguments converted to the parameters; the last of a variadic function is given as `...`. Natives and the host get
-   * plain numbers for floats, and structs for pointers to them.
-   */
-  protected args(name: string, type: FunctionType, x: Call, plain = false): Code[] {
-    const { params, variadic } = type;
-    const fixed = variadic ? params.length - 1 : params.length;
-    if (x.args.length < fixed)
-      this.arity(name, variadic ? `at least ${fixed}` : String(fixed), x.args.length, true, x.at);
-    if (!variadic && x.args.length > fixed) this.arity(name, String(fixed), x.args.length, false, x.at);
-    if (x.spread && (!variadic || x.args.length !== params.length))
-      this.fail(x.at, `cannot use ... in call to ${name}`);
-    const types: Type[] = [];
-    const codes = x.args.map((arg, i): Code => {
-      const to = i < fixed ? params[i]! : params.at(-1)!;
-      if (x.spread && i === x.args.length - 1) {
-        return [
-          "...(",
-          this.convert(this.borrowed(arg), { kind: "slice", element: to }, arg.at, `argument to ${name}`),
-          " ?? [])",
-        ];
-      }
-      const value = this.expression(arg, to);
-      types.push(value.type);
-      if (plain && to.kind === "any") {
-        if (isFloat(value.type))
-          return value.constant === undefined ? value.code : this.convert(value, FLOAT, arg.at, `argument to ${name}`);
-        if (value.type.kind === "any" || value.type.kind === "pointer") return ["R_plain($, ", value.code, ")"];
-      }
-      return this.convert(value, to, arg.at, `argument to ${name}`);
-    });
-    this.argumentTypes = types;
-    return codes;
-  }
-
-  /** What a call with these results gives where `wanted` values are taken. */
-  private outcome(
-    results: readonly Type[],
-    wanted: number,
-    single: () => Code,
-    pair: () => Code,
-    at: number,
-    name: string,
-  ): Value {
-    if (wanted > 1) {
-      if (results.length !== wanted)
-        this.fail(
-          at,
-          `assignment mismatch: ${wanted} variables but ${name} gives ${results.length} value${results.length === 1 ? "" : "s"}`,
-        );
-      return { code: pair(), type: results[0]!, results };
-    }
-    return { code: single(), type: results[0] ?? VOID };
   }
 
   private hostCall(type: FunctionType, target: string, args: Code[], x: Call, wanted: number): Value {
@@ -185,109 +97,6 @@ export abstract class Calls extends Rendering {
       x.at,
       name,
     );
-  }
-
-  /** dig into a resource with a schema: an optional field that holds its zero value counts as absent. */
-  private digTyped(object: Value, type: ObjectType, keys: readonly string[]): Value {
-    let { code } = object;
-    let at: Type = type;
-    let optional = false;
-    for (const key of keys) {
-      const field: ObjectField | undefined = at.kind === "object" ? at.field(key) : undefined;
-      const name = field?.json ?? key;
-      code = plainKey(name) ? [code, `?.[${literal(name)}]`] : ["R_dug($, ", code, `, ${literal(name)})`];
-      optional = field?.optional ?? false;
-      at = field?.type ?? (at.kind === "map" ? at.element : ANY);
-    }
-    const zeroable = optional && (at.kind === "basic" || at.kind === "object");
-    return { code: zeroable ? ["$.nonZero(", code, ")"] : ["(", code, " ?? null)"], type: ANY };
-  }
-
-  /** dig in place, key by key; only keys that are computed, or hostile, need a helper. */
-  private dug(x: Call, args: readonly Code[]): Code {
-    const [, first] = x.args;
-    let code: Code = first?.kind === "string" && plainKey(first.text) ? args[0]! : ["$.plain(", args[0]!, ")"];
-    x.args.slice(1).forEach((arg, i) => {
-      code =
-        arg.kind === "string" && plainKey(arg.text)
-          ? [code, `?.[${literal(arg.text)}]`]
-          : [this.site(x.at), "R_dug($, ", code, ", ", args[i + 1]!, ")"];
-    });
-    return ["(", code, " ?? null)"];
-  }
-
-  private nativeCall(name: string, x: Call, wanted: number): Value {
-    const { fn, type } = this.host.natives.get(name)!;
-    if (name === "dig" && !x.spread && x.args.length > 1) {
-      const keys = x.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
-      if (keys.every((key) => key !== undefined)) {
-        const object = this.borrowed(x.args[0]!);
-        if (object.type.kind === "host")
-          this.fail(x.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
-        if (object.type.kind === "object") return this.digTyped(object, object.type, keys);
-        if (object.type.kind !== "pointer" && keys.every(plainKey))
-          return {
-            code: ["(", object.code, keys.map((key) => `?.[${literal(key)}]`).join(""), " ?? null)"],
-            type: ANY,
-          };
-      }
-    }
-    if (fn.clock === true && this.kind === "component")
-      this.fail(
-        x.at,
-        `${name} is not available in an incremental snippet`,
-        "its output is kept, so it must not depend on the clock or on chance",
-      );
-    // `??` would not evaluate its right side: in place only where that shows nowhere.
-    const passes =
-      (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && evident(x.args[1]!);
-    const [only] = x.args;
-    const args =
-      name === "on_own_lines" && x.args.length === 1 && only!.kind === "render"
-        ? this.renderedParts(only)
-        : this.args(name, type, x, !passes && (x.spread || !IN_PLACE.has(name)));
-    const types = this.argumentTypes;
-    if (passes) return { code: ["(", args[0]!, " ?? ", args[1]!, ")"], type: ANY };
-    if (wanted === 0 && fn.effect !== true) this.notUsed(name, x.at);
-    const withError = type.results.length === 2 && type.results[1]!.kind === "error";
-    const inner = args.length === 0 ? [] : [", ", commas(args)];
-    if (name === "dig" && !x.spread)
-      return this.outcome(
-        type.results,
-        wanted,
-        () => this.dug(x, args),
-        () => "",
-        x.at,
-        name,
-      );
-    this.natives.add(name);
-    const known = IN_PLACE.get(name);
-    if (known !== undefined && !x.spread) {
-      // What most values are is told in place: V8 does not inline every call of a large function.
-      const site = this.site(x.at);
-      return this.outcome(
-        type.results,
-        wanted,
-        () => ["(", known, args[0]!, TESTS[name]!, " ? $r : ", site, `F_${name}($, $.plain($r)))`],
-        () => "",
-        x.at,
-        name,
-      );
-    }
-    const plain: Code = [this.site(x.at), `F_${name}($`, inner, ")"];
-    const pair: Code = withError
-      ? [this.site(x.at), `$.attempt(F_${name}, [$`, inner, "], ", this.zero(type.results[0]!), ")"]
-      : plain;
-    const value = this.outcome(
-      type.results,
-      wanted,
-      () => (type.results.length > 1 && !withError ? [plain, "[0]"] : plain),
-      () => pair,
-      x.at,
-      name,
-    );
-    if (fn.resultType !== undefined && !x.spread && wanted <= 1) return { ...value, type: fn.resultType(types) };
-    return value;
   }
 
   private methodCall(
@@ -341,7 +150,10 @@ export abstract class Calls extends Rendering {
     const variadic = macro.params.at(-1)?.variadic ?? false;
     const type: FunctionType = { kind: "func", params: macro.params.map((p) => p.type), variadic, results: [STRING] };
     const args = this.args(name, type, x);
-    const placed = x.spread || macro.inPlace === undefined ? undefined : this.placed(macro, macro.inPlace, x);
+    const placed =
+      x.args.length !== macro.params.length || x.spread || macro.inPlace === undefined
+        ? undefined
+        : this.placed(macro, macro.inPlace, x);
     if (placed !== undefined) return { code: placed, type: STRING };
     return {
       code: { node: "call", fn: macro.node, target: [this.site(x.at), macro.target], args: commas(args) },
@@ -426,7 +238,7 @@ export abstract class Calls extends Rendering {
       case "cap": {
         count(1, 1);
         used();
-        const value = this.borrowed(x.args[0]!);
+        const value = this.listed(this.borrowed(x.args[0]!), x.at);
         const { type } = value;
         if (name === "cap") {
           if (type.kind === "array") return this.constantValue(BigInt(type.length), INT);
@@ -447,7 +259,10 @@ export abstract class Calls extends Rendering {
         const list = x.args[0]!.kind === "name" ? this.borrowed(x.args[0]) : this.expression(x.args[0]!);
         const { type: target } = this.appendTypes(list.type, x.args[0]!.at);
         const items = this.appended(x, target);
-        return { code: [this.site(x.at), "$.append(", list.code, ", [", commas(items), "])"], type: target };
+        return {
+          code: [this.site(x.at), "$.append(", list.code, ", [", commas(items), `]${this.appendTag(list.type)})`],
+          type: target,
+        };
       }
       case "delete": {
         count(2, 2);
@@ -467,11 +282,11 @@ export abstract class Calls extends Rendering {
         used();
         const type = this.typeArgument(x.args[0]!, "make needs a slice or map type");
         const sizes = x.args.slice(1).map((arg) => this.convert(this.expression(arg), INT, arg.at, "make"));
-        if (type.kind === "map") return { code: isString(type.key) ? "({})" : "$.map([])", type };
+        if (type.kind === "map") return this.tagged(isString(type.key) ? "{}" : "$.map([])", type);
         if (type.kind !== "slice") this.fail(x.args[0]!.at, `cannot make type ${typeName(type)}`);
         if (sizes.length === 0) this.fail(x.at, "make of a slice needs its length", `[]${typeName(type.element)}{}`);
         const code: Code = [this.site(x.at), "$.make(() => (", this.zero(type.element), "), ", commas(sizes), ")"];
-        return { code, type };
+        return this.tagged(code, type);
       }
       case "new": {
         count(1, 1);
@@ -515,6 +330,11 @@ export abstract class Calls extends Rendering {
     const node = x.kind === "type" ? x.type : namedType(x);
     if (node === undefined) this.fail(x.at, problem);
     return this.type(node);
+  }
+
+  /** The argument of `$.append` that records the result's type, where it is known. */
+  protected appendTag(list: Type): string {
+    return list.kind === "slice" ? `, ${literal(typeKey(list))}` : "";
   }
 
   /** The type an append gives: a slice keeps its own; anything else becomes []any. */

@@ -31,9 +31,10 @@ export abstract class Composites extends Operators {
 
   /** `*p`. Objects of resources, and maps and slices, are references already: `*x` is x. */
   protected dereference(p: Value, at: number): Value {
+    if (p.nullable !== undefined) return { code: [this.site(at), "$.present(", p.nullable, ")"], type: p.type };
     if (p.type.kind === "pointer") return { code: [this.site(at), "$.deref(", p.code, ")"], type: p.type.element };
     if (p.type.kind === "any") return { code: ["$.target(", p.code, ")"], type: ANY };
-    if (p.type.kind === "map" || p.type.kind === "slice") return p;
+    if (p.type.kind === "map" || p.type.kind === "slice" || p.type.kind === "object") return p;
     this.fail(at, `invalid operation: cannot indirect a value of type ${typeName(p.type)}`);
   }
 
@@ -45,7 +46,7 @@ export abstract class Composites extends Operators {
       element.kind === "any" || element.kind === "host"
         ? { code, type: element }
         : { code, type: { kind: "pointer", element } };
-    const get = (value: Value): Code => ["() => ", value.code];
+
     if (inner.kind === "composite") {
       const wanted = hint?.kind === "pointer" ? hint.element : hint;
       const value = this.expression(inner, wanted);
@@ -53,12 +54,17 @@ export abstract class Composites extends Operators {
       if (!isValueType(value.type)) return value;
       return pointer(["$.cell(", value.code, ")"], value.type);
     }
-    if (inner.kind === "name") {
-      const symbol = this.scope.lookup(inner.name);
+    const module =
+      inner.kind === "selector" && inner.x.kind === "name" ? this.scope.lookup(inner.x.name)?.exports : undefined;
+    if (inner.kind === "name" || (inner.kind === "selector" && module !== undefined)) {
+      const symbol = module === undefined ? this.scope.lookup(inner.name) : module.get(inner.name);
+      if (symbol?.kind === "macro" || symbol?.lazy !== undefined) {
+        const value = this.expression(inner);
+        return pointer(["$.cell(", value.code, ")"], value.type);
+      }
       if (symbol?.kind !== "var") this.fail(x.at, `invalid operation: cannot take address of ${inner.name}`);
       if (symbol.type.kind === "map" || symbol.type.kind === "any") return this.variable(symbol, true);
-      const set = this.store(inner, { code: "$v", type: symbol.type }, x.at);
-      return pointer(["$.pointer(", get(this.variable(symbol, false)), ", ($v) => { ", set, " })"], symbol.type);
+      return this.variablePointer(inner, symbol);
     }
     if (inner.kind === "index" || inner.kind === "selector") {
       const object = this.borrowed(inner.x);
@@ -72,6 +78,14 @@ export abstract class Composites extends Operators {
       if (type.kind === "any") return this.expression(inner);
     }
     this.fail(x.at, "invalid operation: cannot take address of this expression");
+  }
+
+  protected variablePointer(x: Expression, symbol: Symbol_): Value {
+    const set = this.store(x, { code: "$v", type: symbol.type }, x.at);
+    return {
+      code: ["$.pointer(() => ", this.variable(symbol, false).code, ", ($v) => { ", set, " })"],
+      type: { kind: "pointer", element: symbol.type },
+    };
   }
 
   /** What a selector or index looks into: the struct or array itself where a pointer to it is given. */
@@ -109,7 +123,7 @@ export abstract class Composites extends Operators {
       const value = this.composite(x, type.element);
       return { code: ["$.cell(", value.code, ")"], type };
     }
-    if (type?.kind === "slice") return { code: ["[", commas(this.items(x, type.element, Infinity)), "]"], type };
+    if (type?.kind === "slice") return this.tagged(["[", commas(this.items(x, type.element, Infinity)), "]"], type);
     if (type?.kind === "array") {
       const { length, element } = type;
       const items = this.items(x, element, length);
@@ -134,9 +148,9 @@ export abstract class Composites extends Operators {
       });
       // A computed key makes even "__proto__" an own property.
       if (isString(keyType))
-        return { code: ["({", commas(pairs.map(([key, value]): Code => [property(key), value])), "})"], type };
+        return this.tagged(["{", commas(pairs.map(([key, value]): Code => [property(key), value])), "}"], type);
       const entries = commas(pairs.map(([key, value]): Code => ["[", key, ", ", value, "]"]));
-      return { code: [this.site(x.at), "$.map([", entries, "])"], type };
+      return this.tagged([this.site(x.at), "$.map([", entries, "])"], type);
     }
     this.fail(
       x.at,

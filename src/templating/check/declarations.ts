@@ -1,28 +1,7 @@
 /** What a template may see besides its own names: declared globals, host types and functions. */
 import { valueTypes } from "../functions/objects.ts";
 import { ANY, parseType, typeName, type FunctionType, type ObjectType, type Type } from "./types.ts";
-
-/** A method of a host object. */
-export interface MethodDeclaration {
-  /** `func(keys ...any) []any`. With `(T, error)` the implementation returns T or throws a TemplateFault. */
-  readonly signature: string;
-  /** It may answer with `pendingRead(request)`: the run then asks its driver and goes on with the answer. */
-  readonly reads?: boolean;
-  /** Its implementation is a generator function of Suspensions (for instance one that calls a template's function). */
-  readonly suspends?: boolean;
-}
-
-export interface HostTypeDeclaration {
-  readonly methods?: Readonly<Record<string, string | MethodDeclaration>>;
-  /** Members that are values, with their types: `{ ingresses: "Store" }`. */
-  readonly members?: Readonly<Record<string, string>>;
-  /** Type of `object[name]` when the name is computed. Without it, the object cannot be indexed. */
-  readonly element?: string;
-  /** Shown when an unknown member is asked for. */
-  readonly unknownHint?: string;
-  /** Its objects are values: they may be kept in variables, and their String method shows them. */
-  readonly value?: boolean;
-}
+import type { HostTypeDeclaration, MethodDeclaration } from "../runtime/host-types.ts";
 
 export interface GlobalDeclaration {
   /** A type, a host type's name, or a signature: `map[string]any`, `Stores`, `func(resource any, reason string) string`. */
@@ -38,6 +17,7 @@ export interface Method {
 }
 
 export interface HostType {
+  readonly element: Type | undefined;
   readonly methods: ReadonlyMap<string, Method>;
   readonly members: ReadonlyMap<string, Type>;
   readonly unknownHint: string | undefined;
@@ -86,6 +66,7 @@ export class Declarations {
         methods,
         members,
         unknownHint: declaration.unknownHint,
+        element: declaration.element === undefined ? undefined : parseType(declaration.element, known),
         value: declaration.value ?? false,
       });
     }
@@ -106,7 +87,7 @@ export class Declarations {
     return nested === "T" ? type : type.nested(nested);
   };
 
-  /** Whether a value of this type may not be kept: an object of the host that is no value. */
+  /** Whether this is a host object that cannot be shown or stored in an `any`. */
   readonly isBound = (type: Type): boolean => type.kind === "host" && this.hostTypes.get(type.name)?.value !== true;
 
   readonly isHostType = (name: string): boolean => this.hostTypes.has(name);

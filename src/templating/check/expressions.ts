@@ -5,7 +5,7 @@ import { nearestName } from "../syntax/problems.ts";
 import type { Expression, Named, RenderExpression, Statement } from "../syntax/tree.ts";
 import { Composites } from "./composites.ts";
 import { parseFloat_, parseInteger } from "./constants.ts";
-import { constantCode } from "./operators.ts";
+import { constantCode, coerced } from "./operators.ts";
 import type { MacroInfo, Symbol_, Value } from "./scope.ts";
 import { terminates } from "./terminating.ts";
 import {
@@ -21,6 +21,7 @@ import {
   type FunctionType,
   type ObjectType,
   type Type,
+  assignable,
 } from "./types.ts";
 
 /** Whether `x["name"]` may be read in place: no built-in prototype knows the name, and no array or string index is like it. */
@@ -49,7 +50,7 @@ function listOf(alias: string, at: number): Expression & { kind: "call" } {
 export abstract class Expressions extends Composites {
   /** Row of the constant group being declared. */
   protected iota: number | undefined;
-  protected abstract call(x: Expression & { kind: "call" }, wanted: number): Value;
+  protected abstract call(x: Expression & { kind: "call" }, wanted: number, hint?: Type): Value;
   protected abstract functionLiteral(
     params: readonly { name: string; type: Type; at: number }[],
     type: FunctionType,
@@ -84,7 +85,7 @@ export abstract class Expressions extends Composites {
       case "binary":
         return this.binary(x);
       case "call":
-        return this.call(x, 1);
+        return this.call(x, 1, hint);
       case "selector":
         return this.selector(x);
       case "index":
@@ -93,11 +94,13 @@ export abstract class Expressions extends Composites {
         return this.sliced(x);
       case "assert": {
         if (x.type === undefined) this.fail(x.at, "syntax error: use of .(type) outside type switch");
-        const value = this.expression(x.x);
-        if (value.type.kind !== "any" && value.type.kind !== "error")
-          this.fail(x.at, `invalid type assertion: operand is not any but ${typeName(value.type)}`);
         const type = this.type(x.type);
-        const code: Code = [this.site(x.at), "$.assert(", value.code, `, ${literal(typeKey(type))})`];
+        const code: Code = [
+          this.site(x.at),
+          "$.assert(",
+          this.assertedOperand(x, type),
+          `, ${literal(typeKey(type))})`,
+        ];
         return { code: isFloat(type) ? ["$.asFloat(", code, ")"] : code, type };
       }
       case "composite":
@@ -134,6 +137,16 @@ export abstract class Expressions extends Composites {
     }
   }
 
+  /** A redundant assertion is allowed, so that one template works with and without schemas. */
+  protected assertedOperand(x: Expression & { kind: "assert" }, to: Type): Code {
+    const value = this.expression(x.x);
+    if (value.type.kind !== "error" && assignable(value.type, to) === "no")
+      this.fail(x.at, `invalid type assertion: operand is not any but ${typeName(value.type)}`);
+    return value.nullable === undefined || isFloat(to)
+      ? this.convert(value, ANY, x.at, "type assertion")
+      : value.nullable;
+  }
+
   /** A name read as a value. `aliases`: the value may be kept somewhere, so that the variable no longer owns its slice. */
   protected name(name: string, at: number, aliases: boolean): Value {
     const symbol = this.scope.lookup(name);
@@ -167,6 +180,9 @@ export abstract class Expressions extends Composites {
 
   /** A variable's value; where it may be kept, the variable no longer owns its slice. */
   protected variable(symbol: Symbol_, aliases: boolean): Value {
+    if (symbol.lazy !== undefined) return { code: [`(${symbol.js} ??= `, symbol.lazy, ")"], type: symbol.type };
+    if (symbol.optional === true)
+      return { code: [`(${symbol.js} ?? `, this.zero(symbol.type), ")"], type: symbol.type, nullable: symbol.js };
     if (!aliases) return { code: symbol.js, type: symbol.type };
     return {
       code: () => (symbol.appended ? `(${symbol.js}$o = false, ${symbol.js})` : symbol.js),
@@ -202,8 +218,10 @@ export abstract class Expressions extends Composites {
       case "<":
       case "<=":
       case ">":
-      case ">=":
-        return this.comparison(x.op, this.borrowed(x.left), this.borrowed(x.right), x.at);
+      case ">=": {
+        const [left, right] = [this.borrowed(x.left), this.borrowed(x.right)];
+        return this.comparison(x.op, coerced(left, right.type), coerced(right, left.type), x.at);
+      }
       case "contains":
         return this.containment(this.borrowed(x.left), this.borrowed(x.right), x.at);
       default: {
@@ -231,6 +249,8 @@ export abstract class Expressions extends Composites {
     const { type } = object;
     if (type.kind === "object") return this.objectField(object, type, x.name, x.at);
     if (type.kind === "struct") return this.member(object, x.name, this.field(type, x.name, x.at), x.at, true);
+    if (object.json === true && type.kind === "map" && type.element.kind === "basic")
+      return this.optional(this.member(object, x.name, ANY, x.at, true).code, type.element, x.at);
     if (type.kind === "map" && (isString(type.key) || type.key.kind === "any"))
       return this.member(object, x.name, type.element, x.at, isString(type.key));
     if (type.kind === "any") return this.member(object, x.name, ANY, x.at, true);
@@ -266,12 +286,37 @@ export abstract class Expressions extends Composites {
     if (field !== undefined) {
       // A schema is a promise about data from elsewhere: values are checked where they come in.
       const { code } = this.member(object, field.json, ANY, at, true);
-      return { code: this.checked(code, field.type, at), type: field.type };
+      const json = name === field.json;
+      // Optional numbers and bools are pointers in HAPTIC's Go types; optional strings are not.
+      if (field.type.kind === "basic" && (json || (field.optional && !isString(field.type))))
+        return this.optional(code, field.type, at);
+      return { code: this.checked(code, field.type, at), type: field.type, json };
     }
     if (type.open) return this.member(object, name, ANY, at, true);
     const near = nearestName(name, type.names());
     const hint = near === undefined ? `it has ${type.names().join(", ")}` : `did you mean "${near}"?`;
     this.fail(at, `${typeName(type)} has no field ${name}`, hint);
+  }
+
+  /** A scalar that may be absent. It reads as the zero value, and can also be compared with nil and dereferenced. */
+  private optional(code: Code, type: Type, at: number): Value {
+    return {
+      code: this.checked(code, type, at),
+      type,
+      nullable: ["(($r = ", code, ") === null ? null : ", this.checked("$r", type, at), ")"],
+    };
+  }
+
+  /** `object[name]` for a host object that is a map of stores; nil if there is no such member. */
+  protected hostEntry({ code, type }: Value, x: Expression & { kind: "index" }): Value | undefined {
+    const host = type.kind === "host" ? this.host.declarations.hostTypes.get(type.name) : undefined;
+    if (host?.element === undefined) return undefined;
+    const key = this.convert(this.expression(x.index), STRING, x.at, "map index");
+    const known = x.index.kind === "string" ? host.members.get(x.index.text) : undefined;
+    return {
+      code: [this.site(x.at), "$.member(", code, `, ${literal(typeName(type))}, `, key, ")"],
+      type: known ?? host.element,
+    };
   }
 
   /** `m.name`: a missing link gives nil, or the zero value of a typed map. */
@@ -300,10 +345,14 @@ export abstract class Expressions extends Composites {
   }
 
   private index(x: Expression & { kind: "index" }): Value {
-    const object = this.structOf(this.borrowed(x.x), x.at);
+    const object = this.structOf(this.listed(this.borrowed(x.x), x.at), x.at);
     const { type } = object;
+    const entry = this.hostEntry(object, x);
+    if (entry !== undefined) return entry;
     if (type.kind === "map") {
       const key = this.convert(this.expression(x.index), type.key, x.at, "map index");
+      if (object.json === true && type.element.kind === "basic")
+        return this.optional(["R_dug($, ", object.code, ", ", key, ")"], type.element, x.at);
       if (isValueType(type.element)) {
         const code: Code = [
           this.site(x.at),
@@ -349,7 +398,7 @@ export abstract class Expressions extends Composites {
 
   private sliced(x: Expression & { kind: "slice" }): Value {
     // The variable gives up its slice: a later append to it must not be seen through this part.
-    const object = this.structOf(this.expression(x.x), x.at);
+    const object = this.structOf(this.listed(this.expression(x.x), x.at), x.at);
     const bound = (part: Expression | undefined): Code => {
       if (part === undefined) return "null";
       const value = this.expression(part);

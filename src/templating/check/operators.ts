@@ -20,6 +20,9 @@ import {
   typeName,
   zeroOf,
   type Type,
+  DURATION,
+  INT,
+  isDuration,
 } from "./types.ts";
 import { UnitContext } from "./unit.ts";
 
@@ -64,10 +67,30 @@ export abstract class Operators extends UnitContext {
     return { code: constantCode(value), type, constant: value };
   }
 
+  /** A store that is used as a list stands for its `List()`. Other values are returned unchanged. */
+  protected listed(value: Value, at: number): Value {
+    if (value.type.kind !== "host") return value;
+    const type = this.host.declarations.hostTypes.get(value.type.name)?.methods.get("List")?.type.results[0];
+    if (type === undefined) return value;
+    return { code: [this.site(at), "$.method(", value.code, `, ${literal(value.type.name)}, "List", [])`], type };
+  }
+
+  /** Records the type of a newly created list or map. */
+  protected tagged(code: Code, type: Type): Value {
+    return { code: ["$.typed(", code, `, ${literal(typeKey(type))})`], type };
+  }
+
   /** Converts a value for a place that wants `to`. `what` completes "cannot use … as type … in …". */
-  protected convert(value: Value, to: Type, at: number, what: string): Code {
-    const { type } = value;
+  protected convert(given: Value, to: Type, at: number, what: string): Code {
+    const value = to.kind === "any" || to.kind === "slice" ? this.listed(given, at) : given;
+    const { type, nullable } = value;
     if (type.kind === "void") this.fail(at, "used as value, but it gives none");
+    if (to.kind === "any" && (type.kind === "slice" || type.kind === "map"))
+      return ["(", value.code, ` ?? $.typedNil(${literal(typeKey(type))}))`];
+    if (to.kind === "any" && type.kind === "host" && !this.host.declarations.isBound(type)) return value.code;
+    if (isDuration(to) && isNumber(type)) return ["$.duration(", this.convert(value, INT, at, what), ")"];
+    if (to.kind === "pointer" && nullable !== undefined && assignable(type, to.element) === "yes")
+      return ["(($r = ", nullable, ") === null ? null : $.cell($r))"];
     const how = assignable(type, to);
     if (how === "no") {
       const shown =
@@ -96,7 +119,7 @@ export abstract class Operators extends UnitContext {
       }
       if (typeof constant === "bigint" && to.kind === "any") this.fitConstant(constant, defaultType(type), at);
     }
-    if (how === "check") return this.checked(value.code, to, at);
+    if (how === "check") return this.checked(coerced(value, to).code, to, at);
     // In an any, a whole float64 would look like an int.
     if (to.kind === "any" && isFloat(type)) return ["$.float(", value.code, ")"];
     return isValueType(type) ? ["$.copy(", value.code, ")"] : value.code;
@@ -157,6 +180,7 @@ export abstract class Operators extends UnitContext {
     if (isBool(value.type)) return value.code;
     if (isNil(value.type)) this.fail(at, "use of untyped nil as a condition");
     if (value.type.kind === "void") this.fail(at, "used as value, but it gives none");
+    if (isDuration(value.type)) return this.condition(asNanoseconds(value), at);
     if (value.type.kind === "host") return ["(", value.code, " !== null)"];
     if (value.type.kind === "object") return ["($.nonZero(", value.code, ") !== null)"];
     if (isString(value.type)) return ["(", value.code, ' !== "")'];
@@ -195,6 +219,7 @@ export abstract class Operators extends UnitContext {
       case "-":
       case "+":
       case "^": {
+        if (isDuration(x.type)) return asDuration(this.unaryOperator(op, asNanoseconds(x), at));
         if (typeof x.constant === "bigint") {
           const value = op === "-" ? -x.constant : op === "^" ? ~x.constant : x.constant;
           return this.typedConstant(value, x.type, at);
@@ -241,6 +266,13 @@ export abstract class Operators extends UnitContext {
       if (side.type.kind === "void") this.fail(at, "used as value, but it gives none");
     }
     if (op === "+" && (isString(left.type) || isString(right.type))) return this.concatenate(left, right, at);
+    if (isDuration(left.type) || isDuration(right.type)) {
+      const count = (side: Value): Value => ({
+        code: this.convert(asNanoseconds(side), INT, at, "operation"),
+        type: INT,
+      });
+      return asDuration(this.numbers(op, count(left), count(right), at));
+    }
     if (isNumber(left.type) && isNumber(right.type)) return this.numbers(op, left, right, at);
     if (left.type.kind === "any" || right.type.kind === "any") {
       const other = left.type.kind === "any" ? right : left;
@@ -250,9 +282,9 @@ export abstract class Operators extends UnitContext {
         code: [
           this.site(at),
           op === "+" ? "$.add(" : `$.arithmetic(${literal(op)}, `,
-          this.plainOperand(left, at),
+          this.plainOperand(coerced(left, right.type), at),
           ", ",
-          this.plainOperand(right, at),
+          this.plainOperand(coerced(right, left.type), at),
           ")",
         ],
         type: ANY,
@@ -350,6 +382,8 @@ export abstract class Operators extends UnitContext {
   }
 
   protected comparison(op: string, left: Value, right: Value, at: number): Value {
+    if ([left, right].some(({ type }) => isDuration(type)) && !isNil(left.type) && !isNil(right.type))
+      return this.comparison(op, asNanoseconds(left), asNanoseconds(right), at);
     const equality = op === "==" || op === "!=";
     for (const side of [left, right]) if (side.type.kind === "void") this.fail(at, "used as value, but it gives none");
     const nil = isNil(left.type) || isNil(right.type);
@@ -357,9 +391,9 @@ export abstract class Operators extends UnitContext {
       const other = isNil(left.type) ? right : left;
       if (isValueType(other.type)) this.fail(at, `invalid operation: cannot compare ${typeName(other.type)} with nil`);
       if (!equality || isNil(other.type)) this.fail(at, `invalid operation: operator ${op} not defined on nil`);
-      if (isString(other.type) || isNumber(other.type) || isBool(other.type))
+      if (other.nullable === undefined && (isString(other.type) || isNumber(other.type) || isBool(other.type)))
         this.fail(at, `invalid operation: cannot compare ${typeName(other.type)} with nil`, "it is never nil");
-      return { code: ["(", other.code, op === "==" ? " === null)" : " !== null)"], type: BOOL };
+      return { code: ["(", other.nullable ?? other.code, op === "==" ? " === null)" : " !== null)"], type: BOOL };
     }
     const known = (side: Value): string | undefined =>
       isString(side.type) ? "string" : isNumber(side.type) ? "number" : isBool(side.type) ? "bool" : undefined;
@@ -448,12 +482,22 @@ export abstract class Operators extends UnitContext {
       this.fail(at, `invalid operation: operator contains not defined on ${typeName(type)}`);
     if (isString(type) && !isString(item.type) && !isNumber(item.type) && item.type.kind !== "any")
       this.mismatch("contains", container, item, at);
+    const element =
+      type.kind === "map" ? type.key : type.kind === "slice" || type.kind === "array" ? type.element : ANY;
+    if (assignable(item.type, element) === "no" && !(isNumber(item.type) && isNumber(element)))
+      this.host.warn(
+        this.place(at),
+        `mismatched types ${typeName(element)} and ${typeName(item.type)} for operator contains`,
+        "convert the right operand",
+      );
     return { code: [this.site(at), "$.contains(", container.code, ", ", item.code, ")"], type: BOOL };
   }
 
   /** `T(x)`. */
   protected conversion(to: Type, x: Value, at: number): Value {
     const { constant } = x;
+    if (isDuration(x.type) && isNumber(to)) return this.conversion(to, asNanoseconds(x), at);
+    if (isDuration(to)) return asDuration(this.conversion(INT, x, at));
     if (x.type.kind === "host") this.fail(at, `cannot convert ${typeName(x.type)} to type ${typeName(to)}`);
     if (isInteger(to)) {
       if (isNumber(x.type) && constant !== undefined) return this.typedConstant(constant, to, at);
@@ -521,3 +565,24 @@ const WORD_OPERATORS: ReadonlyMap<string, string> = new Map([
   ["/", "$.divide("],
   ["%", "$.modulo("],
 ]);
+
+/** Converts an `any` towards the scalar type `to`. The result is still an `any`, because not every value converts. */
+export function coerced(value: Value, to: Type): Value {
+  const kind = isString(to)
+    ? "string"
+    : isInteger(to)
+      ? "int"
+      : isFloat(to)
+        ? "float"
+        : isBool(to)
+          ? "bool"
+          : undefined;
+  return value.type.kind !== "any" || kind === undefined
+    ? value
+    : { code: [`R_${kind}($, `, value.code, ")"], type: ANY };
+}
+
+const asNanoseconds = (value: Value): Value =>
+  isDuration(value.type) ? { code: ["$.nanoseconds(", value.code, ")"], type: INT } : value;
+
+const asDuration = (value: Value): Value => ({ code: ["$.duration(", value.code, ")"], type: DURATION });

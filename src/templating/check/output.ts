@@ -5,6 +5,7 @@ import { constantText } from "./operators.ts";
 import { Assignments } from "./assignments.ts";
 import { finish, type Steps } from "./unit.ts";
 import { defaultType, isBool, isFloat, isInteger, isString, typeName } from "./types.ts";
+import { assignedNames } from "../syntax/names.ts";
 
 export interface Jump {
   readonly label: string | undefined;
@@ -141,7 +142,7 @@ export abstract class Output extends Assignments {
     if (this.inlining.includes(name)) this.fail(x.pathAt, `render cycle: ${[...this.inlining, name].join(" → ")}`);
     if (this.host.isIncremental(name))
       this.fail(x.pathAt, `incremental snippet ${JSON.stringify(name)} cannot inherit a context`);
-    const outer = [this.source, this.from, this.inlineEnd, this.jumps] as const;
+    const outer = [this.source, this.from, this.inlineEnd, this.jumps, this.enterScope()] as const;
     const from = this.place(x.at);
     const end = this.fresh("end");
     this.inlining.push(name);
@@ -151,9 +152,16 @@ export abstract class Output extends Assignments {
       this.inlineEnd = end;
       // Loops of the caller cannot be left from here.
       this.jumps = [];
-      return [`${end}: {\n`, yield* this.block(yield* this.host.tree(source)), "}\n"];
+      const tree = yield* this.host.tree(source);
+      // The snippet gets copies of the caller's variables. Only those that it assigns need one.
+      const copies = [...assignedNames(tree)].map((assigned) => {
+        const symbol = this.scope.lookup(assigned);
+        if (symbol?.kind !== "var" || symbol.imported === true) return "";
+        return this.bindValue(assigned, this.settled(this.variable(symbol, true), 0), 0);
+      });
+      return [`${end}: {\n`, copies, yield* this.block(tree), "}\n"];
     } finally {
-      [this.source, this.from, this.inlineEnd, this.jumps] = outer;
+      [this.source, this.from, this.inlineEnd, this.jumps, this.scope] = outer;
       this.inlining.pop();
     }
   }

@@ -105,16 +105,19 @@ export abstract class Rendering extends Expressions {
   }
 
   protected renderedText(x: RenderExpression): Code {
+    const path = this.renderPath(x);
+    if (typeof path !== "string")
+      return { node: "delegate", code: [this.site(x.at), "$.renderNamed(", this.named(x, path), ")"] };
     const parts = this.renderedParts(x);
     if (parts.length === 0) return '""';
     return parts.length === 1 ? parts[0]! : ["(", parts.flatMap((part, i) => (i === 0 ? [part] : [" + ", part])), ")"];
   }
 
-  /** The texts of the snippets a render stands for, each on its own. */
+  /** The texts of the snippets a render stands for, as the items of an array literal. */
   protected renderedParts(x: RenderExpression): Code[] {
     const path = this.renderPath(x);
     if (typeof path !== "string")
-      return [{ node: "delegate", code: [this.site(x.at), "$.renderNamed(", this.named(x, path), ")"] }];
+      return [["...", { node: "delegate", code: [this.site(x.at), "$.renderEach(", this.named(x, path), ")"] }]];
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
     return names.map((name): Code => {
       if (x.inheritContext) return this.inlineText(name, x);

@@ -30,6 +30,10 @@ export interface Symbol_ {
   readonly exports?: ReadonlyMap<string, Symbol_>;
   /** Declared in another file: it has no ownership flag. */
   readonly imported?: boolean;
+  /** Initialized from an optional field: the JavaScript variable is null when the field is absent. */
+  readonly optional?: boolean;
+  /** Computes the value on first read. */
+  readonly lazy?: Code;
   /** Set once an `x = append(x, …)` was seen: the variable then carries an ownership flag `js$o`. */
   appended: boolean;
 }
@@ -54,6 +58,10 @@ export class Scope {
 
 /** A checked expression. */
 export interface Value {
+  /** For an optional field: like `code`, but yields null instead of the zero value when the field is absent. */
+  readonly nullable?: Code;
+  /** A resource field selected by its JSON name. Missing entries can be tested for nil, as without a schema. */
+  readonly json?: boolean;
   readonly code: Code;
   readonly type: Type;
   readonly constant?: Constant;

@@ -3,9 +3,10 @@ import type { Code } from "../emit/code.ts";
 import type { Expression, MacroStatement, Statement } from "../syntax/tree.ts";
 import { Functions } from "./functions.ts";
 import { Scope, type MacroInfo, type Symbol_, type Value } from "./scope.ts";
-import { ANY, isNumber, isString, STRING, typeName, VOID, type StructType, type Type } from "./types.ts";
+import { ANY, isNumber, isString, STRING, typeName, VOID, type StructType, type Type, isDuration } from "./types.ts";
 import { nearestName } from "../syntax/problems.ts";
 import { CheckFault, finish, type Steps } from "./unit.ts";
+import { declaresVariable, initializationOrder, visitNodes } from "../syntax/names.ts";
 
 type TypeStatement = Statement & { kind: "type" };
 
@@ -143,7 +144,12 @@ export class Statements extends Functions {
 
   private update(n: Statement & { kind: "update" }, x: Expression): Code {
     const current = this.borrowed(x);
-    if (!isNumber(current.type) && current.type.kind !== "any" && !(n.op === "+" && isString(current.type)))
+    if (
+      !isNumber(current.type) &&
+      !isDuration(current.type) &&
+      current.type.kind !== "any" &&
+      !(n.op === "+" && isString(current.type))
+    )
       this.fail(n.at, `invalid operation: operator ${n.op} not defined on ${typeName(current.type)}`);
     const operand: Value =
       n.value === undefined
@@ -166,10 +172,16 @@ export class Statements extends Functions {
     const { names } = this.scope;
     const outer = names.get("itea");
     names.delete("itea");
+    let used = false;
+    visitNodes(n.statement, (node) => {
+      used ||= node.kind === "name" && node.name === "itea";
+    });
+    if (!used)
+      this.host.warn(this.place(n.at), "itea is not used", "use itea in the statement, or remove the using block");
     let before: Code;
     if (n.params === undefined) {
       const text = yield* this.captured(this.block(n.body));
-      before = this.bind(this.addName("itea", STRING, n.at), text);
+      before = this.bind(this.addName("itea", STRING, n.at, { lazy: text }), "null");
     } else {
       const macro: MacroStatement = {
         kind: "macro",
@@ -198,7 +210,7 @@ export class Statements extends Functions {
   /** A struct's name comes before its fields, so that they can point to it. */
   private structName(n: TypeStatement): StructType {
     const id = `${n.name}@${this.source.name.replace(/[<>]/g, "_")}:${n.at}`;
-    const type: StructType = { kind: "struct", name: n.name, id, fields: new Map() };
+    const type: StructType = { kind: "struct", name: n.name, id, fields: new Map(), tags: new Map() };
     this.addName(n.name, type, n.at, { kind: "type" });
     return type;
   }
@@ -216,6 +228,7 @@ export class Statements extends Functions {
         continue;
       }
       type.fields.set(field.name, resolved);
+      type.tags.set(field.name, field.tag);
     }
   }
 
@@ -307,7 +320,8 @@ export class Statements extends Functions {
   }
 
   private *file(statements: readonly Statement[], code: Code[]): Generator<void, void, void> {
-    const first = statements.find((n) => n.kind !== "text" || n.text.trim() !== "");
+    const flat = statements.flatMap(flatten);
+    const first = flat.find((n) => n.kind !== "text" || n.text.trim() !== "");
     if (first?.kind !== "extends") {
       code.push(yield* this.list(statements));
       return;
@@ -315,7 +329,7 @@ export class Statements extends Functions {
     const outer = [this.frame, this.extending] as const;
     this.frame = { kind: "import", results: [] };
     this.extending = true;
-    const own = yield* this.declarations(statements.filter((n) => n !== first));
+    const own = yield* this.declarations(flat.filter((n) => n !== first));
     [this.frame, this.extending] = outer;
     code.push(own.code);
     yield;
@@ -366,9 +380,7 @@ export class Statements extends Functions {
 
   /** Declarations that may refer to each other in any order; gives the names with an upper-case first letter. */
   private *declarations(statements: readonly Statement[]): Steps<{ code: Code; exports: Map<string, Symbol_> }> {
-    const flat = statements.flatMap(function parts(n: Statement): readonly Statement[] {
-      return n.kind === "sequence" ? n.body.flatMap(parts) : [n];
-    });
+    const flat = statements.flatMap(flatten);
     const code: Code[] = [];
     for (const n of flat) if (n.kind === "import") code.push(yield* this.steps(n));
     const structs = new Map<Statement, StructType>();
@@ -382,12 +394,12 @@ export class Statements extends Functions {
     }
     const heads = new Map<MacroStatement, MacroInfo>();
     for (const n of flat) if (n.kind === "macro") heads.set(n, this.macroHead(n).info);
-    for (const n of flat) if (n.kind === "var") code.push(this.statement(n));
+    for (const n of initializationOrder(flat)) code.push(this.statement(n));
     for (const n of flat) {
       const info = n.kind === "macro" ? heads.get(n) : undefined;
       if (info !== undefined) code.push(yield* this.macroBody(n as MacroStatement, info));
       else if (n.kind === "text" || n.kind === "show") code.push(this.statement(n));
-      else if (n.kind !== "import" && n.kind !== "var" && n.kind !== "type") {
+      else if (n.kind !== "import" && !declaresVariable(n) && n.kind !== "type") {
         try {
           this.declarationsOnly("statement", n.at);
         } catch (fault) {
@@ -429,3 +441,5 @@ function holds(type: Type, struct: StructType): boolean {
   if (type.kind === "array") return holds(type.element, struct);
   return type.kind === "struct" && [...type.fields.values()].some((field) => holds(field, struct));
 }
+
+const flatten = (n: Statement): readonly Statement[] => (n.kind === "sequence" ? n.body.flatMap(flatten) : [n]);

@@ -3,6 +3,7 @@ import { literal } from "../emit/code.ts";
 import { StatementParser } from "../syntax/statements.ts";
 import { scanCode } from "../syntax/tokens.ts";
 import type { Expression, Param, TypeNode } from "../syntax/tree.ts";
+import { isHostSubtype } from "../runtime/host.ts";
 
 export type Type =
   | { readonly kind: "any" | "error" | "void" }
@@ -24,6 +25,8 @@ export interface StructType {
   /** Distinguishes types of equal names. */
   readonly id: string;
   readonly fields: Map<string, Type>;
+  /** Field tags, which unmarshalJSON and unmarshalYAML read. */
+  readonly tags: Map<string, string>;
 }
 
 /** A watched resource or an object in one, known from a schema: plain JSON with known fields, a reference like Go's pointers. */
@@ -47,7 +50,7 @@ export interface ObjectField {
   /** Name in the JSON. */
   readonly json: string;
   readonly type: Type;
-  /** Not among the required ones: its zero value counts as absent for dig. */
+  /** Not among the required ones. */
   readonly optional: boolean;
 }
 
@@ -110,6 +113,8 @@ export const isInteger = (t: Type): boolean =>
   (t.kind === "basic" && INTEGERS.has(t.name)) || (t.kind === "untyped" && (t.name === "int" || t.name === "rune"));
 /** Structs and arrays are values: storing one copies it. */
 export const isValueType = (t: Type): boolean => t.kind === "struct" || t.kind === "array";
+export const DURATION: Type = { kind: "host", name: "Duration" };
+export const isDuration = (t: Type): boolean => t.kind === "host" && t.name === "Duration";
 export const isNumber = (t: Type): boolean => isInteger(t) || isFloat(t);
 
 export function typeName(t: Type): string {
@@ -222,6 +227,7 @@ export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
   if (from.kind === "map" && to.kind === "map")
     return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any" ? "yes" : "no";
   if (from.kind === "func" && to.kind === "func") return "yes";
+  if (from.kind === "host" && to.kind === "host") return isHostSubtype(from.name, to.name) ? "yes" : "no";
   // Objects of resources are plain maps, which a template may pass on as such.
   if (from.kind === "object" && to.kind === "map") return isString(to.key) ? "yes" : "no";
   if (from.kind === "map" && to.kind === "object") return isString(from.key) ? "yes" : "no";
@@ -268,7 +274,8 @@ export function resolveType(node: TypeNode, names: TypeNames): Type {
       return { kind: "array", length: names.length?.(node.length) ?? 0, element: resolveType(node.element, names) };
     case "map": {
       const key = resolveType(node.key, names);
-      if (key.kind !== "any" && key.kind !== "basic" && key.kind !== "pointer") names.invalidKey?.(key, node.key.at);
+      if (key.kind !== "any" && key.kind !== "basic" && key.kind !== "pointer" && !isValueType(key))
+        names.invalidKey?.(key, node.key.at);
       return { kind: "map", key, element: resolveType(node.element, names) };
     }
     case "pointer": {
@@ -282,7 +289,13 @@ export function resolveType(node: TypeNode, names: TypeNames): Type {
       const fields = new Map(node.fields.map((field) => [field.name, resolveType(field.type, names)]));
       const text = [...fields].map(([name, type]) => `${name} ${typeName(type)}`).join("; ");
       const id = [...fields].map(([name, type]) => `${name} ${typeKey(type)}`).join("; ");
-      return { kind: "struct", name: `struct { ${text} }`, id: `struct { ${id} }`, fields };
+      return {
+        kind: "struct",
+        name: `struct { ${text} }`,
+        id: `struct { ${id} }`,
+        fields,
+        tags: new Map(node.fields.map((field) => [field.name, field.tag])),
+      };
     }
     case "func":
       return functionType(node.params, node.results, (t) => resolveType(t, names));

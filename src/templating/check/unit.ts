@@ -6,10 +6,11 @@ import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import type { TemplateFunction } from "../functions/define.ts";
 import type { Declarations } from "./declarations.ts";
-import type { Constant } from "./constants.ts";
-import { Scope, type MacroInfo, type Symbol_ } from "./scope.ts";
+
+import { Scope, type Symbol_ } from "./scope.ts";
 import { resolveType, typeName, type FunctionType, type Type } from "./types.ts";
 import type { TypeNode } from "../syntax/tree.ts";
+import { WILDCARD } from "../syntax/wildcards.ts";
 
 export type Kind = "root" | "component";
 
@@ -33,6 +34,7 @@ export interface UnitHost {
     from: Place,
   ): Steps<{ readonly key: string; readonly exports: ReadonlyMap<string, Symbol_> } | undefined>;
   report(place: Place, message: string, hint?: string): void;
+  warn(place: Place, message: string, hint: string): void;
   /** Numbers the place of a piece of output, where the code is to tell of them. */
   readonly piece?: (place: Place) => number;
 }
@@ -142,7 +144,7 @@ export abstract class UnitContext {
     name: string,
     type: Type,
     at: number,
-    options: { kind?: Symbol_["kind"]; constant?: Constant; macro?: MacroInfo } = {},
+    options: Partial<Pick<Symbol_, "kind" | "constant" | "macro" | "optional" | "lazy">> = {},
   ): Symbol_ {
     const js = this.fresh(`v_${name.replace(/\W/gu, "$")}`);
     const symbol: Symbol_ = { name, kind: "var", js, type, appended: false, ...options };
@@ -173,6 +175,7 @@ export abstract class UnitContext {
   }
 
   protected undefinedName(name: string, at: number): never {
+    if (name === WILDCARD) this.fail(at, "[*] is allowed only in a range expression", "use flat_map() elsewhere");
     const known = new Set<string>([
       ...this.scope.all(),
       ...this.host.declarations.globals[this.kind].keys(),
@@ -203,7 +206,11 @@ export abstract class UnitContext {
       resource: this.host.declarations.resource,
       unknown: (name, at) => this.host.report(this.place(at), `undefined: ${name}`, "this is not a type"),
       invalidKey: (key, at) =>
-        this.host.report(this.place(at), `invalid map key type ${typeName(key)}`, "keys are strings, numbers or bools"),
+        this.host.report(
+          this.place(at),
+          `invalid map key type ${typeName(key)}`,
+          "use strings, numbers, bools, or structs and arrays of them",
+        ),
       length: (x) => this.arrayLength(x),
     });
   }

@@ -14,6 +14,14 @@ export interface TemplateFunction {
   readonly run: (runtime: Runtime, ...args: never[]) => unknown;
   /** A result type that follows the arguments' static types, e.g. a filtered slice keeps its element type. */
   readonly resultType?: (args: readonly Type[]) => Type;
+  /** The variant that modifies its first argument, used when the call is a statement. */
+  readonly runInPlace?: (runtime: Runtime, ...args: never[]) => unknown;
+  /** An absent optional field is passed as nil, not as the zero value, in the first argument. */
+  readonly testsNil?: boolean;
+  /** Whole floats are passed as FloatValue, so that they are formatted as floats. */
+  readonly formats?: boolean;
+  /** The second argument is a decoding target; its type is passed as a third argument. */
+  readonly decodes?: boolean;
   /** Calling it as a statement makes sense. */
   readonly effect?: boolean;
   /** It depends on the clock or on chance: refused in incremental snippets, whose output is kept. */
@@ -23,3 +31,6 @@ export interface TemplateFunction {
 export function define(fn: TemplateFunction): TemplateFunction {
   return fn;
 }
+
+/** Appended to a function's name to address `runInPlace` in emitted code. */
+export const IN_PLACE_SUFFIX = "$inPlace";

@@ -1,15 +1,16 @@
 /** Encodings, hashes, JSON, YAML and random bytes. */
 import { createHash, createHmac } from "node:crypto";
-import { parseDocument, stringify, visit } from "yaml";
+import { parseDocument, visit } from "yaml";
 import { bytesOfText, textOfBytes } from "../runtime/bytes.ts";
 import { TemplateFault } from "../runtime/faults.ts";
-import { setMember } from "../runtime/guards.ts";
-import { ErrorValue } from "../runtime/host.ts";
+
 import { short } from "../runtime/numbers.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { define, type TemplateFunction } from "./define.ts";
-import { isMap } from "./maps.ts";
+
 import { jsonText, scalarText } from "./values.ts";
+import { type Shape, unmarshal } from "./codecs/unmarshal.ts";
+import { writeYaml } from "./codecs/yaml-writer.ts";
 
 const hash = (name: string) => (runtime: Runtime, s: string) => (
   runtime.charge(8 + (s.length >> 4)),
@@ -31,6 +32,14 @@ const keyed = (name: string) => (runtime: Runtime, message: string, key: string)
 };
 
 const MOST_RANDOM = 65_536;
+
+const randomString =
+  (fn: string) =>
+  (runtime: Runtime, n: number): string => {
+    if (n < 0 || n > MOST_RANDOM) throw new TemplateFault(`${fn}: ${n} bytes are ${n < 0 ? "too few" : "too many"}`);
+    runtime.charge(n);
+    return textOfBytes(runtime.random(n));
+  };
 
 export const encodingFunctions: readonly TemplateFunction[] = [
   define({
@@ -75,17 +84,11 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     name: "queryEscape",
     signature: "func(text string) string",
     doc: "Escapes the text for a URL's query: a blank becomes +.",
-    examples: [["{{ queryEscape(\"a b&c='é'\") }}", "a+b%26c%3D%27%C3%A9%27"]],
-    run: (_: Runtime, s: string) =>
-      // A part of a character is the byte that it is.
-      s
-        .replace(/[^\ud800-\udfff]+|[\ud800-\udfff]/gu, (part) =>
-          /^[\udc80-\udcff]$/u.test(part)
-            ? `%${(part.charCodeAt(0) & 0xff).toString(16).toUpperCase()}`
-            : encodeURIComponent(part.toWellFormed()),
-        )
-        .replaceAll("%20", "+")
-        .replace(/[!'()*]/g, (c) => `%${c.charCodeAt(0).toString(16).toUpperCase()}`),
+    examples: [["{{ queryEscape(\"a b&c='é'\") }}", "a%20b%26c%3d%27%c3%a9%27"]],
+    run: (runtime: Runtime, s: string) => {
+      runtime.charge(s.length >> 2);
+      return s.replace(/[^\w.-]+/g, (part) => bytesOfText(part).toString("hex").replace(/../g, "%$&"));
+    },
   }),
   define({
     name: "htmlEscape",
@@ -144,6 +147,19 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     run: hash("sha256"),
   }),
   define({
+    name: "parse_json",
+    signature: "func(text string) (any, error)",
+    doc: "Parses one JSON value. Integers are exact up to 64 bits.",
+    examples: [
+      ['{{ parse_json(`{"a": [1]}`) | toJSON() }}', '{"a":[1]}'],
+      ['{% _, err := parse_json("a: 1") %}{{ err }}', "parse_json: invalid JSON"],
+    ],
+    run: (runtime: Runtime, text: string) => {
+      runtime.charge(8 + text.length);
+      return jsonValue(text, "parse_json");
+    },
+  }),
+  define({
     name: "parse_yaml",
     signature: "func(text string) (any, error)",
     doc: "Reads one YAML document (JSON too). Duplicate keys, several documents and wrong syntax are errors.",
@@ -179,53 +195,58 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     name: "marshalYAML",
     signature: "func(value any) (string, error)",
     doc: "YAML text with sorted keys. Functions fail.",
-    examples: [['{{ marshalYAML(map[string]any{"b": []any{1, "x"}, "a": nil}) }}', "a: null\nb:\n  - 1\n  - x\n"]],
+    examples: [['{{ marshalYAML(map[string]any{"b": []any{1, "x"}, "a": nil}) }}', "a: null\nb:\n    - 1\n    - x\n"]],
     run: (runtime: Runtime, value: unknown) => {
-      return stringify(exactJson(jsonText(runtime, value)), { lineWidth: 0, aliasDuplicateObjects: false });
+      return writeYaml(exactJson(jsonText(runtime, value)));
     },
   }),
   define({
     name: "unmarshalJSON",
-    signature: "func(text string, target map[string]any) error",
+    signature: "func(text string, target any) error",
+    decodes: true,
     doc: "Reads a JSON object into the map. The error is nil when it went well; use parse_yaml for other values, it reads JSON too.",
     examples: [
       [
         '{% var m = map[string]any{} %}{% var err = unmarshalJSON(`{"a": [1]}`, m) %}{{ toJSON(m) }}{{ err }}',
         '{"a":[1]}',
       ],
-      ['{% var m = map[string]any{} %}{{ unmarshalJSON("{", m) }}', "unmarshalJSON: this is no JSON object"],
+      ['{% var m = map[string]any{} %}{{ unmarshalJSON("{", m) }}', "unmarshalJSON: invalid JSON"],
     ],
     effect: true,
-    run: (runtime: Runtime, text: string, target: unknown) => {
+    run: (runtime: Runtime, text: string, target: unknown, shapes?: readonly Shape[]) => {
       runtime.charge(8 + text.length);
-      return filled(target, "unmarshalJSON: this is no JSON object", () => exactJson(text));
+      return unmarshal(runtime, "json", () => jsonValue(text, "unmarshalJSON"), target, shapes);
     },
   }),
   define({
     name: "unmarshalYAML",
-    signature: "func(text string, target map[string]any) error",
+    signature: "func(text string, target any) error",
+    decodes: true,
     doc: "Reads a YAML document that is a map into the map, as unmarshalJSON.",
     examples: [
       ['{% var m = map[string]any{} %}{% var err = unmarshalYAML("a: 1", m) %}{{ toJSON(m) }}{{ err }}', '{"a":1}'],
     ],
     effect: true,
-    run: (runtime: Runtime, text: string, target: unknown) => {
+    run: (runtime: Runtime, text: string, target: unknown, shapes?: readonly Shape[]) => {
       runtime.charge(8 + text.length);
-      return filled(target, "unmarshalYAML: this is no YAML map", () => yamlValue(text, "unmarshalYAML"));
+      return unmarshal(runtime, "yaml", () => yamlValue(text, "unmarshalYAML"), target, shapes);
     },
   }),
   define({
     name: "randBytes",
-    signature: "func(n int) []byte",
+    signature: "func(n int) string",
     doc: `Random bytes, n of them and at most ${MOST_RANDOM}, fit for keys; b64encode, base64 and hex make text of them. Each render of the template gives others, so keep what is published: take it from currentFiles where it is there. Not available in incremental snippets.`,
     examples: [["{{ len(randBytes(16)) }} {{ len(b64encode(randBytes(48))) }}", "16 64"]],
     clock: true,
-    run: (runtime: Runtime, n: number) => {
-      if (n < 0 || n > MOST_RANDOM)
-        throw new TemplateFault(`randBytes: ${n} bytes are ${n < 0 ? "too few" : "too many"}`);
-      runtime.charge(n);
-      return [...runtime.random(n)];
-    },
+    run: randomString("randBytes"),
+  }),
+  define({
+    name: "cycleRandomBytes",
+    signature: "func(n int) string",
+    doc: "Alias of randBytes.",
+    examples: [["{{ len(cycleRandomBytes(3)) }}", "3"]],
+    clock: true,
+    run: randomString("cycleRandomBytes"),
   }),
 ];
 
@@ -266,16 +287,11 @@ function yamlValue(text: string, fn: string): unknown {
   }
 }
 
-/** Puts the entries of what `read` gives into a map; gives the error as a value. */
-function filled(target: unknown, refusal: string, read: () => unknown): ErrorValue | null {
-  let value: unknown;
+function jsonValue(text: string, fn: string): unknown {
   try {
-    value = read();
-  } catch (error) {
-    return new ErrorValue(error instanceof TemplateFault ? error.message : refusal);
+    return exactJson(text);
+  } catch {
+    // V8's message quotes the input, which may be a secret.
+    throw new TemplateFault(`${fn}: invalid JSON`);
   }
-  if (!isMap(value)) return new ErrorValue(refusal);
-  if (!isMap(target)) throw new TemplateFault("assignment to entry in nil map", "make one first: map[string]any{}");
-  for (const [key, entry] of Object.entries(value)) setMember(target, key, entry);
-  return null;
 }

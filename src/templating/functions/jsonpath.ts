@@ -101,6 +101,17 @@ export function replaceAt(
   return out;
 }
 
+/** Modifies `target`. Read-only values along the path are replaced with modified copies. */
+function setInPlace(runtime: Runtime, target: unknown, [step, ...rest]: readonly Step[], to: unknown): void {
+  const keys = step !== undefined ? [step] : Array.isArray(target) ? [...target.keys()] : runtime.iterated(target);
+  for (const key of keys) {
+    runtime.charge(4);
+    const child = runtime.index(target, key);
+    if (rest.length > 0 && !Object.isFrozen(child)) setInPlace(runtime, child, rest, to);
+    else runtime.set(target, key, replaceAt(runtime, child, rest, to, "jsonpathSet"));
+  }
+}
+
 export const jsonPathFunctions: readonly TemplateFunction[] = [
   define({
     name: "jsonpathGet",
@@ -128,5 +139,10 @@ export const jsonPathFunctions: readonly TemplateFunction[] = [
     ],
     run: (runtime: Runtime, item: unknown, path: string, value: unknown) =>
       replaceAt(runtime, item, jsonPath(path, "jsonpathSet"), value, "jsonpathSet"),
+    runInPlace: (runtime: Runtime, item: unknown, path: string, value: unknown) => {
+      const steps = jsonPath(path, "jsonpathSet");
+      if (Object.isFrozen(item)) return replaceAt(runtime, item, steps, value, "jsonpathSet");
+      return steps.length > 0 && runtime.attempt(() => setInPlace(runtime, item, steps, value), [], null)[1] === null;
+    },
   }),
 ];

@@ -1,5 +1,5 @@
 /** Lists: conversions, selection, grouping, sorting. All give new lists; their arguments stay as they are. */
-import { ANY_SLICE, type Type } from "../check/types.ts";
+import { ANY_SLICE, type Type, ANY, STRING } from "../check/types.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { globMatcher } from "../runtime/glob.ts";
 import { setMember } from "../runtime/guards.ts";
@@ -9,10 +9,28 @@ import { byteLength, compareText, format, kindOf, textOf } from "../runtime/text
 import { numberIn } from "../runtime/values.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { atPath, memberOf } from "./paths.ts";
-import { jsonText, scalarText } from "./values.ts";
+import { jsonText, scalarText, integerOf } from "./values.ts";
 
 const listOf = (v: unknown): readonly unknown[] => (Array.isArray(v) ? v : []);
 const sameList = (args: readonly Type[]): Type => (args[0]?.kind === "slice" ? args[0] : ANY_SLICE);
+const elementOf = (list: Type | undefined): Type => (list?.kind === "slice" ? list.element : ANY);
+const callbackResult = ([, callback]: readonly Type[]): Type =>
+  (callback?.kind === "func" ? callback.results[0] : undefined) ?? ANY;
+
+function overwrite(runtime: Runtime, list: unknown, items: readonly unknown[]): null {
+  runtime.charge(items.length);
+  items.forEach((item, i) => runtime.set(list, i, item));
+  return null;
+}
+
+function sortWith(runtime: Runtime, items: unknown, less: unknown): unknown[] {
+  const list = listOf(items);
+  chargeSort(runtime, list.length);
+  if (less === null) return list.toSorted(compareKeys);
+  const before = (a: unknown, b: unknown): boolean => runtime.call(less, [a, b]) === true;
+  return list.toSorted((a, b) => (before(a, b) ? -1 : before(b, a) ? 1 : 0));
+}
+
 const plain = (v: unknown): string => (typeof v === "string" ? v : format(v));
 
 /** A key given as a function value or as a dotted path. */
@@ -180,6 +198,7 @@ export const listFunctions: readonly TemplateFunction[] = [
     signature: "func(items any, f func(any) any) []any",
     doc: "What the function gives for each item.",
     examples: [['{{ []any{1, 2} | map(x => x * 10) | join(",") }}', "10,20"]],
+    resultType: (args) => ({ kind: "slice", element: callbackResult(args) }),
     run: (r: Runtime, items: unknown, f: unknown) => listOf(items).map((item) => r.call(f, [item])),
   }),
   define({
@@ -203,10 +222,11 @@ export const listFunctions: readonly TemplateFunction[] = [
     signature: "func(items any, f func(any) any) []any",
     doc: "What the function gives for each item, with lists taken apart one level.",
     examples: [['{{ []any{"a,b", "c"} | flat_map(x => split(tostring(x), ",")) | join(" ") }}', "a b c"]],
+    resultType: (args) => sameList([callbackResult(args)]),
     run: (r: Runtime, items: unknown, f: unknown) =>
       listOf(items).flatMap((item) => {
         const made = r.call(f, [item]);
-        return Array.isArray(made) ? (made as unknown[]) : [made];
+        return made ?? [];
       }),
   }),
   define({
@@ -235,6 +255,11 @@ export const listFunctions: readonly TemplateFunction[] = [
         "1=a;2=b,c;",
       ],
     ],
+    resultType: (args) => ({
+      kind: "map",
+      key: STRING,
+      element: elementOf(args[0]).kind === "any" ? ANY : sameList(args),
+    }),
     run: (runtime: Runtime, items: unknown, key: unknown) => {
       const read = keyReader(runtime, key);
       const groups = new Map<string, unknown[]>();
@@ -264,7 +289,7 @@ export const listFunctions: readonly TemplateFunction[] = [
     run: (runtime: Runtime, items: unknown, attr: string, ...test: unknown[]) => {
       const list = listOf(items).filter((item) => item !== null);
       runtime.charge(list.length);
-      if (test.length === 0) return list.filter((item) => runtime.truthy(memberOf(item, attr)));
+      if (test.length === 0) return list.filter((item) => memberOf(item, attr) !== null);
       const [op, value = null] = test;
       if (op === "in") {
         const wanted = new Set(listOf(value).map(textOf));
@@ -292,12 +317,9 @@ export const listFunctions: readonly TemplateFunction[] = [
     examples: [['{{ sort_ints([]any{10, 9, 1}) | join(",") }}', "1,9,10"]],
     run: (runtime: Runtime, items: unknown) => {
       chargeSort(runtime, listOf(items).length);
-      const numbers = listOf(items).map((item) => {
-        const number = numberIn(item);
-        if (number === undefined) throw new TemplateFault(`sort_ints: ${kindOf(item)} is not a number`);
-        return typeof number === "bigint" ? number : Math.trunc(number);
-      });
-      return numbers.sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+      return listOf(items)
+        .map(integerOf)
+        .sort((a, b) => (a < b ? -1 : a > b ? 1 : 0));
     },
   }),
   define({
@@ -308,6 +330,7 @@ export const listFunctions: readonly TemplateFunction[] = [
       [`{{ sort_by(${maps}, []string{"$.w:desc", "$.n"}) | map_extract("n") | join(",") }}`, "b,c,a"],
       [`{{ sort_by([]any{3, 1, 2}, func(a any, b any) int { return toint(a) - toint(b) }) | join(",") }}`, "1,2,3"],
     ],
+    resultType: sameList,
     run: sortBy,
   }),
   define({
@@ -319,12 +342,14 @@ export const listFunctions: readonly TemplateFunction[] = [
       ['{{ sort([]string{"b", "aa"}, func(a any, b any) bool { return len(a) > len(b) }) | join(",") }}', "aa,b"],
     ],
     resultType: sameList,
-    run: (runtime: Runtime, items: unknown, less: unknown) => {
+    run: sortWith,
+    runInPlace: (runtime: Runtime, items: unknown, less: unknown) => {
       const list = listOf(items);
-      chargeSort(runtime, list.length);
-      if (less === null) return list.toSorted(compareKeys);
-      const before = (a: unknown, b: unknown): boolean => runtime.call(less, [a, b]) === true;
-      return list.toSorted((a, b) => (before(a, b) ? -1 : before(b, a) ? 1 : 0));
+      const sorted =
+        less === null
+          ? sortWith(runtime, list, null)
+          : sortWith(runtime, [...list.keys()], less).map((i) => list[i as number]);
+      return overwrite(runtime, list, sorted);
     },
   }),
   define({
@@ -334,6 +359,7 @@ export const listFunctions: readonly TemplateFunction[] = [
     examples: [['{{ reverse([]any{1, 2, 3}) | join(",") }}', "3,2,1"]],
     resultType: sameList,
     run: (runtime: Runtime, items: unknown) => (runtime.charge(listOf(items).length), listOf(items).toReversed()),
+    runInPlace: (runtime: Runtime, items: unknown) => overwrite(runtime, items, listOf(items).toReversed()),
   }),
   define({
     name: "count_by",
@@ -355,6 +381,11 @@ export const listFunctions: readonly TemplateFunction[] = [
     signature: "func(items any, key any) map[string]any",
     doc: "Items by the text of their key; the last of a key wins.",
     examples: [[`{{ index_by(${maps}, "n") | dig("a", "w") }}`, "1"]],
+    resultType: ([list]) => ({
+      kind: "map",
+      key: STRING,
+      element: elementOf(list).kind === "basic" ? ANY : elementOf(list),
+    }),
     run: (r: Runtime, items: unknown, key: unknown) => {
       const read = keyReader(r, key);
       const out: Record<string, unknown> = {};

@@ -8,6 +8,18 @@ import { scalarText } from "./values.ts";
 
 export const isMap = (v: unknown): v is object => typeof v === "object" && v !== null && !Array.isArray(v);
 
+function merge(runtime: Runtime, ...maps: unknown[]): Record<string, unknown> {
+  const out: Record<string, unknown> = {};
+  for (const map of maps) {
+    if (map === null) continue;
+    if (!isMap(map)) throw new TemplateFault("merge: both arguments must be maps");
+    const names = sortedKeys(map);
+    runtime.charge(names.length);
+    for (const name of names) setMember(out, String(name), entryOf(map, name));
+  }
+  return out;
+}
+
 export const mapFunctions: readonly TemplateFunction[] = [
   define({
     name: "keys",
@@ -26,17 +38,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
     signature: "func(a any, b any) map[string]any",
     doc: "A new map with the entries of both; those of b win. Not deep.",
     examples: [['{{ merge(map[string]any{"x": 1, "y": 1}, map[string]any{"y": 2}) | toJSON() }}', '{"x":1,"y":2}']],
-    run: (runtime: Runtime, ...maps: unknown[]) => {
-      const out: Record<string, unknown> = {};
-      for (const map of maps) {
-        if (map === null) continue;
-        if (!isMap(map)) throw new TemplateFault("merge: both arguments must be maps");
-        const names = sortedKeys(map);
-        runtime.charge(names.length);
-        for (const name of names) setMember(out, String(name), entryOf(map, name));
-      }
-      return out;
-    },
+    run: merge,
   }),
   define({
     name: "namespace",
@@ -48,7 +50,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
         "3",
       ],
     ],
-    run: (_: Runtime, m: unknown) => (isMap(m) ? m : {}),
+    run: (runtime: Runtime, m: unknown) => merge(runtime, isMap(m) ? m : null),
   }),
   define({
     name: "to_str_map",

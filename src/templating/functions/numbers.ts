@@ -4,8 +4,10 @@ import type { Runtime } from "../runtime/runtime.ts";
 import { type Integer, short } from "../runtime/numbers.ts";
 import { numberIn } from "../runtime/values.ts";
 import { INT, isFloat, FLOAT, type Type } from "../check/types.ts";
-import { formatNumber, kindOf } from "../runtime/text.ts";
+import { kindOf } from "../runtime/text.ts";
 import { define, type TemplateFunction } from "./define.ts";
+import { formatFloat } from "../runtime/floats.ts";
+import { DECIMAL } from "../runtime/coercion.ts";
 
 /** Integers and floats alike: the language has no implicit conversion between them, these functions take both. */
 function numberOf(v: unknown, fn: string): Integer {
@@ -22,17 +24,7 @@ function floatText(v: number, format: string, precision: number): string {
   if (!["e", "f", "g"].includes(format))
     throw new TemplateFault(`formatFloat: the format is ${JSON.stringify(format)}`, 'use "e", "f" or "g"');
   if (precision < -1 || precision > 100) throw new TemplateFault("formatFloat: the precision is out of range");
-  if (Number.isNaN(v)) return "NaN";
-  if (!Number.isFinite(v)) return v > 0 ? "+Inf" : "-Inf";
-  const exponent = (text: string): string => text.replace(/e([+-])(\d)$/, "e$10$2");
-  if (format === "f") return precision === -1 ? formatNumber(v) : v.toFixed(precision);
-  if (format === "e") return exponent(precision === -1 ? v.toExponential() : v.toExponential(precision));
-  const digits = precision === -1 ? v.toExponential() : v.toExponential(Math.max(precision, 1) - 1);
-  const [mantissa = "", power = "0"] = digits.split("e");
-  const most = precision === -1 ? 21 : Math.max(precision, 1);
-  const shown = mantissa.includes(".") ? mantissa.replace(/\.?0+$/, "") : mantissa;
-  if (Number(power) < -4 || Number(power) >= most) return exponent(`${shown}e${power}`);
-  return formatNumber(Number(digits));
+  return formatFloat(v, format, precision);
 }
 
 const DIGITS = /^[+-]?[0-9a-z]+$/i;
@@ -139,7 +131,7 @@ export const numberFunctions: readonly TemplateFunction[] = [
       ['{% var _, err = parseFloat("x") %}{{ err }}', 'parseFloat: "x" is no number'],
     ],
     run: (_: Runtime, text: string) => {
-      if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(text) || !Number.isFinite(Number(text)))
+      if (!DECIMAL.test(text) || !Number.isFinite(Number(text)))
         throw new TemplateFault(`parseFloat: ${JSON.stringify(text)} is no number`);
       return Number(text);
     },

@@ -2,7 +2,7 @@
  * Types of the values that functions make and that have methods. Unlike other host objects they may be kept in variables;
  * where they are shown, their String method writes them.
  */
-import type { HostTypeDeclaration } from "../check/declarations.ts";
+import type { HostTypeDeclaration } from "../runtime/host-types.ts";
 
 export const valueTypes: Readonly<Record<string, HostTypeDeclaration>> = {
   Time: {
@@ -12,6 +12,8 @@ export const valueTypes: Readonly<Record<string, HostTypeDeclaration>> = {
       AddDate: "func(years int, months int, days int) Time",
       After: "func(other Time) bool",
       Before: "func(other Time) bool",
+      Clock: "func() (int, int, int)",
+      Date: "func() (int, int, int)",
       Day: "func() int",
       Equal: "func(other Time) bool",
       Format: "func(layout string) string",

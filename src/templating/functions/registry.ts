@@ -3,7 +3,7 @@ import { parseType, type FunctionType } from "../check/types.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { FunctionValue } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import type { TemplateFunction } from "./define.ts";
+import { IN_PLACE_SUFFIX, type TemplateFunction } from "./define.ts";
 import { archiveFunctions } from "./archives.ts";
 import { certificateFunctions } from "./certificates.ts";
 import { conditionFunctions } from "./conditions.ts";
@@ -18,6 +18,8 @@ import { regexFunctions } from "./regex.ts";
 import { stringFunctions } from "./strings.ts";
 import { timeFunctions } from "./times.ts";
 import { valueFunctions } from "./values.ts";
+import { urlFunctions } from "./codecs/urls.ts";
+import { jwtFunctions } from "./codecs/jwt.ts";
 
 /** Families in the order of the documentation. */
 export const families: readonly { readonly title: string; readonly functions: readonly TemplateFunction[] }[] = [
@@ -31,8 +33,8 @@ export const families: readonly { readonly title: string; readonly functions: re
   { title: "JSONPath", functions: jsonPathFunctions },
   { title: "Archives", functions: archiveFunctions },
   { title: "Dates and times", functions: timeFunctions },
-  { title: "Networks", functions: networkFunctions },
-  { title: "Certificates and keys", functions: certificateFunctions },
+  { title: "Networks", functions: [...networkFunctions, ...urlFunctions] },
+  { title: "Certificates and keys", functions: [...certificateFunctions, ...jwtFunctions] },
   { title: "Conditions", functions: conditionFunctions },
 ];
 
@@ -45,6 +47,7 @@ for (const { functions: family } of families) {
     if (functions.has(fn.name)) throw new TypeError(`function ${fn.name} is defined twice`);
     functions.set(fn.name, { fn, type });
     table[fn.name] = fn.run;
+    if (fn.runInPlace !== undefined) table[fn.name + IN_PLACE_SUFFIX] = fn.runInPlace;
   }
 }
 Object.freeze(table);

@@ -1,103 +1,156 @@
-/** Go's verbs for formatting. */
-import type { Runtime } from "../runtime/runtime.ts";
+/** Go's formatting verbs. */
 import { bytesOfText } from "../runtime/bytes.ts";
+import { nanosecondsOf } from "../runtime/durations.ts";
+import { TemplateFault } from "../runtime/faults.ts";
+import { formatFloat } from "../runtime/floats.ts";
+import { HostObject } from "../runtime/host.ts";
+import type { Runtime } from "../runtime/runtime.ts";
 import { format, kindOf } from "../runtime/text.ts";
+import { TypeTag } from "../runtime/type-tags.ts";
+import { FloatValue, numberIn } from "../runtime/values.ts";
 
-const VERB = /%([-+# 0]*)(\d+)?(?:\.(\d+)?)?([a-zA-Z%])/g;
+const DIRECTIVE = /%([-+# 0]*)([1-9]\d*|(?:\[\d+\])?\*)?(?:\.((?:\[\d+\])?\*|\d*))?(\[\d+\])?([a-zA-Z%])/g;
 
-/** Formats values by Go's rules; a wrong verb or a missing value shows as `%!d(string=x)` and `%!d(MISSING)`. */
+interface Directive {
+  readonly verb: string;
+  readonly flags: string;
+  /** Negative: left-aligned. */
+  readonly width: number;
+  /** Negative: none. */
+  readonly precision: number;
+}
+
+/** As in Go, a wrong verb or a missing value is written as `%!d(string=x)` or `%!d(MISSING)`. */
 export function sprintf(runtime: Runtime, text: string, values: readonly unknown[]): string {
   let next = 0;
+  let reordered = false;
+  const take = (spec: string | undefined): unknown => {
+    if (spec?.startsWith("[") === true) {
+      next = Number.parseInt(spec.slice(1), 10) - 1;
+      reordered = true;
+    }
+    return values[next++];
+  };
+  const size = (spec: string): number => (spec.endsWith("*") ? Number(numberIn(take(spec))) : Number(spec));
   const out = text.replace(
-    VERB,
-    (all: string, flags: string, width: string | undefined, precision: string | undefined, verb: string) => {
+    DIRECTIVE,
+    (
+      _: string,
+      flags: string,
+      w: string | undefined,
+      p: string | undefined,
+      index: string | undefined,
+      verb: string,
+    ) => {
       if (verb === "%") return "%";
-      if (next >= values.length) return `%!${verb}(MISSING)`;
-      const hasPrecision = /\.\d*[a-zA-Z]$/.test(all);
-      const body = one(verb, values[next++], flags, hasPrecision ? Number(precision ?? 0) : undefined);
-      return padded(runtime, body, flags, width === undefined ? 0 : Number(width), "dfegxXob".includes(verb));
+      let [width, precision, errors] = [size(w ?? "0"), size(p ?? "-1"), ""];
+      if (!Number.isInteger(width)) [width, errors] = [0, "%!(BADWIDTH)"];
+      if (!Number.isInteger(precision)) [precision, errors] = [-1, `${errors}%!(BADPREC)`];
+      const value = take(index);
+      if (value === undefined) return `${errors}%!${verb}(${index === undefined ? "MISSING" : "BADINDEX"})`;
+      return errors + formatValue(runtime, value, { verb, flags, width, precision }, 0);
     },
   );
-  const extra = values.slice(next);
-  return extra.length === 0 ? out : `${out}%!(EXTRA ${extra.map((v) => `${kindOf(v)}=${format(v)}`).join(", ")})`;
+  const extra = reordered ? [] : values.slice(next);
+  return extra.length === 0 ? out : `${out}%!(EXTRA ${extra.map(describe).join(", ")})`;
 }
 
-function padded(runtime: Runtime, body: string, flags: string, width: number, numeric: boolean): string {
-  const missing = width - Array.from(body).length;
+const describe = (v: unknown): string => (v === null ? "<nil>" : `${kindOf(v)}=${format(v)}`);
+
+function formatValue(runtime: Runtime, value: unknown, directive: Directive, depth: number): string {
+  const { verb } = directive;
+  if (verb === "T") return pad(runtime, TypeTag.read(value) ?? kindOf(value), directive);
+  const v = TypeTag.read(value) === "[]uint8" && "sqxX".includes(verb) ? runtime.bytesText(value) : value;
+  if (Array.isArray(v)) {
+    if (depth > 100) throw new TemplateFault("sprintf: value is nested too deeply");
+    runtime.charge(v.length * 8);
+    return `[${v.map((item) => formatValue(runtime, item, directive, depth + 1)).join(" ")}]`;
+  }
+  const body = formatScalar(v, directive);
+  return body === undefined ? `%!${verb}(${describe(v)})` : pad(runtime, body, directive);
+}
+
+function pad(runtime: Runtime, body: string, { verb, flags, width }: Directive): string {
+  const missing = width === 0 ? 0 : Math.abs(width) - Array.from(body).length;
   if (missing <= 0) return body;
   runtime.chargeText(missing);
-  if (flags.includes("-")) return body + " ".repeat(missing);
-  if (flags.includes("0") && numeric) {
-    const sign = /^[+-]/.exec(body)?.[0] ?? "";
-    return sign + "0".repeat(missing) + body.slice(sign.length);
-  }
-  return " ".repeat(missing) + body;
+  if (width < 0 || flags.includes("-")) return body + " ".repeat(missing);
+  if (!flags.includes("0")) return " ".repeat(missing) + body;
+  const prefix = verb === "s" ? "" : /^[-+ ]?(?:0[xX])?/.exec(body)![0];
+  return prefix + "0".repeat(missing) + body.slice(prefix.length);
 }
 
-function one(verb: string, v: unknown, flags: string, precision: number | undefined): string {
-  const plus = (text: string): string =>
-    flags.includes("+") && !text.startsWith("-")
-      ? `+${text}`
-      : flags.includes(" ") && !text.startsWith("-")
-        ? ` ${text}`
-        : text;
-  const integer = typeof v === "bigint" || Number.isInteger(v) ? (v as bigint | number) : undefined;
-  // Functions get whole floats as plain numbers: the verbs of floats take every number.
-  const float = typeof v === "number" || typeof v === "bigint" ? Number(v) : undefined;
-  const wrong = (): string => `%!${verb}(${kindOf(v)}=${format(v)})`;
-  switch (verb) {
-    case "v":
-      return format(v);
-    case "s":
-      if (typeof v !== "string" && typeof v !== "object") return wrong();
-      return precision === undefined ? format(v) : Array.from(format(v)).slice(0, precision).join("");
-    case "T":
-      return kindOf(v);
-    case "t":
-      return typeof v === "boolean" ? String(v) : wrong();
-    case "q":
-      return typeof v === "string" ? JSON.stringify(v) : integer !== undefined ? `'${character(integer)}'` : wrong();
-    case "c":
-      return integer !== undefined ? character(integer) : wrong();
-    case "d":
-      return integer !== undefined ? plus(String(integer)) : wrong();
-    case "x":
-    case "X": {
-      const hex =
-        typeof v === "string"
-          ? bytesOfText(v).toString("hex")
-          : integer !== undefined
-            ? plus(integer.toString(16))
-            : undefined;
-      if (hex === undefined) return wrong();
-      const text = flags.includes("#") ? `0x${hex}` : hex;
-      return verb === "X" ? text.toUpperCase() : text;
-    }
-    case "o":
-    case "b":
-      return integer !== undefined ? plus(integer.toString(verb === "o" ? 8 : 2)) : wrong();
-    case "f":
-    case "F":
-      return float !== undefined ? plus(float.toFixed(Math.min(precision ?? 6, 100))) : wrong();
-    case "e":
-      return float !== undefined
-        ? plus(float.toExponential(Math.min(precision ?? 6, 100)).replace(/e([+-])(\d)$/, "e$10$2"))
-        : wrong();
-    case "g":
-      return float !== undefined
-        ? plus(
-            precision === undefined
-              ? format(v)
-              : String(Number(float.toPrecision(Math.max(1, Math.min(precision, 100))))),
-          )
-        : wrong();
-    default:
-      return wrong();
+/** Undefined when the verb does not apply to the value. */
+function formatScalar(v: unknown, directive: Directive): string | undefined {
+  const { verb, flags, precision } = directive;
+  if (typeof v === "boolean") return verb === "t" || verb === "v" ? String(v) : undefined;
+  if (verb === "d" && HostObject.is(v) && HostObject.typeName(v) === "Duration")
+    return formatInteger(nanosecondsOf(v), directive);
+  const number = numberIn(v);
+  if (number === undefined)
+    return typeof v === "string" || "vs".includes(verb) || (verb === "q" && v !== null)
+      ? formatString(format(v), directive)
+      : undefined;
+  if (verb === "v")
+    return precision >= 0 && (FloatValue.is(v) || kindOf(v) === "float64")
+      ? formatFloat(Number(number), "g", Math.min(precision, 100))
+      : format(v);
+  // JSON does not distinguish 2 from 2.0, so whole numbers take both integer and float verbs.
+  if ("eEfFgG".includes(verb)) {
+    const lower = verb.toLowerCase();
+    const text = formatFloat(Number(number), lower, precision >= 0 ? Math.min(precision, 100) : lower === "g" ? -1 : 6);
+    return (/^[-+]/.test(text) ? "" : plusSign(flags)) + (verb === lower ? text : text.replace("e", "E"));
   }
+  return typeof number === "bigint" || Number.isInteger(number) ? formatInteger(BigInt(number), directive) : undefined;
 }
 
-/** The character of a code point; U+FFFD where there is none. */
-function character(point: bigint | number): string {
-  const valid = point >= 0 && point <= 0x10ffff && !(point >= 0xd800 && point <= 0xdfff);
-  return valid ? String.fromCodePoint(Number(point)) : "\uFFFD";
+const plusSign = (flags: string): string => (flags.includes("+") ? "+" : flags.includes(" ") ? " " : "");
+
+const BASES: Readonly<Record<string, readonly [radix: number, prefix: string]>> = {
+  d: [10, ""],
+  b: [2, "0b"],
+  o: [8, "0"],
+  O: [8, "0o"],
+  x: [16, "0x"],
+  X: [16, "0x"],
+};
+
+function formatInteger(n: bigint, { verb, flags, precision }: Directive): string | undefined {
+  if (verb === "c") return character(n);
+  if (verb === "q") return quote(character(n), "'", flags);
+  if (verb === "U") return `U+${n.toString(16).toUpperCase().padStart(4, "0")}`;
+  const base = BASES[verb];
+  if (base === undefined) return undefined;
+  const digits = (n < 0n ? -n : n).toString(base[0]).padStart(Math.min(precision, 100), "0");
+  const text = (n < 0n ? "-" : plusSign(flags)) + (flags.includes("#") || verb === "O" ? base[1] : "") + digits;
+  return verb === "X" ? text.toUpperCase() : text;
+}
+
+function formatString(whole: string, { verb, flags, precision }: Directive): string | undefined {
+  const text = precision < 0 ? whole : Array.from(whole).slice(0, precision).join("");
+  if (verb === "s" || verb === "v") return text;
+  if (verb === "q") return quote(text, '"', flags);
+  if (verb !== "x" && verb !== "X") return undefined;
+  const digits = bytesOfText(text).toString("hex");
+  const hex = (flags.includes("#") ? "0x" : "") + (flags.includes(" ") ? digits.replace(/..(?!$)/g, "$& ") : digits);
+  return verb === "X" ? hex.toUpperCase() : hex;
+}
+
+/** A Go literal. The flag `+` escapes everything outside ASCII. */
+function quote(text: string, mark: string, flags: string): string {
+  const escaped = text.replace(/["'\\]|[^ -~]/gu, (c) => {
+    if (c === mark || c === "\\") return `\\${c}`;
+    const point = c.codePointAt(0)!;
+    if (!/[\p{C}\p{Z}]/u.test(c) && (point < 0x80 || !flags.includes("+"))) return c;
+    if (point >= 7 && point <= 13) return `\\${"abtnvfr"[point - 7]!}`;
+    const hex = point.toString(16).padStart(8, "0");
+    if (point < 0x80 || (point >= 0xdc80 && point <= 0xdcff)) return `\\x${hex.slice(6)}`;
+    return point > 0xffff ? `\\U${hex}` : `\\u${hex.slice(4)}`;
+  });
+  return mark + escaped + mark;
+}
+
+/** U+FFFD for an invalid code point. */
+function character(point: bigint): string {
+  return point >= 0 && point <= 0x10ffff ? String.fromCodePoint(Number(point)).toWellFormed() : "\uFFFD";
 }

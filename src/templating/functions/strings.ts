@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { TemplateFault } from "../runtime/faults.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { byteLength, format } from "../runtime/text.ts";
+import { byteLength, format, textOf } from "../runtime/text.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { sprintf } from "./sprintf.ts";
 import { integerOf, scalarText } from "./values.ts";
@@ -118,7 +118,7 @@ function abbreviated(given: string, n: number): string {
 export function joined(runtime: Runtime, items: unknown, separator: string): string {
   if (!Array.isArray(items)) return "";
   runtime.charge(items.length * 8);
-  const parts = items.map((item) => (typeof item === "string" ? item : format(item)));
+  const parts = items.map((item) => textOf(item));
   runtime.chargeText(parts.reduce((sum, part) => sum + part.length + separator.length, 0));
   return parts.join(separator);
 }
@@ -456,6 +456,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "sprint",
+    formats: true,
     signature: "func(values ...any) string",
     doc: "Values written like %v; a blank between two that are no strings.",
     examples: [['{{ sprint("a", 1, 2, "b") }}', "a1 2b"]],
@@ -470,6 +471,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "sprintf",
+    formats: true,
     signature: "func(format string, values ...any) string",
     doc: "Go's formatting: %s %v %d %q %x %X %o %b %c %t %f %e %g %T %%, with flags, width and precision.",
     examples: [['{{ sprintf("%s:%05d|%-4s|%.2f %q %x", "a", 42, "b", 1.5, "q", 255) }}', 'a:00042|b   |1.50 "q" ff']],

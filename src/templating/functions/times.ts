@@ -3,7 +3,7 @@ import { TemplateFault } from "../runtime/faults.ts";
 import { hostObject, type HostObject } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { define, type TemplateFunction } from "./define.ts";
-import { durationOf, makeDuration, nanosecondsOf } from "./durations.ts";
+import { durationOf, makeDuration, nanosecondsOf } from "../runtime/durations.ts";
 import { type Civil, formatLayout, MONTHS, DAYS, parseLayout } from "./layouts.ts";
 
 const SECOND = 1_000_000_000n;
@@ -113,6 +113,14 @@ function makeTime(ns: bigint, zone: Zone): HostObject {
   const made = hostObject("Time", {
     String: (): string => formatLayout("2006-01-02 15:04:05.999999999 -0700 MST", parts()),
     Format: (layout: string): string => formatLayout(layout, parts()),
+    Date: (): number[] => {
+      const { year, month, day } = parts();
+      return [year, month, day];
+    },
+    Clock: (): number[] => {
+      const { hour, minute, second } = parts();
+      return [hour, minute, second];
+    },
     Year: (): number => parts().year,
     Month: (): string => MONTHS[parts().month - 1]!,
     Day: (): number => parts().day,
@@ -174,6 +182,18 @@ export const timeFunctions: readonly TemplateFunction[] = [
     examples: [['{{ now().Format("2006-01-02") }}', "2026-11-30"]],
     clock: true,
     run: (runtime: Runtime) => makeTime(BigInt(Math.trunc(clockOf(runtime, "now"))) * 1_000_000n, UTC),
+  }),
+  define({
+    name: "cycleTimeBucket",
+    signature: "func(seconds int, layout string) string",
+    doc: "Rounds the render time down to a multiple of seconds and formats it in UTC. Not available in incremental snippets. The passage of time does not trigger a render.",
+    examples: [['{{ cycleTimeBucket(1200, "15:04") }}', "07:40"]],
+    clock: true,
+    run: (runtime: Runtime, seconds: number | bigint, layout: string) => {
+      if (seconds <= 0) throw new TemplateFault("cycleTimeBucket: seconds must be positive");
+      const now = BigInt(Math.trunc(clockOf(runtime, "cycleTimeBucket") / 1000));
+      return formatLayout(layout, civil((now - (now % BigInt(seconds))) * SECOND, UTC));
+    },
   }),
   define({
     name: "date",

@@ -2,15 +2,17 @@
 import { FailFault, TemplateFault } from "../runtime/faults.ts";
 import { ErrorValue, FunctionValue, HostObject } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
-import { entryOf, formatNumber, kindOf, show, sortedKeys, textOf } from "../runtime/text.ts";
+import { entryOf, kindOf, show, sortedKeys, textOf } from "../runtime/text.ts";
 import { type Integer, short } from "../runtime/numbers.ts";
 import { FloatValue, numberIn, PointerValue } from "../runtime/values.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { memberOf } from "./paths.ts";
+import { isTypedNil, TypeTag } from "../runtime/type-tags.ts";
+import { DECIMAL } from "../runtime/coercion.ts";
 
 /** Text of a scalar; composites are refused so that no Go-like dump slips into a configuration. */
 export function scalarText(v: unknown, fn: string): string {
-  if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v))
+  if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v) && !HostObject.is(v))
     throw new TemplateFault(`${fn}: cannot make text of ${kindOf(v)}`, "use toJSON() or join()");
   return v === null || v === undefined ? "" : show(v);
 }
@@ -32,13 +34,16 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
   const write = (value: unknown, margin: string, depth: number): string => {
     runtime.charge(24);
     if (depth > 100) throw new TemplateFault("toJSON: value is nested too deeply");
-    if (value === null || value === undefined) return "null";
+    if (value === null || value === undefined || isTypedNil(value)) return "null";
+    if (FloatValue.is(value)) return JSON.stringify(FloatValue.number(value));
+    if (TypeTag.read(value) === "[]uint8")
+      return `"${Buffer.from((value as unknown[]).map((byte) => Number(integerOf(byte)))).toString("base64")}"`;
     if (typeof value === "string") return JSON.stringify(value);
     if (typeof value === "number") {
       if (!Number.isFinite(value)) throw new TemplateFault(`toJSON: unsupported value ${show(value)}`);
-      return formatNumber(value);
+      return JSON.stringify(value);
     }
-    if (typeof value !== "object" || FloatValue.is(value)) return show(value);
+    if (typeof value !== "object") return show(value);
     if (PointerValue.is(value)) return write(PointerValue.target(value), margin, depth + 1);
     if (HostObject.is(value) || FunctionValue.is(value))
       throw new TemplateFault(`toJSON: unsupported type ${kindOf(value)}`);
@@ -71,6 +76,7 @@ const textOfPart = (part: unknown): string => scalarText(part, "first_seen");
 export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "fallback",
+    testsNil: true,
     signature: "func(value any, otherwise any) any",
     doc: "Gives otherwise when value is nil. Empty strings, 0 and false are values and are kept.",
     examples: [['{{ nil | fallback("x") }} {{ "" | fallback("x") }}{{ 0 | fallback(5) }}', "x 0"]],
@@ -78,6 +84,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "coalesce",
+    testsNil: true,
     signature: "func(value any, otherwise any) any",
     doc: "Another name of fallback.",
     examples: [['{{ coalesce(nil, "x") }}', "x"]],
@@ -113,6 +120,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   }),
   define({
     name: "isNil",
+    testsNil: true,
     signature: "func(value any) bool",
     doc: "Whether value is nil.",
     examples: [['{{ isNil(nil) }} {{ isNil("") }}', "true false"]],
@@ -142,8 +150,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
       const number = numberIn(value);
       if (number !== undefined) return Number(number);
       const text = typeof value === "string" ? value : "";
-      if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/.test(text))
-        throw new TemplateFault(`tofloat: ${JSON.stringify(textOf(value))} is not a number`);
+      if (!DECIMAL.test(text)) throw new TemplateFault(`tofloat: ${JSON.stringify(textOf(value))} is not a number`);
       return Number(text);
     },
   }),

@@ -6,22 +6,33 @@ import { MAX_ENTRIES, MAX_LIST, MAX_MAP } from "./limits.ts";
 import { isMap } from "./matching.ts";
 import { Operations, runeOf } from "./operations.ts";
 import * as text from "./text.ts";
-import { FloatValue, fixedArray, numberIn, PointerValue, StructValue } from "./values.ts";
+import { FloatValue, fixedArray, numberIn, PointerValue, StructValue, isFixedArray } from "./values.ts";
 import { isView, makeView, partOf } from "./views.ts";
+import { isTypedNil, TypeTag } from "./type-tags.ts";
 
 const EMPTY: readonly never[] = Object.freeze([]);
-
-/** A key of a map that is no plain object. */
-function keyOf(key: unknown): unknown {
-  if (typeof key !== "object" || key === null) return key;
-  if (FloatValue.is(key)) return FloatValue.number(key);
-  if (PointerValue.is(key)) return key;
-  throw new TemplateFault(`hash of unhashable type ${text.kindOf(key)}`, "use a string or a number as key");
-}
 
 const nameOf = (key: unknown): string => (typeof key === "string" ? key : text.textOf(key));
 
 export abstract class Collections extends Operations {
+  #compositeKeys: Map<string, unknown> | undefined;
+
+  /** Equal structs and arrays resolve to one instance, because a JavaScript Map compares keys by identity. */
+  #key(key: unknown): unknown {
+    if (typeof key !== "object" || key === null || PointerValue.is(key)) return key;
+    if (FloatValue.is(key)) return FloatValue.number(key);
+    const id = keyIdentity(key);
+    this.charge(8 + (id.length >> 4));
+    this.#compositeKeys ??= new Map();
+    if (!this.#compositeKeys.has(id)) this.#compositeKeys.set(id, this.copy(key));
+    return this.#compositeKeys.get(id);
+  }
+
+  /** The items of `for x in v`: keys for a map, otherwise elements. */
+  iterated(v: unknown): readonly unknown[] {
+    return isMap(v) ? this.pairs(v).keys! : this.list(v);
+  }
+
   isList(v: unknown): boolean {
     return Array.isArray(v);
   }
@@ -69,7 +80,7 @@ export abstract class Collections extends Operations {
 
   get(map: unknown, key: unknown, zero: unknown): unknown {
     if (map === null) return zero;
-    if (map instanceof Map) return (map as Map<unknown, unknown>).get(keyOf(key)) ?? zero;
+    if (map instanceof Map) return (map as Map<unknown, unknown>).get(this.#key(key)) ?? zero;
     if (PointerValue.is(map)) return this.get(PointerValue.target(map), key, zero);
     if (!isMap(map) && !StructValue.is(map)) throw new TemplateFault(`cannot read a member of ${text.kindOf(map)}`);
     return ownMember(map, nameOf(key)) ?? zero;
@@ -106,7 +117,7 @@ export abstract class Collections extends Operations {
       return inside ? [map[key], true] : [zero, false];
     }
     if (map instanceof Map) {
-      const known = keyOf(key);
+      const known = this.#key(key);
       return map.has(known) ? [map.get(known) ?? zero, true] : [zero, false];
     }
     if (!isMap(map) && !StructValue.is(map)) throw new TemplateFault(`cannot read a member of ${text.kindOf(map)}`);
@@ -115,13 +126,14 @@ export abstract class Collections extends Operations {
   }
 
   set(target: unknown, key: unknown, value: unknown): void {
-    if (target === null) throw new TemplateFault("assignment to entry in nil map", "make one first: map[string]any{}");
+    if (target === null || (isTypedNil(target) && isMap(target)))
+      throw new TemplateFault("assignment to entry in nil map", "make one first: map[string]any{}");
     if (Array.isArray(target)) {
       this.at(target, key);
       this.#writable(partOf(target).base);
       target[key as number] = value;
     } else if (target instanceof Map) {
-      const known = keyOf(key);
+      const known = this.#key(key);
       if (!target.has(known)) this.#newEntry(target);
       (target as Map<unknown, unknown>).set(known, value);
     } else if (isMap(target)) {
@@ -176,7 +188,7 @@ export abstract class Collections extends Operations {
 
   remove(map: unknown, key: unknown): void {
     if (map === null) return;
-    if (map instanceof Map) map.delete(keyOf(key));
+    if (map instanceof Map) map.delete(this.#key(key));
     else if (isMap(map)) {
       this.#writable(map);
       delete (map as Record<string, unknown>)[nameOf(key)];
@@ -184,7 +196,7 @@ export abstract class Collections extends Operations {
   }
 
   map(entries: readonly (readonly [unknown, unknown])[]): Map<unknown, unknown> {
-    return new Map(entries.map(([key, value]) => [keyOf(key), value]));
+    return new Map(entries.map(([key, value]) => [this.#key(key), value]));
   }
 
   make(zero: () => unknown, length: unknown, capacity: unknown = length): unknown[] {
@@ -224,7 +236,12 @@ export abstract class Collections extends Operations {
   }
 
   /** A slice with more items: in place where the list is a part of another one with room behind it, else a new one. */
-  append(list: unknown, items: readonly unknown[]): unknown[] {
+  append(list: unknown, items: readonly unknown[], type?: string): unknown[] {
+    const result = this.#append(list, items);
+    return type === undefined ? result : TypeTag.attach(result, type);
+  }
+
+  #append(list: unknown, items: readonly unknown[]): unknown[] {
     if (!Array.isArray(list)) return [...items];
     if (isView(list)) {
       const { base, offset, length, capacity } = partOf(list);
@@ -334,3 +351,11 @@ export abstract class Collections extends Operations {
 
 const describe = (length: number, capacity: number): string =>
   length === capacity ? `length ${length}` : `capacity ${capacity}`;
+
+function keyIdentity(key: unknown): string {
+  if (typeof key === "string") return JSON.stringify(key);
+  if (typeof key !== "object" || key === null || FloatValue.is(key)) return text.format(key);
+  if (StructValue.is(key)) return `${StructValue.id(key)}{${Object.values(key).map(keyIdentity).join()}}`;
+  if (isFixedArray(key)) return `[${key.map(keyIdentity).join()}]`;
+  throw new TemplateFault(`hash of unhashable type ${text.kindOf(key)}`, "use a string or a number as key");
+}

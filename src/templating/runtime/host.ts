@@ -2,6 +2,9 @@
 import type { Suspension } from "../types.ts";
 import { TemplateFault } from "./faults.ts";
 
+/** A host type named `Store_apps` can be used wherever a `Store` is expected. */
+export const isHostSubtype = (type: string, of: string): boolean => type === of || type.startsWith(`${of}_`);
+
 export type HostMethod = (...args: never[]) => unknown;
 
 /** Values without members that a template could read, list or write: everything of this kind is told apart by its class. */
@@ -30,11 +33,15 @@ export class HostObject extends Opaque {
   }
 
   static method(value: unknown, type: string, name: string): HostMethod {
-    if (!HostObject.is(value) || value.#type !== type)
+    if (!HostObject.is(value) || !isHostSubtype(value.#type, type))
       throw new TemplateFault(`${name} called on a value that is not a ${type}`);
     const method = value.#methods.get(name);
     if (method === undefined) throw new TemplateFault(`this ${type} has no method ${name}`);
     return method;
+  }
+
+  static typeName(value: HostObject): string {
+    return value.#type;
   }
 
   /** What its String method writes; undefined when it has none. */
@@ -44,7 +51,7 @@ export class HostObject extends Opaque {
   }
 
   static member(value: unknown, type: string, name: string): unknown {
-    if (!HostObject.is(value) || value.#type !== type)
+    if (!HostObject.is(value) || !isHostSubtype(value.#type, type))
       throw new TemplateFault(`${name} read from a value that is not a ${type}`);
     return value.#members.get(name) ?? null;
   }

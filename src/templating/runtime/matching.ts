@@ -1,6 +1,6 @@
 /** Whether a value of an any has a type, given by its key (check/types.ts). Lists and maps match by what they hold. */
 import { ownMember } from "./guards.ts";
-import { ErrorValue, FunctionValue, Opaque } from "./host.ts";
+import { ErrorValue, FunctionValue, Opaque, HostObject } from "./host.ts";
 import { fits, isInteger } from "./numbers.ts";
 import { FloatValue, isFixedArray, PointerValue, StructValue } from "./values.ts";
 
@@ -70,6 +70,7 @@ function make(key: string, inside: boolean): Match {
   if (key.startsWith("<")) return (v) => StructValue.is(v) && `<${StructValue.id(v)}>` === key;
   if (key.startsWith("{")) return (v) => isMap(v) && (key === "{}" || key === resourceKey(v));
   if (key.startsWith("func(")) return (v) => FunctionValue.is(v);
+  if (/^[A-Z]/.test(key)) return (v) => HostObject.is(v) && HostObject.typeName(v) === key;
   return (v) => isInteger(v) && fits(key, v);
 }
 

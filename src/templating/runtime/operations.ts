@@ -3,11 +3,14 @@ import type { Type } from "../check/types.ts";
 import { Budget } from "./budget.ts";
 import { TemplateFault } from "./faults.ts";
 import { bytesOfText, textOfBytes } from "./bytes.ts";
-import { FunctionValue } from "./host.ts";
+import { FunctionValue, ErrorValue } from "./host.ts";
 import { isMap, matcher } from "./matching.ts";
 import * as numbers from "./numbers.ts";
 import * as text from "./text.ts";
 import { copyValue, FloatValue, isFixedArray, numberIn, plainTypeName, PointerValue, StructValue } from "./values.ts";
+import { coerce, type ScalarKind } from "./coercion.ts";
+import { isTypedNil, typedNil, TypeTag } from "./type-tags.ts";
+import { makeDuration, nanosecondsOf } from "./durations.ts";
 
 /** A character's code point; a byte that is no character is U+FFFD. */
 export function runeOf(c: string): number {
@@ -65,7 +68,7 @@ export abstract class Operations extends Budget {
     if (Array.isArray(v) || v === null) return v;
     const s = this.asString(v);
     this.charge(s.length);
-    return [...bytesOfText(s)];
+    return TypeTag.attach([...bytesOfText(s)], "[]uint8");
   }
 
   textRunes(v: unknown): unknown {
@@ -146,6 +149,37 @@ export abstract class Operations extends Budget {
     throw new TemplateFault(`cannot use a value of type ${text.kindOf(v)} as ${wanted}`, hint);
   }
 
+  coerce(v: unknown, kind: ScalarKind): unknown {
+    return coerce(v, kind);
+  }
+
+  typed(v: object, key: string): object {
+    return TypeTag.attach(v, key);
+  }
+
+  typedNil(key: string): object {
+    return typedNil(key);
+  }
+
+  duration(ns: numbers.Integer): unknown {
+    return makeDuration(BigInt(ns));
+  }
+
+  nanoseconds(duration: unknown): numbers.Integer {
+    return numbers.short(nanosecondsOf(duration));
+  }
+
+  errorText(error: unknown): string {
+    if (ErrorValue.is(error)) return ErrorValue.message(error);
+    throw new TemplateFault(`cannot call Error on ${text.kindOf(error)}`, "check err != nil first");
+  }
+
+  /** `*field` for an optional field. */
+  present(v: unknown): unknown {
+    if (v !== null) return v;
+    throw new TemplateFault("nil pointer dereference: the field is absent", "check field != nil first, or omit the *");
+  }
+
   asString(v: unknown): string {
     if (typeof v === "string") return v;
     if (v === null) return "";
@@ -174,12 +208,12 @@ export abstract class Operations extends Budget {
   }
 
   asSlice(v: unknown): unknown {
-    if (v === null || Array.isArray(v)) return v;
+    if (v === null || Array.isArray(v)) return v?.length === 0 && isTypedNil(v) ? null : v;
     return this.#wrong(v, "a slice", "convert with toSlice()");
   }
 
   asMap(v: unknown): unknown {
-    if (v === null || isMap(v)) return v;
+    if (v === null || isMap(v)) return isTypedNil(v) ? null : v;
     return this.#wrong(v, "a map", "check with a type assertion: m, ok := x.(map[string]any)");
   }
 
@@ -203,20 +237,22 @@ export abstract class Operations extends Budget {
       case "func":
         return this.asFunc(v);
       case "basic":
-        if (type.name === "string") return this.asString(v);
-        if (type.name === "bool") return this.asBool(v);
-        return type.name.startsWith("float") ? this.asFloat(v) : this.asInt(v);
+        if (type.name === "string") return this.asString(coerce(v, "string"));
+        if (type.name === "bool") return this.asBool(coerce(v, "bool"));
+        return type.name.startsWith("float") ? this.asFloat(coerce(v, "float")) : this.asInt(coerce(v, "int"));
       default:
         return this.plain(v);
     }
   }
 
   is(v: unknown, type: string): boolean {
-    return matcher(type)(v);
+    const tag = type.startsWith("[]") || type.startsWith("map[") ? TypeTag.read(v) : undefined;
+    return tag === undefined ? matcher(type)(v) : tag === type;
   }
 
   assert(v: unknown, type: string): unknown {
-    if (matcher(type)(v)) return type.startsWith("float") ? this.asFloat(v) : v;
+    // A mismatch would stop the render, so matching content is enough here.
+    if (TypeTag.read(v) === type || matcher(type)(v)) return this.narrow(v, type);
     throw new TemplateFault(
       `interface conversion: any is ${text.kindOf(v)}, not ${plainTypeName(type)}`,
       `use the form v, ok := x.(${plainTypeName(type)})`,
@@ -224,8 +260,13 @@ export abstract class Operations extends Budget {
   }
 
   assertOk(v: unknown, type: string, zero: unknown): [unknown, boolean] {
-    if (!matcher(type)(v)) return [zero, false];
-    return [type.startsWith("float") ? this.asFloat(v) : v, true];
+    return this.is(v, type) ? [this.narrow(v, type), true] : [zero, false];
+  }
+
+  /** Takes a value that is known to have the type out of an `any`. */
+  narrow(v: unknown, type: string): unknown {
+    if (type.startsWith("float")) return this.asFloat(v);
+    return type !== "any" && isTypedNil(v) ? null : v;
   }
 
   /** A resource's value, or nil when it is a zero value: an object is one when all its members are. */
@@ -345,12 +386,13 @@ export abstract class Operations extends Budget {
   plain(v: unknown): unknown {
     if (typeof v !== "object" || v === null) return v;
     if (FloatValue.is(v)) return FloatValue.number(v);
+    if (isTypedNil(v)) return null;
     return PointerValue.is(v) ? PointerValue.target(v) : v;
   }
 }
 
-/** Whether nothing but zeros, empty texts and nil is in a value of a resource. An empty slice is not nothing. */
+/** Whether a resource value contains only empty strings and nil. An explicit 0, false or empty list counts as set. */
 function isZero(v: unknown): boolean {
-  if (v === null || v === undefined || v === "" || v === 0 || v === false) return true;
+  if (v === null || v === undefined || v === "") return true;
   return isMap(v) && !(v instanceof Map) && Object.values(v).every(isZero);
 }

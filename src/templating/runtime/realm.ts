@@ -12,6 +12,10 @@ const TOOLS = `((HostMap) => {
   return {
     isArray,
     show: ($, v) => (typeof v === "string" ? v : $.show(v)),
+    string: ($, v) => (typeof v === "string" ? v : v === null ? "" : $.coerce(v, "string")),
+    int: ($, v) => (typeof v === "number" && (v | 0) === v ? v : $.coerce(v, "int")),
+    float: ($, v) => (typeof v === "number" ? v : $.coerce(v, "float")),
+    bool: ($, v) => (typeof v === "boolean" ? v : $.coerce(v, "bool")),
     grown: ($, text, shorter) => (text.length > 1024 ? $.grown(text, shorter) : text),
     charged: ($, text) => (text.length > 1024 ? $.charged(text) : text),
     plain: ($, v) => (typeof v === "object" ? $.plain(v) : v),

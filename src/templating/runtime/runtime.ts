@@ -93,13 +93,29 @@ export class Runtime extends Collections {
   }
 
   *renderNamed(path: string, directory: string, kind: string, glob: boolean): Steps<string> {
-    let o = "";
-    for (const { key, incremental } of this.#named(path, directory, kind, glob)) {
-      const part =
-        incremental === undefined ? yield* this.renderText(key!) : this.incremental(this.#mountable(incremental, kind));
-      o = this.cat(o, part);
+    return (yield* this.renderEach(path, directory, kind, glob)).reduce((all, part) => this.cat(all, part), "");
+  }
+
+  *renderEach(path: string, directory: string, kind: string, glob: boolean): Steps<string[]> {
+    const parts: string[] = [];
+    for (const { key, incremental } of this.#named(path, directory, kind, glob))
+      parts.push(
+        incremental === undefined ? yield* this.renderText(key!) : this.incremental(this.#mountable(incremental, kind)),
+      );
+    return parts;
+  }
+
+  /** `on_own_lines(render_glob …)`: adds a newline wherever two outputs, or the preceding text, would share a line. */
+  ownLines(parts: readonly string[]): string {
+    let out = "";
+    let lineHasText = true;
+    for (const part of parts) {
+      const piece: string = lineHasText && /^[^\S\n]*\S/.test(part) ? `\n${part}` : part;
+      const lastLine = piece.lastIndexOf("\n") + 1;
+      lineHasText = (lineHasText && lastLine === 0) || /\S/.test(piece.slice(lastLine));
+      out = this.cat(out, piece);
     }
-    return o;
+    return out;
   }
 
   exists(path: string, directory: string, kind: string, glob: boolean): boolean {
@@ -207,6 +223,17 @@ export class Runtime extends Collections {
     zero: unknown,
   ): [unknown, unknown] {
     return this.attempt(HostObject.method(object, type, name), args, zero);
+  }
+
+  /** A piped call drops the function's own error. An error inside a callback still stops the render. */
+  piped(fn: (...args: unknown[]) => unknown, args: readonly unknown[], zero: unknown): unknown {
+    const { uninterrupted } = this;
+    try {
+      return fn(...args);
+    } catch (fault) {
+      if (!(fault instanceof TemplateFault) || this.uninterrupted !== uninterrupted) throw fault;
+      return zero;
+    }
   }
 
   /** `v, err := f()`: a fault becomes the second value; the first is then the zero value of its type. */

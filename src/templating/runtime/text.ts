@@ -4,6 +4,7 @@ import { TemplateFault } from "./faults.ts";
 import { ownMember } from "./guards.ts";
 import { ErrorValue, FunctionValue, HostObject } from "./host.ts";
 import { FloatValue, isFixedArray, PointerValue, StructValue } from "./values.ts";
+import { formatFloat } from "./floats.ts";
 
 /** Order of two strings by their UTF-8 bytes, which is the order of their code points. */
 export function compareText(a: string, b: string): number {
@@ -26,15 +27,7 @@ export function compareText(a: string, b: string): number {
 export function formatNumber(v: number): string {
   if (Number.isInteger(v) && v < 1e21 && v > -1e21) return String(v === 0 ? 0 : v);
   const s = String(v);
-  if (!s.includes("e")) return s === "Infinity" ? "+Inf" : s === "-Infinity" ? "-Inf" : s;
-  const [mantissa, exponent] = s.split("e") as [string, string];
-  const sign = mantissa.startsWith("-") ? "-" : "";
-  const [whole, fraction = ""] = mantissa.replace("-", "").split(".") as [string, string?];
-  const digits = whole + fraction;
-  const point = whole.length + Number(exponent);
-  if (point <= 0) return `${sign}0.${"0".repeat(-point)}${digits}`;
-  if (digits.length <= point) return sign + digits + "0".repeat(point - digits.length);
-  return `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
+  return Number.isFinite(v) && !s.includes("e") ? s : formatFloat(v, "f", -1);
 }
 
 /** Keys of a map in byte order (numbers by value). */
@@ -42,7 +35,7 @@ export function sortedKeys(map: object): unknown[] {
   if (map instanceof Map) {
     const numeric = (v: unknown): v is number | bigint => typeof v === "number" || typeof v === "bigint";
     return [...(map as Map<unknown, unknown>).keys()].sort((a, b) =>
-      numeric(a) && numeric(b) ? (a < b ? -1 : a > b ? 1 : 0) : compareText(String(a), String(b)),
+      numeric(a) && numeric(b) ? (a < b ? -1 : a > b ? 1 : 0) : compareText(format(a), format(b)),
     );
   }
   return Object.keys(map).sort(compareText);
@@ -101,17 +94,14 @@ export function format(v: unknown, depth = 0): string {
     return `{${fields.join(" ")}}`;
   }
   if (PointerValue.is(v)) return `&${format(PointerValue.target(v), depth + 1)}`;
-  if (HostObject.is(v) || FunctionValue.is(v)) throw new TemplateFault(`cannot write a ${kindOf(v)} as text`);
+  if (HostObject.is(v)) return show(v);
+  if (FunctionValue.is(v)) throw new TemplateFault(`cannot write a ${kindOf(v)} as text`);
   return `map[${sortedKeys(v)
-    .map((key) => `${String(key)}:${format(entryOf(v, key), depth + 1)}`)
+    .map((key) => `${format(key)}:${format(entryOf(v, key), depth + 1)}`)
     .join(" ")}]`;
 }
 
-function floatText(v: number): string {
-  const exponent = v === 0 || !Number.isFinite(v) ? 0 : Math.floor(Math.log10(Math.abs(v)));
-  if (exponent >= -4 && exponent < 21) return formatNumber(v);
-  return v.toExponential().replace(/e([+-])(\d)$/, "e$10$2");
-}
+const floatText = (v: number): string => formatFloat(v, "g", -1);
 
 /** Text of a value inside a concatenation: nil is empty, composites are written like `%v`. */
 export function textOf(v: unknown): string {

@@ -2,6 +2,7 @@
 import { SyntaxFault } from "./problems.ts";
 import type { Token } from "./tokens.ts";
 import type { Element, Expression, Field, Named, Param, Statement, TypeNode } from "./tree.ts";
+import { WILDCARD } from "./wildcards.ts";
 
 const PRECEDENCE: ReadonlyMap<string, number> = new Map([
   ["*", 5],
@@ -180,9 +181,8 @@ export class ExpressionParser {
       const names = [this.expectName()];
       while (this.accept(",")) names.push(this.expectName());
       const type = this.type();
-      // Tags are read by encoders only, which templates do not have.
-      if (this.token?.kind === "string") this.position++;
-      for (const name of names) fields.push({ name: name.text, type, at: name.at });
+      const tag = this.token?.kind === "string" ? this.tokens[this.position++]!.text : "";
+      for (const name of names) fields.push({ name: name.text, type, tag, at: name.at });
       if (!this.is("}") && !this.is(";")) throw this.unexpected("; or }");
     }
   }
@@ -278,7 +278,7 @@ export class ExpressionParser {
       if (operators > MAX_CHAIN)
         throw new SyntaxFault(this.token?.at ?? this.endAt, "expression has too many operators");
       const { token } = this;
-      if (token === undefined || token.kind === "string") break;
+      if (token === undefined || token.kind === "string" || token.kind === "rune") break;
       const negated = token.text === "not" && this.peek()?.text === "contains";
       const op = negated ? "contains" : token.text;
       const precedence = PRECEDENCE.get(op);
@@ -298,7 +298,7 @@ export class ExpressionParser {
 
   private unary(): Expression {
     const { token } = this;
-    if (token !== undefined && token.kind !== "string" && UNARY.has(token.text)) {
+    if (token !== undefined && this.is(token.text) && UNARY.has(token.text)) {
       this.position++;
       const x = this.deeper(() => this.unary());
       return { kind: "unary", op: token.text, x, at: token.at };
@@ -503,6 +503,10 @@ export class ExpressionParser {
   private indexOrSlice(x: Expression, at: number): Expression {
     this.position++;
     this.skipNewlines();
+    if (this.is("*") && this.peek()?.kind === "operator" && this.peek()?.text === "]") {
+      this.position += 2;
+      return { kind: "index", x, index: { kind: "name", name: WILDCARD, at }, at };
+    }
     const low = this.is(":") ? undefined : this.expression();
     if (this.accept(":")) {
       const high = this.is("]") || this.is(":") ? undefined : this.expression();

@@ -1,8 +1,9 @@
 /** Builds the syntax tree of a whole template from its segments: block statements span tags and close with `end`. */
-import { lexInSteps, type Segment, type TagSegment } from "./lexer.ts";
+import { lexInSteps } from "./lexer.ts";
 import { SyntaxFault } from "./problems.ts";
 import { makeLoop, StatementParser, type LoopHeader, type SwitchHeader } from "./statements.ts";
 import type { Case, Expression, Param, Statement } from "./tree.ts";
+import type { Segment, TagSegment } from "./segments.ts";
 
 export interface ParsedTemplate {
   readonly body: readonly Statement[];
@@ -147,7 +148,11 @@ class TemplateParser {
       }, undefined);
     }
     if (segment.kind === "block")
-      return this.attempt(() => ({ kind: "sequence", body: parser.sequence(), at }) satisfies Statement, undefined);
+      return this.attempt((): Statement => {
+        const body = parser.sequence();
+        this.extending ||= body[0]?.kind === "extends";
+        return { kind: "sequence", body, at };
+      }, undefined);
     if (tokens.length === 0) return undefined;
     const first = tokens[0]!;
     let label: string | undefined;
@@ -356,7 +361,7 @@ class TemplateParser {
       if (keyword(this.segments[this.position]) === "fallthrough") {
         falls = true;
         this.position++;
-        yield* this.statements();
+        body.push(...(yield* this.statements()).filter((n) => n.kind === "text"));
       }
       cases.push({ ...values, body, fallthrough: falls, at: tag.tokens[0]!.at });
     }

@@ -3,6 +3,7 @@ import { ExpressionParser } from "./expressions.ts";
 import { SyntaxFault } from "./problems.ts";
 import type { Token } from "./tokens.ts";
 import type { Case, Expression, Named, Param, Statement, TypeNode } from "./tree.ts";
+import { expandWildcards } from "./wildcards.ts";
 
 const ASSIGN_OP = /^(\+|-|\*|\/|%|&|\||\^|<<|>>|&\^)=$/;
 const NOT_BUILT: ReadonlyMap<string, string> = new Map([
@@ -496,7 +497,7 @@ export function makeLoop(
   at: number,
 ): Statement {
   if (header.kind === "range") {
-    return {
+    return expandWildcards({
       kind: "range",
       label,
       key: header.key,
@@ -506,7 +507,7 @@ export function makeLoop(
       body,
       otherwise,
       at,
-    };
+    });
   }
   return { kind: "for", label, init: header.init, condition: header.condition, post: header.post, body, at };
 }

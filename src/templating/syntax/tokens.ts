@@ -31,6 +31,7 @@ const ENDS_STATEMENT: ReadonlySet<string> = new Set([
   "]",
   "}",
 ]);
+const SHOW_END = /\s*-?\}\}/y;
 const NAME = /[\p{L}_][\p{L}\p{Nd}_]*/uy;
 const NUMBER = /0[xX][\da-fA-F_]+|0[bB][01_]+|0[oO][0-7_]+|(?:\d[\d_]*(?:\.[\d_]*)?|\.\d[\d_]*)(?:[eE][+-]?\d+)?i?/y;
 const OPERATOR =
@@ -68,6 +69,7 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
   const tokens: Token[] = [];
   let i = at;
   let braces = 0;
+  let brackets = 0;
   let statementMayEnd = false;
   const push = (kind: TokenKind, text: string, end: number): void => {
     tokens.push({ kind, text, at: i, end });
@@ -90,11 +92,11 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
       throw new SyntaxFault(openedAt, `syntax error: unexpected EOF, expecting ${close}`, "close the tag");
     const c = source[i]!;
     if (c === "\n") {
-      if (close === "}}")
+      if (close === "}}" && statementMayEnd && braces + brackets === 0 && match(SHOW_END, source, i) === undefined)
         throw new SyntaxFault(
           i,
           "syntax error: unexpected newline, expecting }}",
-          "a show tag must stand on one line; use {% show … %} or {%% … %%}",
+          "close the tag, or break the line after an operator, a comma or an opening bracket",
         );
       if (statementMayEnd) push("semicolon", "\n", i);
       statementMayEnd = false;
@@ -159,6 +161,8 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
     if (operator !== undefined) {
       if (operator === "{") braces++;
       else if (operator === "}") braces--;
+      else if (operator === "(" || operator === "[") brackets++;
+      else if (operator === ")" || operator === "]") brackets--;
       push(operator === ";" ? "semicolon" : "operator", operator, i + operator.length);
       continue;
     }

@@ -21,6 +21,7 @@ export type TypeNode =
     };
 
 export interface Field {
+  readonly tag: string;
   readonly name: string;
   readonly type: TypeNode;
   readonly at: number;
@@ -169,6 +170,7 @@ export type Statement =
   | {
       readonly kind: "range";
       readonly label: string | undefined;
+      /** `for x in …` has a value but no key. */
       readonly key: Expression | undefined;
       readonly value: Expression | undefined;
       readonly define: boolean;

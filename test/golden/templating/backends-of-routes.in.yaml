@@ -35,6 +35,7 @@ snippets:
     {%- opts.count++ -%}
     {%- end -%}
   option-balance: |
+    {#- The left marker keeps the newline after the tag. #}
     {%- if route.spec.balance %}
       balance {{ route.spec.balance }}
     {%- opts["count"] = toint(opts.count) + 1 -%}

@@ -1,7 +1,7 @@
 /** Encodings, hashes, documents, networks, certificates. */
 import { createHash, createHmac, createPrivateKey, X509Certificate } from "node:crypto";
 import { bytes, fromBytes, Table, type Value } from "../values.ts";
-import type { Row } from "./index.ts";
+import type { Row } from "./row.ts";
 import { failing, itemsOf, listOf, member, parsed, scalar } from "./scalars.ts";
 
 const ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -96,17 +96,6 @@ export const encodingFunctions: Readonly<Record<string, Row>> = {
   b64encode: ["any -> string", (_, s: Value) => base64(scalar(s))],
   base64: ["string -> string", (_, s: string) => base64(s)],
   hex: ["string -> string", (_, s: string) => [...bytes(s)].map((b) => b.toString(16).padStart(2, "0")).join("")],
-  queryEscape: [
-    "string -> string",
-    (_, s: string) =>
-      [...bytes(s)]
-        .map((b) => {
-          const c = String.fromCharCode(b);
-          if (/[A-Za-z0-9\-_.~]/.test(c)) return c;
-          return c === " " ? "+" : `%${b.toString(16).toUpperCase().padStart(2, "0")}`;
-        })
-        .join(""),
-  ],
   htmlEscape: [
     "string -> string",
     (_, s: string) =>

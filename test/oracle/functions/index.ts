@@ -5,6 +5,7 @@ import { listFunctions } from "./lists.ts";
 import { moreFunctions } from "./more.ts";
 import { stringFunctions } from "./strings.ts";
 import { valueFunctions } from "./values.ts";
+import type { Row } from "./row.ts";
 
 export interface Native {
   readonly params: readonly Type[];
@@ -14,13 +15,6 @@ export interface Native {
   readonly typed?: (args: readonly Type[]) => Type;
   readonly run: (run: { readonly seen: Set<string> }, ...args: Value[]) => Value;
 }
-
-/** `"string, ...any -> int"` with its body. */
-export type Row = readonly [
-  signature: string,
-  run: (run: { readonly seen: Set<string> }, ...args: never[]) => Value,
-  typed?: (args: readonly Type[]) => Type,
-];
 
 const FUNCTION: Type = { k: "func", params: [ANY], variadic: false, results: [ANY] };
 const TYPES: Readonly<Record<string, Type>> = {

@@ -12,9 +12,10 @@ import {
   verb,
   type Type,
   type Value,
+  text,
 } from "../values.ts";
 import { globIsValid, globMatches } from "./glob.ts";
-import type { Row } from "./index.ts";
+import type { Row } from "./row.ts";
 import { along, failing, itemsOf, json, listOf, member, scalar } from "./scalars.ts";
 
 const sameAsFirst = (args: readonly Type[]): Type =>
@@ -150,7 +151,7 @@ export const listFunctions: Readonly<Record<string, Row>> = {
       listOf(
         itemsOf(items).flatMap((item) => {
           const made = invoke(f, item);
-          return made instanceof Slice ? made.items : [made];
+          return made instanceof Slice ? made.items : made === null ? [] : [made];
         }),
       ),
   ],
@@ -181,7 +182,7 @@ export const listFunctions: Readonly<Record<string, Row>> = {
         itemsOf(items).filter((item) => {
           if (item === null) return false;
           const v = member(item, attr);
-          if (op === undefined) return truth(v);
+          if (op === undefined) return v !== null;
           if (op === "in") return itemsOf(wanted).some((w) => same(v, w));
           return same(v, wanted) === (op === "eq");
         }),
@@ -199,25 +200,6 @@ export const listFunctions: Readonly<Record<string, Row>> = {
         ),
       ),
   ],
-  sort_ints: [
-    "any -> []int",
-    (_, items: Value) =>
-      listOf(
-        sorted(
-          itemsOf(items).map((item) => {
-            const v = settle(item);
-            return typeof v === "bigint" ? v : failing("sort_ints: not an int");
-          }),
-          ranked,
-        ),
-      ),
-  ],
   sort_by: ["any, any -> []any, error", (_, items: Value, criteria: Value) => sortBy(items, criteria), sameAsFirst],
-  join: [
-    "any, string -> string",
-    (_, items: Value, separator: string) =>
-      itemsOf(items)
-        .map((item) => (typeof item === "string" ? item : verb(settle(item))))
-        .join(separator),
-  ],
+  join: ["any, string -> string", (_, items: Value, separator: string) => itemsOf(items).map(text).join(separator)],
 };

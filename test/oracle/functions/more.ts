@@ -18,7 +18,7 @@ import {
   type Type,
   type Value,
 } from "../values.ts";
-import type { Row } from "./index.ts";
+import type { Row } from "./row.ts";
 import { failing, itemsOf, json, listOf, member, parsed, scalar } from "./scalars.ts";
 
 /** The instant of every render of the property tests, in milliseconds. */
@@ -97,19 +97,6 @@ function duration(text: string): Host {
 }
 
 /** YAML of the plain values that generated programs hand to it. */
-function yaml(v: Value, margin = ""): string {
-  if (v instanceof Table && v.entries.size > 0)
-    return v.keys
-      .map((key) => {
-        const inner = v.find(key)!.value;
-        const nested =
-          (inner instanceof Table && inner.entries.size > 0) || (inner instanceof Slice && inner.length > 0);
-        return `${margin}${show(key)}:${nested ? `\n${yaml(inner, `${margin}  `)}` : ` ${yaml(inner)}\n`}`;
-      })
-      .join("");
-  if (v instanceof Slice && v.length > 0) return v.items.map((item) => `${margin}- ${yaml(item)}\n`).join("");
-  return json(v);
-}
 
 const html = (text: string): string =>
   text
@@ -154,13 +141,6 @@ function setAt(v: Value, steps: readonly string[], value: Value): Value {
   const copy = Table.of(v === null ? [] : v.keys.map((key) => [key, v.find(key)!.value]));
   copy.put(step, setAt(copy.find(step)?.value ?? null, rest, value));
   return copy;
-}
-
-function formatFloat(x: number, format: string, precision: bigint): string {
-  const p = Number(precision);
-  const exponent = (s: string): string => s.replace(/e([-+])(\d)$/, "e$10$2");
-  if (format === "f") return p < 0 ? show(x) : x.toFixed(p);
-  return format === "e" ? exponent(p < 0 ? x.toExponential() : x.toExponential(p)) : failing("formatFloat");
 }
 
 function parseInt(text: string, base: bigint): bigint {
@@ -214,7 +194,7 @@ export const moreFunctions: Readonly<Record<string, Row>> = {
     "int, int -> string",
     (_, n: bigint, base: bigint) => (base < 2n || base > 36n ? failing("formatInt") : n.toString(Number(base))),
   ],
-  formatFloat: ["float64, string, int -> string", (_, x: number, f: string, p: bigint) => formatFloat(x, f, p)],
+
   parseInt: ["string, int -> int, error", (_, text: string, base: bigint) => parseInt(text, base)],
   parseFloat: [
     "string -> float64, error",
@@ -226,15 +206,11 @@ export const moreFunctions: Readonly<Record<string, Row>> = {
     "any, string, string -> string, error",
     (_, v: Value, prefix: string, indent: string) => html(json(v, indent, "")).replaceAll("\n", `\n${prefix}`),
   ],
-  marshalYAML: ["any -> string, error", (_, v: Value) => yaml(v)],
+
   unmarshalJSON: ["string, map[string]any -> error", (_, text: string, target: Table) => unmarshal(text, target, true)],
   unmarshalYAML: [
     "string, map[string]any -> error",
     (_, text: string, target: Table) => unmarshal(text, target, false),
-  ],
-  randBytes: [
-    "int -> []int",
-    (_, n: bigint) => listOf(Array.from({ length: n < 0n ? failing("randBytes") : Number(n) }, () => 0n)),
   ],
   jsonpathSet: [
     "any, string, any -> any",

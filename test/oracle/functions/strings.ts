@@ -1,7 +1,7 @@
 /** Strings and regular expressions. */
 import { createHash } from "node:crypto";
 import { bounded, bytes, isNumber, settle, Slice, Table, verb, type Value } from "../values.ts";
-import type { Row } from "./index.ts";
+import type { Row } from "./row.ts";
 import { failing, listOf, scalar } from "./scalars.ts";
 
 const SPACE = /^[\t\n\v\f\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]$/;

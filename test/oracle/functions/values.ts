@@ -14,7 +14,7 @@ import {
   type Value,
   wrap,
 } from "../values.ts";
-import type { Row } from "./index.ts";
+import type { Row } from "./row.ts";
 import { failing, itemsOf, json, listOf, member, scalar } from "./scalars.ts";
 
 const other = (v: Value, otherwise: Value): Value => (v === null ? otherwise : v);
@@ -109,11 +109,6 @@ export const valueFunctions: Readonly<Record<string, Row>> = {
       }
       return table;
     },
-  ],
-  namespace: [
-    "...any -> map[string]any",
-    (_, ...m: Value[]) =>
-      m.length === 0 || m[0] === null ? new Table() : m[0] instanceof Table ? m[0] : failing("namespace"),
   ],
   to_str_map: [
     "any -> map[string]string",

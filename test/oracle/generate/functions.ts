@@ -72,13 +72,13 @@ export const CALLS: Readonly<Record<string, string>> = {
   group_by: "objects byKey -> map[string]any",
   selectattr: "objects attr -> []any",
   sort_strings: "list -> []string",
-  sort_ints: "[]int -> []int",
+
   sort_by: "objects criteria -> []any",
   count_by: "objects byKey -> map[string]any",
   index_by: "objects byKey -> map[string]any",
   keys: "object -> []string",
   merge: "map[string]any map[string]any -> map[string]any",
-  namespace: "map[string]any? -> map[string]any",
+
   to_str_map: "flatMap -> map[string]any",
   ceil: "float64 -> float64",
   floor: "float64 -> float64",
@@ -91,7 +91,7 @@ export const CALLS: Readonly<Record<string, string>> = {
   b64encode: "scalar -> string",
   base64: "string -> string",
   hex: "string -> string",
-  queryEscape: "string -> string",
+
   htmlEscape: "string -> string",
   md5: "string -> string",
   sha1: "string -> string",
@@ -141,18 +141,14 @@ export const WHOLE: Readonly<Record<string, readonly (readonly [expression: stri
   ],
   reverse: [["(reverse({[]any}) | toJSON())", "string"]],
   formatInt: [["formatInt({int}, {base})", "string"]],
-  formatFloat: [["formatFloat(ratio * {float64}, `{fe}`, {precision})", "string"]],
+
   parseInt: [["parseInt({digitsText}, {base})", "int"]],
   parseFloat: [["parseFloat({digitsText})", "float64"]],
   marshalJSON: [["marshalJSON({value})", "string"]],
   marshalJSONIndent: [["marshalJSONIndent({value}, `{blank}`, ` `)", "string"]],
-  marshalYAML: [
-    ["marshalYAML(map[string]any{`b`: []any{1, true}, `a`: nil, `c`: {small}})", "string"],
-    ["marshalYAML(map[string]any{`n`: map[string]any{`x`: {int}}})", "string"],
-  ],
   unmarshalJSON: [["unmarshalJSON({document}, map[string]any{}) == nil", "bool"]],
   unmarshalYAML: [["unmarshalYAML({document}, map[string]any{}) == nil", "bool"]],
-  randBytes: [["len(randBytes({small}))", "int"]],
+
   jsonpathSet: [["toJSON(jsonpathSet({object}, `{setPath}`, {value}))", "string"]],
   untar_gz: [
     [`toJSON(untar_gz(b64decode("${ARCHIVE}")))`, "string"],

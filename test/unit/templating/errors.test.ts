@@ -33,7 +33,7 @@ const compileCases: readonly (readonly [template: string, ...problems: string[]]
   ['{{ "a" | toLower }}', "1:10: syntax error: the right side of a pipe must be a call"],
   ["{% var if = 1 %}", "1:8: syntax error: unexpected if, expecting a name"],
   ['{{ "\\q" }}', "1:5: syntax error: unknown escape sequence \\q"],
-  ["{{ a\n}}", "1:5: syntax error: unexpected newline, expecting }}"],
+  ["{{ a\nb }}", "1:5: syntax error: unexpected newline, expecting }}"],
   ["{% switch 1 %}x{% case 1 %}{% end %}", "1:15: syntax error: unexpected text before the first case"],
   ["{{ 3i }}", "1:4: complex numbers are not supported"],
   // names
@@ -182,7 +182,7 @@ const runCases: readonly (readonly [template: string, problem: string, data?: Re
   ["{{ d }}", "1:4: cannot show value of type map[string]any", { d: {} }],
   ['{% var m map[string]any %}{% m["a"] = 1 %}', "1:37: assignment to entry in nil map"],
   ["{{ d.(string) }}", "1:5: interface conversion: any is int, not string", { d: 5 }],
-  ["{% var s string = d %}", "1:19: cannot use a value of type int as string", { d: 5 }],
+  ["{% var truth bool = d %}", "1:21: cannot use a value of type int as bool", { d: 5 }],
   ["{{ toLower(d) }}", "1:12: cannot use a value of type []any as string", { d: [] }],
   ['{{ fail("no port") }}', "1:8: no port"],
   ["{{ tostring(d) }}", "1:12: tostring: cannot make text of map[string]any", { d: {} }],

@@ -7,6 +7,7 @@ import { parse } from "yaml";
 import { TemplateError } from "../../../src/errors.ts";
 import { families, RestartNeeded } from "../../../src/templating/index.ts";
 import { compile, run } from "./engine.ts";
+import { isFullTier, testSeed } from "../../support/tier.ts";
 
 /** Whole templates to cut up: the golden inputs and the examples of all functions. */
 const corpus = [
@@ -66,7 +67,7 @@ test("whatever an author writes is compiled, refused with a place, or fails with
         if (!(error instanceof TemplateError) && !(error instanceof RestartNeeded)) throw error;
       }
     }),
-    { numRuns: 3000, seed: Number(process.env["FUZZ_SEED"] ?? 1) },
+    { numRuns: isFullTier ? 10_000 : 1000, seed: Number(process.env["FUZZ_SEED"] ?? testSeed(1)) },
   );
   assert.ok(ran > 100, String(ran));
 });

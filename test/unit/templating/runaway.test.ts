@@ -1,4 +1,5 @@
 // runner: limit 240 s
+// runner: tier full
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { TemplateError } from "../../../src/errors.ts";

@@ -251,9 +251,9 @@ cases([
     { files: { s1: "a", s2: "b" } },
   ],
   [
-    "inherit_context reads and assigns the caller's names",
+    "inherit_context passes copies of the caller's variables",
     '{% m := map[string]any{} %}{% n := 1 %}{{ render "a" inherit_context }}{{ n }}{{ m.k }}',
-    "[1]5v",
+    "[1]1v",
     { files: { a: '[{{ n }}]{% n = 5 %}{% m["k"] = "v" %}{% own := 1 %}' } },
   ],
   [

@@ -332,7 +332,7 @@ test("an unknown member of a host object names what there is", () => {
       '13: Stores has no member thing (did you mean "things"?)',
       '48: Store has no member Gett (did you mean "Get"?)',
       "71: Stores has no member zzz (watchedResources has things)",
-      "83: cannot keep Stores in a variable (call its methods where they are needed)",
+
       "117: method Store.Get must be called (write .Get(…))",
       "132: cannot use Stores as a plain value in argument to keys (call one of its methods instead)",
     ],

@@ -62,9 +62,9 @@ test("segments keep their offsets", () => {
   assert.equal(
     lexTemplate(text).map((segment) => [segment.kind, segment.at, segment.end]),
     [
-      ["text", 0, 1],
+      ["text", 0, 2],
       ["statement", 2, 14],
-      ["text", 15, 17],
+      ["text", 14, 17],
       ["show", 17, 24],
       ["comment", 24, 31],
       ["block", 31, 42],

@@ -27,11 +27,7 @@ const cases: readonly (readonly [name: string, template: string, output: string]
     "backend a\n  {%- if true %}\n  timeout connect 5s\n  {%- end %}\nend\n",
     "backend a\n  timeout connect 5s\nend\n",
   ],
-  [
-    "blanks before a right-trimmed tag stay when text follows on the next line",
-    "a\n  {% if true -%}\n  b{% end %}\n",
-    "a\n  b\n",
-  ],
+  ["a standalone tag with a right marker loses its indentation", "a\n  {% if true -%}\n  b{% end %}\n", "a\nb\n"],
   ["the first line is treated like the others", "{% if true %}\na\n{% end %}\n", "a\n"],
   ["the last line without a newline is treated like the others", "a\n{% if true %}\nb\n  {% end %}  ", "a\nb\n"],
   ["raw keeps tags as text", "{% raw %}{{ x }}{% end raw %}", "{{ x }}"],

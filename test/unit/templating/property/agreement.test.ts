@@ -9,8 +9,9 @@ import { brokenBound } from "../../../oracle/bounds.ts";
 import { brokenCorner } from "../../../oracle/corners.ts";
 import { Coverage } from "../../../oracle/generate/expressions.ts";
 import { CALLS, WHOLE } from "../../../oracle/generate/functions.ts";
+import { isFullTier } from "../../../support/tier.ts";
 
-const LEAST = 1_000;
+const LEAST = isFullTier ? 1_000 : 5;
 const MOST_PROGRAMS = 40_000;
 /** Kinds that stand where something could not be read, or only for what another kind holds. */
 const NEVER_RUN = new Set(["bad", "named"]);
@@ -32,14 +33,14 @@ test("generated programs call every function that the oracle models", () => {
 });
 
 test("the edges of all operators, conversions and guards give what the oracle gives", () => {
-  assert.is(brokenCorner(), undefined);
+  assert.is(brokenCorner(isFullTier ? 1 : 7), undefined);
 });
 
 test("runs are stopped and interrupted where they must be", () => {
   assert.is(brokenBound(), undefined);
 });
 
-test("generated programs give the same output or the same error as the oracle, each construct a thousand times", () => {
+test("generated programs give the same output or the same error as the oracle, for every construct", () => {
   const coverage = new Coverage();
   const tally: Tally = { programs: 0, compiled: 0, agreed: 0, left: 0 };
   const wanted = [

@@ -1,11 +1,12 @@
 // runner: limit 240 s
-/** Hostile programs and inputs: what the corpus keeps, and a part that changes every day. */
+/** Hostile programs and inputs: the regression corpus, and generated programs (a daily seed in the full tier). */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type Failure, fuzz, inputPool, tryProgram } from "../../../fuzz/fuzzer.ts";
 import { fingerprint } from "../../../fuzz/intrinsics.ts";
+import { isFullTier, testSeed } from "../../../support/tier.ts";
 
 const corpus = join(import.meta.dirname, "../../../fuzz/corpus");
 const SECONDS = 30;
@@ -23,8 +24,8 @@ test("nothing that was ever found fails again", () => {
 });
 
 test("generated programs on hostile inputs give output or an error of their own, and change nothing around them", () => {
-  const seed = Number(process.env["FUZZ_SEED"] ?? Math.floor(Date.now() / 86_400_000));
-  const tally = fuzz({ programs: 10_000, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
+  const seed = Number(process.env["FUZZ_SEED"] ?? testSeed(1));
+  const tally = fuzz({ programs: isFullTier ? 10_000 : 100, inputs: 5, seed: seed * 100_000, seconds: SECONDS });
   const [first] = tally.failures;
   if (first !== undefined)
     throw new Error(`seed ${first.seed}, input ${first.input}: ${first.what}\n${JSON.stringify(first.files, null, 1)}`);

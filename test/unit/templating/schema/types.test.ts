@@ -143,9 +143,9 @@ const outputs: readonly (readonly [what: string, template: string, output: strin
   ],
   ["what a schema leaves open is any", each('{{ w.spec.free.any.thing }}{{ w.spec.port | fallback("-") }}'), "1-"],
   [
-    "dig takes an optional zero value for nil, and keeps a required one",
+    "dig keeps an explicit zero in optional and required fields",
     each('{{ dig(w, "spec", "max-conn") | fallback("-") }}{{ dig(w, "spec", "size") | fallback("-") }}'),
-    "-0",
+    "00",
   ],
   ["dig takes Go-style names where they are known", each('{{ dig(w, "Spec", "Listeners") | toSlice() | len() }}'), "2"],
   [

@@ -1,6 +1,6 @@
 /** Durations: `1h30m`, in Go's notation. */
-import { TemplateFault } from "../runtime/faults.ts";
-import { hostObject, type HostObject } from "../runtime/host.ts";
+import { TemplateFault } from "./faults.ts";
+import { hostObject, type HostObject } from "./host.ts";
 
 const UNITS: Readonly<Record<string, bigint>> = {
   ns: 1n,
@@ -55,6 +55,7 @@ const nanoseconds = new WeakMap<object, bigint>();
 
 /** The nanoseconds of a Duration that `makeDuration` made. */
 export function nanosecondsOf(duration: unknown): bigint {
+  if (duration === null) return 0n;
   const ns = typeof duration === "object" && duration !== null ? nanoseconds.get(duration) : undefined;
   if (ns === undefined) throw new TemplateFault("this is no Duration", 'make one with parseDuration("1h")');
   return ns;

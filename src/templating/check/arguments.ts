@@ -1,0 +1,102 @@
+/** Checks the arguments and result counts of calls. */
+import { commas, type Code } from "../emit/code.ts";
+import type { Expression } from "../syntax/tree.ts";
+import { Rendering } from "./rendering.ts";
+import { CheckFault } from "./unit.ts";
+import { type Value } from "./scope.ts";
+import { FLOAT, isFloat, VOID, type FunctionType, type Type } from "./types.ts";
+
+export type Call = Expression & { kind: "call" };
+
+export abstract class Arguments extends Rendering {
+  protected notUsed(name: string, at: number): never {
+    this.fail(at, `${name}(…) evaluated but not used`, "show it with {{ }} or assign it");
+  }
+
+  protected arity(name: string, expected: string, got: number, few: boolean, at: number): never {
+    this.fail(at, `${few ? "not enough" : "too many"} arguments in call to ${name}: have ${got}, want ${expected}`);
+  }
+
+  /** Arguments converted to the parameter types. `plain`: the callee is a native function or the host. */
+  protected args(name: string, type: FunctionType, x: Call, plain = false): Code[] {
+    return this.eachArgument(name, type, x, (arg, to) =>
+      this.argument(name, this.expression(arg, to), to, arg.at, plain),
+    );
+  }
+
+  /** Checks the number of arguments and expands `list...` and `g(f())`. `lower` handles each ordinary argument. */
+  protected eachArgument(
+    name: string,
+    type: FunctionType,
+    x: Call,
+    lower: (arg: Expression, to: Type) => Code,
+  ): Code[] {
+    const { params, variadic } = type;
+    const fixed = variadic ? params.length - 1 : params.length;
+    const forwarded = this.forwardedResults(name, params.slice(0, fixed), x);
+    if (forwarded !== undefined) return [forwarded];
+    if (x.args.length < fixed)
+      this.arity(name, variadic ? `at least ${fixed}` : String(fixed), x.args.length, true, x.at);
+    if (!variadic && x.args.length > fixed) this.arity(name, String(fixed), x.args.length, false, x.at);
+    if (x.spread && (!variadic || x.args.length !== params.length))
+      this.fail(x.at, `cannot use ... in call to ${name}`);
+    return x.args.map((arg, i): Code => {
+      const to = i < fixed ? params[i]! : params.at(-1)!;
+      if (!x.spread || i < fixed) return lower(arg, to);
+      return [
+        "...(",
+        this.convert(this.borrowed(arg), { kind: "slice", element: to }, arg.at, `argument to ${name}`),
+        " ?? [])",
+      ];
+    });
+  }
+
+  /** `g(f())`, where f returns one result for each parameter of g. */
+  private forwardedResults(name: string, params: readonly Type[], x: Call): Code | undefined {
+    const [inner] = x.args;
+    if (params.length < 2 || x.args.length !== 1 || x.piped || x.spread || inner?.kind !== "call") return undefined;
+    try {
+      const { code, results } = this.call(inner, params.length);
+      const parts = results?.map((type, i) =>
+        this.convert({ code: `$t[${i}]`, type }, params[i]!, x.at, `argument to ${name}`),
+      );
+      return parts && ["...(($t) => [", commas(parts), "])(", code, ")"];
+    } catch (fault) {
+      // The caller reports the missing arguments.
+      if (fault instanceof CheckFault) return undefined;
+      throw fault;
+    }
+  }
+
+  /** With `plain`, an `any` parameter gets floats as numbers, a pointer's target, and null for a nil list or map. */
+  protected argument(name: string, value: Value, to: Type, at: number, plain: boolean): Code {
+    if (plain && to.kind === "any") {
+      const { kind } = value.type;
+      if (isFloat(value.type))
+        return value.constant === undefined ? value.code : this.convert(value, FLOAT, at, `argument to ${name}`);
+      if (kind === "any" || kind === "pointer") return ["R_plain($, ", value.code, ")"];
+      if (kind === "slice" || kind === "map") return value.code;
+    }
+    return this.convert(value, to, at, `argument to ${name}`);
+  }
+
+  /** What a call with these results gives where `wanted` values are taken. */
+  protected outcome(
+    results: readonly Type[],
+    wanted: number,
+    single: () => Code,
+    pair: () => Code,
+    at: number,
+    name: string,
+  ): Value {
+    if (wanted > 1) {
+      if (results.length !== wanted)
+        this.fail(
+          at,
+          `assignment mismatch: ${wanted} variables but ${name} gives ${results.length} value${results.length === 1 ? "" : "s"}`,
+        );
+      return { code: pair(), type: results[0]!, results };
+    }
+    return { code: single(), type: results[0] ?? VOID };
+  }
+}

@@ -1,0 +1,214 @@
+/** Checks calls of the functions in functions/, and inlines the most frequent ones. */
+import { Arguments, type Call } from "./arguments.ts";
+import { commas, literal, type Code } from "../emit/code.ts";
+import { hostileNames } from "../runtime/guards.ts";
+import type { Expression } from "../syntax/tree.ts";
+import { CheckFault } from "./unit.ts";
+import { type Value } from "./scope.ts";
+import {
+  ANY,
+  isString,
+  STRING,
+  typeName,
+  type ObjectField,
+  type ObjectType,
+  type Type,
+  typeKey,
+  isBool,
+} from "./types.ts";
+import { rootName, visitNodes } from "../syntax/names.ts";
+import { describeShape } from "../functions/codecs/unmarshal.ts";
+import { IN_PLACE_SUFFIX } from "../functions/define.ts";
+
+/** Evaluating it has no effect and cannot fail. */
+function evident(x: Expression): boolean {
+  if (x.kind === "paren") return evident(x.x);
+  if (x.kind === "composite")
+    return x.elements.every(({ key, value }) => (key === undefined || evident(key)) && evident(value));
+  return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
+}
+
+const IS_LIST = "R_isArray($r = ";
+/** Functions that give most arguments as they are, and how that is told. */
+const IN_PLACE: ReadonlyMap<string, string> = new Map([
+  ["dig", ""],
+  ["toSlice", IS_LIST],
+  ["tostring", "typeof ($r = "],
+  ["toint", "typeof ($r = "],
+]);
+/** What follows the argument in that test. */
+const TESTS: Readonly<Record<string, string>> = {
+  toSlice: ")",
+  tostring: ') === "string"',
+  // Of numbers, those of 32 bits: they are whole, and no negative zero is among them that would show.
+  toint: ') === "number" && ($r | 0) === $r',
+};
+
+/** A key that emitted code may read in place. */
+const plainKey = (key: string): boolean => !hostileNames.has(key) && !/^\d/.test(key);
+
+export abstract class NativeCalls extends Arguments {
+  /** dig into a resource with a schema: an optional string or object that is empty counts as absent. */
+  private digTyped(object: Value, type: ObjectType, keys: readonly string[]): Value {
+    let { code } = object;
+    let at: Type = type;
+    let optional = false;
+    for (const key of keys) {
+      const field: ObjectField | undefined = at.kind === "object" ? at.field(key) : undefined;
+      const name = field?.json ?? key;
+      code = plainKey(name) ? [code, `?.[${literal(name)}]`] : ["R_dug($, ", code, `, ${literal(name)})`];
+      optional = field?.optional ?? false;
+      at = field?.type ?? (at.kind === "map" ? at.element : ANY);
+    }
+    const zeroable = optional && (isString(at) || at.kind === "object");
+    return { code: zeroable ? ["$.nonZero(", code, ")"] : ["(", code, " ?? null)"], type: ANY };
+  }
+
+  /** dig in place, key by key; only keys that are computed, or hostile, need a helper. */
+  private dug(x: Call, args: readonly Code[]): Code {
+    const [, first] = x.args;
+    let code: Code = first?.kind === "string" && plainKey(first.text) ? args[0]! : ["$.plain(", args[0]!, ")"];
+    x.args.slice(1).forEach((arg, i) => {
+      code =
+        arg.kind === "string" && plainKey(arg.text)
+          ? [code, `?.[${literal(arg.text)}]`]
+          : [this.site(x.at), "R_dug($, ", code, ", ", args[i + 1]!, ")"];
+    });
+    return ["(", code, " ?? null)"];
+  }
+
+  /** A lambda over the elements of a typed list. Its result type is inferred. */
+  private elementLambda(x: Expression & { kind: "lambda" }, element: Type): Value {
+    try {
+      return this.inScope(() => {
+        const { js } = this.addName(x.param, element, x.at);
+        const { code, type } = this.settled(this.expression(x.body), x.at);
+        return {
+          code: { node: "lambda", params: `${js} = null`, body: ["return ", code, ";\n"] },
+          type: { kind: "func", params: [element], variadic: false, results: [type] },
+        };
+      });
+    } catch (fault) {
+      // A body written for untyped values keeps working. Go-style field names would silently be nil there.
+      let needsTypes = false;
+      visitNodes(x.body, (node) => {
+        needsTypes ||= node.kind === "selector" && /^\p{Lu}/u.test(node.name);
+      });
+      if (!(fault instanceof CheckFault) || needsTypes) throw fault;
+      return this.expression(x);
+    }
+  }
+
+  /** The target of unmarshalJSON and unmarshalYAML, followed by its type. Here `&m` is a real pointer even for a map. */
+  private decodeTarget(x: Expression): Code {
+    const operand = x.kind === "unary" && x.op === "&" ? x.x : undefined;
+    const symbol = operand?.kind === "name" ? this.scope.lookup(operand.name) : undefined;
+    const { code, type } =
+      symbol?.kind === "var" && symbol.lazy === undefined ? this.variablePointer(operand!, symbol) : this.expression(x);
+    if (type.kind !== "pointer" && type.kind !== "map" && type.kind !== "any")
+      this.fail(x.at, `cannot unmarshal into ${typeName(type)}`, "pass a pointer: &target");
+    return [code, `, ${JSON.stringify(describeShape(type.kind === "pointer" ? type.element : type))}`];
+  }
+
+  private nativeArguments(name: string, x: Call, plain: boolean): { args: Code[]; types: Type[] } {
+    const { fn, type } = this.host.natives.get(name)!;
+    const types: Type[] = [];
+    const args = this.eachArgument(name, type, x, (arg, to) => {
+      const [first] = types;
+      if (fn.decodes === true && first !== undefined) return this.decodeTarget(arg);
+      const element = first?.kind === "slice" ? first.element : ANY;
+      const value =
+        arg.kind === "lambda" && element.kind !== "any"
+          ? this.elementLambda(arg, element)
+          : this.listed(this.expression(arg, to), arg.at);
+      types.push(value.type);
+      if (fn.testsNil === true && first === undefined && value.nullable !== undefined) return value.nullable;
+      const { kind } = value.type;
+      const unboxed = kind === "slice" || kind === "map" || (fn.formats === true ? kind === "pointer" : plain);
+      return this.argument(name, value, to, arg.at, unboxed);
+    });
+    return { args, types };
+  }
+
+  protected nativeCall(name: string, x: Call, wanted: number, hint: Type | undefined): Value {
+    const { fn, type } = this.host.natives.get(name)!;
+    if (name === "dig" && !x.spread && x.args.length > 1) {
+      const keys = x.args.slice(1).map((arg) => (arg.kind === "string" ? arg.text : undefined));
+      if (keys.every((key) => key !== undefined)) {
+        const object = this.borrowed(x.args[0]!);
+        if (object.type.kind === "host")
+          this.fail(x.at, `cannot use ${typeName(object.type)} as a plain value in argument to dig`);
+        if (object.type.kind === "object") return this.digTyped(object, object.type, keys);
+        if (object.type.kind !== "pointer" && keys.every(plainKey))
+          return {
+            code: ["(", object.code, keys.map((key) => `?.[${literal(key)}]`).join(""), " ?? null)"],
+            type: ANY,
+          };
+      }
+    }
+    if (fn.clock === true && this.kind === "component")
+      this.fail(
+        x.at,
+        `${name} is not available in an incremental snippet`,
+        "its output is kept, so it must not depend on the clock or on chance",
+      );
+    // `??` would not evaluate its right side: in place only where that shows nowhere.
+    const passes =
+      (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && evident(x.args[1]!);
+    const [only] = x.args;
+    if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render")
+      return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
+    const { args, types } = this.nativeArguments(name, x, !passes && (x.spread || !IN_PLACE.has(name)));
+    // jsonpathSet also works in place where its result can be a success flag: not when it is passed on as a value.
+    const setsVariable =
+      name === "jsonpathSet" && !x.piped && rootName(only) !== undefined && (hint === undefined || isBool(hint));
+    if (fn.runInPlace !== undefined && (wanted === 0 || setsVariable)) {
+      this.natives.add(name + IN_PLACE_SUFFIX);
+      return { code: [this.site(x.at), `F_${name}${IN_PLACE_SUFFIX}($, `, commas(args), ")"], type: ANY };
+    }
+    if (passes) return { code: ["(", args[0]!, " ?? ", args[1]!, ")"], type: ANY };
+    if (wanted === 0 && fn.effect !== true) this.notUsed(name, x.at);
+    const withError = type.results.length === 2 && type.results[1]!.kind === "error";
+    const inner = args.length === 0 ? [] : [", ", commas(args)];
+    if (name === "dig" && !x.spread)
+      return this.outcome(
+        type.results,
+        wanted,
+        () => this.dug(x, args),
+        () => "",
+        x.at,
+        name,
+      );
+    this.natives.add(name);
+    const known = IN_PLACE.get(name);
+    if (known !== undefined && !x.spread) {
+      // What most values are is told in place: V8 does not inline every call of a large function.
+      const site = this.site(x.at);
+      return this.outcome(
+        type.results,
+        wanted,
+        () => ["(", known, args[0]!, TESTS[name]!, " ? $r : ", site, `F_${name}($, $.plain($r)))`],
+        () => "",
+        x.at,
+        name,
+      );
+    }
+    const results =
+      fn.resultType === undefined || x.spread ? type.results : [fn.resultType(types), ...type.results.slice(1)];
+    const guarded = (helper: string): Code => [
+      this.site(x.at),
+      `$.${helper}(F_${name}, [$`,
+      inner,
+      "], ",
+      this.zero(results[0]!),
+      ")",
+    ];
+    const call: Code = [this.site(x.at), `F_${name}($`, inner, ")"];
+    const single = (): Code => {
+      if (withError) return x.piped ? guarded("piped") : call;
+      if (results.length > 1) return [call, "[0]"];
+      return type.results.some((result) => typeKey(result) === "[]string") ? this.tagged(call, results[0]!).code : call;
+    };
+    return this.outcome(results, wanted, single, () => (withError ? guarded("attempt") : call), x.at, name);
+  }
+}

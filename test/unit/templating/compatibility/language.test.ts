@@ -1,0 +1,66 @@
+import { generateKeyPairSync } from "node:crypto";
+import { readFileSync } from "node:fs";
+import fc from "fast-check";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { testSeed } from "../../../support/tier.ts";
+import { compile, render } from "../engine.ts";
+
+const groups = parse(readFileSync(new URL("./language.yaml", import.meta.url), "utf8"));
+for (const group of Object.keys(groups)) {
+  for (const { template, snippets, output } of groups[group]) {
+    test(`${group}: ${JSON.stringify(template)}`, () => {
+      assert.is(render(template, { files: snippets }), output);
+    });
+  }
+}
+
+test("constructs that Scriggo rejects render with a warning", () => {
+  for (const [template, output, warning] of [
+    ['{{ []int{7} contains "x" }}', "false", "mismatched types"],
+    ["{% var n int = 1 %}{% if missing default n > 0 %}x{% end %}", "x", "default is not valid"],
+    ["{% var n = 1; using %}x{% end %}{{ n }}", "1", "itea is not used"],
+  ]) {
+    assert.is(render(template), output);
+    assert.match(compile(template).warnings[0].message, warning);
+  }
+  assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
+});
+
+test("a pipe does not hide an error in a callback", () => {
+  assert.throws(
+    () => render("{{ len([]int{1, 0} | sort_by(func(a, b int) int { return 1 / (a * b) })) }}"),
+    /divide by zero/,
+  );
+});
+
+test("marshalYAML output parses back to its input", () => {
+  const text = fc.string({ unit: fc.constantFrom(..."a1 \n\t:#-'\"|.e~?") });
+  fc.assert(
+    fc.property(text, text, (a, b) => {
+      const value = { [a]: [b, { k: a, l: [[b]] }], z: b };
+      assert.equal(parse(render("{{ marshalYAML(value) }}", { data: { value } })), value);
+    }),
+    { seed: testSeed(1), numRuns: 300 },
+  );
+});
+
+test("jwks_public_keys returns verification keys by ID and rejects unsafe sets", () => {
+  const read = (algorithm, ...keys) =>
+    render("{% pems, err := jwks_public_keys(document, algorithm) %}{{ err }}{{ pems.k }}", {
+      data: { algorithm, document: JSON.stringify({ keys }) },
+    });
+  const jwk = (key) => ({ ...key.export({ format: "jwk" }), kid: "k" });
+  const ec = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  const rsa = generateKeyPairSync("rsa", { modulusLength: 2048 });
+  const both = [jwk(ec.publicKey), jwk(rsa.publicKey)];
+  assert.is(read("ES256", ...both), ec.publicKey.export({ type: "spki", format: "pem" }));
+  assert.is(read("RS256", ...both), rsa.publicKey.export({ type: "spki", format: "pem" }));
+  assert.is(read("ES256", { ...both[0], use: "enc" }), "");
+  assert.match(read("ES256", ...both, ...both), "unique kid");
+  assert.match(read("ES256", jwk(ec.privateKey)), "private key");
+  assert.match(read("RS256", { ...both[1], e: "AQ" }), "exponent");
+});
+
+test.run();
