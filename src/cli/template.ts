@@ -161,6 +161,7 @@ export const command = defineCommand({
     if (problems.length > 0) return report(form, problems);
     const set = compile(input);
     if (set.problems.length > 0) return report(form, set.problems.map(ofTemplate));
+    for (const { text } of set.warnings) process.stderr.write(`${text}\n`);
     if (flags.emit) {
       const units = set.emitted();
       if (form === "json") printJson({ ok: true, emitted: units });

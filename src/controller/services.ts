@@ -25,6 +25,7 @@ import { Term } from "./leader/term.ts";
 import { PlanChecker } from "./gate/plan-checker.ts";
 import { WatchPool } from "./config/watch-pool.ts";
 import type { Publisher } from "../publish/index.ts";
+import { DeployedStateTracker } from "./reconcile/deployed-state.ts";
 
 export interface ControllerServices {
   readonly ports: ControllerPorts;
@@ -140,6 +141,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
         notes.noteTypings(typings);
       },
       capabilities: () => capabilities,
+      deployed: new DeployedStateTracker(ports, plans, bus),
       verdicts,
       plans,
     },

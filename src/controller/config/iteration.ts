@@ -12,6 +12,7 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { ResourceTyping } from "./resource-schemas.ts";
 import type { PlanChecker } from "../gate/plan-checker.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
+import { type DeployedStateTracker, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 
 /** Alias of the watch on HAProxy's own pods; not one that templates read as `resources.…`. */
 export const PODS_ALIAS = "haproxy-pods";
@@ -37,6 +38,7 @@ export interface IterationDeps {
   /** Hears what templates know of the watched resources, of each configuration that is tried. */
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
+  readonly deployed: DeployedStateTracker;
   readonly verdicts: PlanChecker;
   readonly plans: PlanCache;
 }
@@ -48,6 +50,7 @@ export class Iteration {
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
+  readonly #deployed: DeployedStateTracker | undefined;
   #rendering: Promise<void> | undefined;
   readonly #capabilities: () => Readonly<Record<string, boolean>>;
 
@@ -57,6 +60,7 @@ export class Iteration {
     this.#service = service;
     this.#watches = watches;
     this.#capabilities = deps.capabilities;
+    this.#deployed = mentionsDeployedState(config.assembled.spec) ? deps.deployed : undefined;
     const stores = watches.flatMap(({ watch: { value }, requests: asked }) =>
       asked.map((request) => [request.alias, value.store(request)] as const),
     );
@@ -83,6 +87,7 @@ export class Iteration {
 
   /** One at a time: a render that was given up may still be at what it must bring to its end. */
   async render(signal: AbortSignal): Promise<RenderOutcome> {
+    const deployed = this.#deployed && (await this.#deployed.get(signal));
     while (this.#rendering !== undefined) await this.#rendering;
     signal.throwIfAborted();
     const context: RenderContext = {
@@ -90,6 +95,7 @@ export class Iteration {
       haproxyPods: this.pods(),
       capabilities: this.#capabilities(),
       renderMode: "reconcile",
+      deployed,
     };
     const outcome = this.#service.render(context, signal);
     const end = (): void => {

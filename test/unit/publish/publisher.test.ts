@@ -8,6 +8,7 @@ import { Publisher, readPublished } from "../../../src/publish/index.ts";
 import type { HAProxyCfg, HAProxyMapFile } from "../../../src/config/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { FakeApi, NAMESPACE } from "../../simulation/world.ts";
+import { DeployedStateTracker } from "../../../src/controller/reconcile/deployed-state.ts";
 
 const KINDS = ["haproxymapfiles", "haproxygeneralfiles", "haproxycrtlistfiles", "secrets"];
 const planOf = (files: readonly PlanFile[]): RenderPlan =>
@@ -555,6 +556,43 @@ test("a published set is read back, compressed or not, unless it was edited", as
   assert.equal([planId, planOf(files).id], [published.id, published.id]);
   it.api.all("haproxymapfiles")[0].spec.entries = "edited\n";
   assert.match(String(await failing(read())), "maps/host.map does not match its checksum");
+});
+
+test("a private key in any output is published only in Secrets", async () => {
+  const s = await scene();
+  s.accept(
+    plan(`global\n# ${KEY}\n`, [file("general/a.key", "general", `${KEY}\n`), file("maps/k.map", "map", `k ${KEY}\n`)]),
+  );
+  await s.pass();
+  assert.equal(
+    s.names().map((name) => name.split("/")[0]),
+    ["secrets", "secrets", "secrets"],
+  );
+  assert.not.match(JSON.stringify(s.cfg()), "planted");
+  assert.match(s.cfg().spec.content, "published as a Secret");
+});
+
+test("currentFiles starts from the publication, follows renders and drops rejected ones", async () => {
+  const s = await scene();
+  const withKey = (key) => plan("global\n", [file("general/key", "general", key)]);
+  let emit;
+  const tracker = new DeployedStateTracker({ kube: s.api, namespace: NAMESPACE, configName: "main" }, s.plans, {
+    observe: (_, listener) => (emit = listener),
+  });
+  const key = async () => (await tracker.get(signal))?.currentFiles.key;
+  assert.is(await key(), undefined);
+
+  s.accept(withKey("previous leader\n"));
+  await s.pass();
+  emit({ type: "TERM.BEGAN" });
+  assert.is(await key(), "previous leader\n");
+
+  const next = withKey("rotated\n");
+  s.plans.set(next.id, next);
+  emit({ type: "PLAN.RENDERED", planId: next.id });
+  assert.is(await key(), "rotated\n");
+  emit({ type: "PLAN.REFUSED", planId: next.id });
+  assert.is(await key(), "previous leader\n");
 });
 
 test.run();
