@@ -145,6 +145,24 @@ export const regexFunctions: readonly TemplateFunction[] = [
     },
   }),
   define({
+    name: "regex_error",
+    signature: "func(pattern string) string",
+    doc: "Why a pattern is not valid RE2, or the empty string. Use it on patterns from watched objects: the other functions stop the render on an invalid one.",
+    examples: [
+      ['[{{ regex_error("a+") }}]', "[]"],
+      ['{{ regex_error("(a") contains "missing closing )" }}', "true"],
+    ],
+    run: (runtime: Runtime, pattern: string) => {
+      runtime.charge(100 + 20 * pattern.length);
+      try {
+        compiledRegex(pattern);
+        return "";
+      } catch (error) {
+        return (error as Error).message;
+      }
+    },
+  }),
+  define({
     name: "sanitize_regex",
     signature: "func(text any) string",
     doc: "Escapes everything that means something in a regular expression.",
