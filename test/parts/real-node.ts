@@ -70,7 +70,13 @@ export function nodeObstacle(): string | undefined {
 }
 
 /** Builds one Go program of parts/node/tools into the cache, unless it is there. */
-async function tool(name: string, version: string, source: string, target: string): Promise<Missing | string> {
+export async function provideGoProgram(
+  name: string,
+  version: string,
+  source: string,
+  target: string,
+  command = ["build"],
+): Promise<Missing | string> {
   const folder = cacheFolder(name, version);
   const program = join(folder, name);
   if (existsSync(program)) return program;
@@ -78,7 +84,7 @@ async function tool(name: string, version: string, source: string, target: strin
   if (fault !== undefined) return { reason: fault };
   process.stderr.write(`building ${name} ${version} into ${folder} (once)\n`);
   mkdirSync(folder, { recursive: true });
-  const args = ["go", "build", "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", `${program}.new`, target];
+  const args = ["go", ...command, "-trimpath", "-buildvcs=false", "-ldflags", "-s -w", "-o", `${program}.new`, target];
   try {
     const env = { ...process.env, CGO_ENABLED: "0" };
     await run("nice", args, { cwd: join(here, "node/tools", source), env, maxBuffer: 1 << 26 });
@@ -89,13 +95,15 @@ async function tool(name: string, version: string, source: string, target: strin
   }
 }
 
+export const provideCoreDns = () => provideGoProgram("coredns", COREDNS, "coredns", "github.com/coredns/coredns");
+
 /** Everything that takes minutes the first time. */
 export async function provideNode(): Promise<Missing | undefined> {
   const obstacle = nodeObstacle();
   if (obstacle !== undefined) return { reason: obstacle };
   const kubernetes = await providePrograms(PROGRAMS);
   if (kubernetes !== undefined) return kubernetes;
-  const pause = await tool("pause", PAUSE, "pause", ".");
+  const pause = await provideGoProgram("pause", PAUSE, "pause", ".");
   return typeof pause === "string" ? undefined : pause;
 }
 
@@ -129,7 +137,7 @@ export async function realNode(images: readonly string[], options: NodeOptions =
   };
   const system = [await programImage(folder, "localhost/pause:1", join(cacheFolder("pause", PAUSE), "pause"))];
   if (options.dns) {
-    const coredns = await tool("coredns", COREDNS, "coredns", "github.com/coredns/coredns");
+    const coredns = await provideCoreDns();
     if (typeof coredns !== "string") throw new Error(coredns.reason);
     system.push(await programImage(folder, "localhost/coredns:1", coredns));
   }

@@ -1,0 +1,21 @@
+/** npm run conformance -- [TEST...] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
+import { mkdirSync, mkdtempSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { runSuite } from "./run-suite.ts";
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    set: { type: "string", multiple: true, default: [] },
+    flag: { type: "string", multiple: true, default: [] },
+    output: { type: "string" },
+  },
+});
+const output = resolve(values.output ?? mkdtempSync(join(tmpdir(), "haptic-conformance-")));
+mkdirSync(output, { recursive: true });
+process.stdout.write(`Writing logs and the report to ${output}\n`);
+const passed = await runSuite({ output, tests: positionals, values: values.set, flags: values.flag });
+process.stdout.write(passed ? "Passed\n" : "Failed, or no test matched. See suite.log and haptic.log.\n");
+process.exitCode = passed ? 0 : 1;

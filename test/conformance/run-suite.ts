@@ -1,0 +1,77 @@
+/** Runs the unmodified Gateway API conformance suite against the Helm chart. */
+import { once } from "node:events";
+import { createWriteStream, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import manifest from "../../package.json" with { type: "json" };
+import type { RealNode } from "../parts/real-node.ts";
+import { install, provideSuite, startNode } from "./cluster.ts";
+
+interface Options {
+  /** Receives report.yaml and the logs. */
+  readonly output: string;
+  /** Names or patterns of tests; all by default. */
+  readonly tests?: readonly string[];
+  /** Helm values, as for --set. */
+  readonly values?: readonly string[];
+  /** Further flags of the suite. */
+  readonly flags?: readonly string[];
+}
+
+/** No features are named: the suite tests those in the status of the GatewayClass. */
+const FLAGS = [
+  "-test.v",
+  "-gateway-class=haptic",
+  "-conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP",
+  "-cleanup-base-resources=false",
+  // Inside and outside the range of test/parts/node/lb.sh.
+  "-usable-address=10.251.0.5",
+  "-unusable-address=192.0.2.1",
+  "-organization=haptic",
+  "-project=haptic",
+  "-url=https://haproxy-haptic.org",
+  "-contact=CONTRIBUTING.md",
+  `-version=${manifest.version}`,
+];
+
+async function saveLogs(node: RealNode, output: string): Promise<void> {
+  const pods = "--selector=app.kubernetes.io/instance=haptic";
+  const logs = await node
+    .kubectl("logs", pods, "--all-containers", "--prefix", "--tail=-1", "--ignore-errors")
+    .catch(String);
+  writeFileSync(join(output, "haptic.log"), logs);
+}
+
+/** Resolves with whether tests ran and all of them passed. */
+export async function runSuite({ output, tests = [], values = [], flags = [] }: Options): Promise<boolean> {
+  const suite = await provideSuite();
+  const images = mkdtempSync(join(tmpdir(), "haptic-images-"));
+  const node = await startNode(images).finally(() => rmSync(images, { recursive: true }));
+  let stopping: Promise<void> | undefined;
+  const stop = () => (stopping ??= saveLogs(node, output).then(() => node.stop()));
+  const interrupt = () => void stop();
+  process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
+  try {
+    await install(node, values);
+    const selection =
+      tests.length > 0
+        ? [`-test.run=TestConformance/^(${tests.join("|")})$`]
+        : ["-test.run=TestConformance", `-report-output=${join(output, "report.yaml")}`];
+    const child = node.spawn([suite, ...FLAGS, ...selection, ...flags]);
+    child.stdout!.pipe(createWriteStream(join(output, "suite.log")));
+    child.stderr!.pipe(process.stderr);
+    let finished = 0;
+    createInterface(child.stdout!).on("line", (line) => {
+      const [, state, name] = /(RUN|PASS|FAIL):? +TestConformance\/(\w+)(?: |$)/.exec(line) ?? [];
+      if (state === undefined) return;
+      if (state !== "RUN") finished++;
+      process.stdout.write(`${state} ${name}\n`);
+    });
+    const [code] = await once(child, "close");
+    return code === 0 && finished > 0;
+  } finally {
+    await stop();
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+  }
+}
