@@ -302,7 +302,7 @@ spec:
                           effects:
                             description: What the snippet may do besides giving text.
                             type: array
-                            maxItems: 5
+                            maxItems: 6
                             x-kubernetes-list-type: set
                             items:
                               type: string
@@ -312,6 +312,7 @@ spec:
                                 - backendPlan
                                 - publishValue
                                 - statusPatch
+                                - registerFile
                           consumes:
                             description: Publication groups that must exist and that the snippet reads.
                             type: array

@@ -171,8 +171,15 @@ export interface IncrementalSnippet {
   readonly group?: string;
   /** Groups components for execution. (1–253 characters) */
   readonly root?: string;
-  /** What the snippet may do besides giving text. (at most 5 entries) */
-  readonly effects?: readonly ("deriveResource" | "recordEvent" | "backendPlan" | "publishValue" | "statusPatch")[];
+  /** What the snippet may do besides giving text. (at most 6 entries) */
+  readonly effects?: readonly (
+    | "deriveResource"
+    | "recordEvent"
+    | "backendPlan"
+    | "publishValue"
+    | "statusPatch"
+    | "registerFile"
+  )[];
   /** Publication groups that must exist and that the snippet reads. (at most 64 entries) */
   readonly consumes?: readonly string[];
   /** Publication groups that may be absent when each of their producers was stripped. (at most 64 entries) */

@@ -1,10 +1,6 @@
 /** Fields of the CRD that this version does not carry out yet. They are refused by name: nothing is ignored silently. */
 import { type ConfigProblem, fieldPath } from "./problems.ts";
-import type { HAProxyTemplateConfigSpec, IncrementalSnippet } from "./types.ts";
-
-/** Effects of an incremental snippet that the render service carries out. */
-const EFFECTS: ReadonlySet<string> = new Set(["backendPlan", "recordEvent"]);
-const INCREMENTAL_FIELDS: ReadonlySet<string> = new Set(["source", "effects"]);
+import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /**
  * One problem for each field that asks for something this version does not do (`notBuilt`), and warnings (`ignored`) for
@@ -23,12 +19,6 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
   };
   const NOT_BUILT = "not built yet in this version";
 
-  for (const [name, snippet] of Object.entries(spec.templateSnippets ?? {})) {
-    if (snippet.incremental !== undefined)
-      incremental(snippet.incremental, (message, field) =>
-        refuse(message, undefined, "templateSnippets", name, "incremental", field),
-      );
-  }
   spec.validators?.forEach((_, index) => refuse(NOT_BUILT, undefined, "validators", index));
 
   const warn = (field: string, message: string): void => {
@@ -44,15 +34,4 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
     );
   }
   return problems;
-}
-
-function incremental(settings: IncrementalSnippet, refuse: (message: string, field: string) => void): void {
-  for (const [field, value] of Object.entries(settings)) {
-    if (INCREMENTAL_FIELDS.has(field) || value === undefined || value === "") continue;
-    if (Array.isArray(value) && value.length === 0) continue;
-    refuse("not built yet in this version", field);
-  }
-  for (const effect of settings.effects ?? []) {
-    if (!EFFECTS.has(effect)) refuse(`the effect ${effect} is not built yet in this version`, "effects");
-  }
 }

@@ -8,7 +8,7 @@ import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
 import { LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
 import type { LogLevel, MetricsServer, ActiveFault } from "../observe/index.ts";
-import { createRenderServiceInSlices } from "../render/index.ts";
+import { compileProgram } from "../render/index.ts";
 import { connectAgents } from "./agents/connection.ts";
 import { followCredentials } from "./agents/credentials.ts";
 import type { Bus } from "./runtime/bus.ts";
@@ -114,9 +114,10 @@ export async function startController(options: ControllerOptions): Promise<Contr
         const assembled = options.relativeBaseDir === true ? withRelativeBaseDir(original) : original;
         const { spec } = assembled;
         const { schemas, typings } = await readResourceSchemas(options.kube, spec, signal);
-        const { service, problems } = await createRenderServiceInSlices({
+        const { service, problems } = await compileProgram({
           spec,
           schemas,
+          strippedSnippets: assembled.strippedSnippets,
           sources: toTemplateSources(assembled),
           dataplane: dataplaneOf(spec),
         });

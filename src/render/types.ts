@@ -1,8 +1,8 @@
 /** Public shapes of the render service. */
-import type { AliasView, EntryChange, KubeObject, StoreSnapshot } from "../stores/index.ts";
+import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
-import type { ProfileRow } from "../templating/index.ts";
-import type { HttpAuth } from "./globals/http.ts";
+import type { ProfileRow, Provenance } from "../templating/index.ts";
+import type { HttpRequest } from "./globals/http.ts";
 import type { TemplateProblem } from "../templating/types.ts";
 import type { DeployedState } from "./globals/deployed-state.ts";
 
@@ -16,6 +16,18 @@ export interface RenderContext {
   readonly renderMode: "reconcile" | "admission";
   /** `currentConfig` and `currentFiles`; absent before the first deployment. */
   readonly deployed?: DeployedState | undefined;
+  /** The proposed objects of an admission render, once for each alias that holds them. */
+  readonly subjects?: readonly ObjectKey[];
+  /** Content outside the stores, by source name. `http.Fetch` reads `http` by URL. */
+  readonly external?: Readonly<Record<string, ExternalSource>>;
+}
+
+/** An immutable view of external content. To change content, pass another object: readers of changed answers then rerun. */
+export interface ExternalSource {
+  /** A JSON value, or undefined when it must be loaded. */
+  peek(key: string, request: unknown): unknown;
+  /** One answer per read, in order. A rejection rejects the render. */
+  load(reads: readonly ExternalRead[], signal: AbortSignal): Promise<readonly unknown[]>;
 }
 
 /** An Event a template asked for with recordEvent (always Warning). */
@@ -43,52 +55,9 @@ export interface ObjectReference {
 
 export type StatusVariant = "rendered" | "deployed" | "renderFailed" | "deployFailed";
 
-/** `http.Fetch`, checked. Without content a fetch gives "", or fails the render where it is critical. */
-export interface HttpRequest {
-  readonly call: "http.Fetch";
-  readonly subject: string;
-  readonly url: string;
-  /** Time between two refreshes; 0 = fetched once. */
-  readonly intervalMs: number;
-  readonly timeoutMs: number;
-  /** Attempts beside the first. */
-  readonly retries: number;
-  readonly critical: boolean;
-  /** Status codes that count as an answer; empty = 200 to 299. */
-  readonly acceptStatus: readonly number[];
-  readonly auth: HttpAuth | undefined;
-}
-
-/** A call that was checked and recorded. `subject` says in a few words what it is about. */
-export type RecordedCall =
-  | HttpRequest
-  | {
-      readonly call: "statusPatch";
-      readonly subject: string;
-      readonly object: ObjectReference;
-      /** Content below `.status`, by outcome. */
-      readonly variants: Readonly<Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>>>;
-    }
-  | {
-      readonly call: "deriveResource";
-      readonly subject: string;
-      readonly alias: string;
-      readonly object: ObjectReference;
-      readonly path: string;
-      readonly derived: unknown;
-    }
-  | {
-      readonly call: "shared.Publish" | "shared.PublishRanked" | "shared.Unique" | "planRegistry.BackendWhenAny";
-      readonly subject: string;
-      readonly cell: string;
-      readonly key: string;
-      readonly value: unknown;
-      readonly rank: string;
-    };
-
 /** A recorded call in the outcome of a render. */
 export interface CallNotice {
-  readonly call: RecordedCall;
+  readonly call: HttpRequest;
   /** Root template or incremental snippet that made it. */
   readonly template: string;
   /** `http.Fetch https://…: recorded, not carried out yet`. */
@@ -118,6 +87,8 @@ export interface ExternalRead {
   readonly source: string;
   readonly key: string;
   readonly request: unknown;
+  /** The first template that reads it. */
+  readonly template: string;
 }
 
 /** An immutable table of effects. Keys are opaque and stable across renders and configurations. */
@@ -139,6 +110,8 @@ export interface RenderEffects {
 
 export interface RenderResult {
   readonly plan: RenderPlan;
+  readonly effects: RenderEffects;
+  /** `effects.events` in call order; the same array while none changes. */
   readonly events: readonly TemplateEvent[];
   /** Calls that this version records without carrying them out, each once. */
   readonly notCarriedOut?: readonly CallNotice[];
@@ -167,9 +140,56 @@ export interface RenderOutcome {
   readonly isolated: readonly IsolatedFault[];
 }
 
-/** One per accepted configuration (iteration). Holds the warm graph. Renders are serialised by the caller. */
-export interface RenderService {
-  /** Runs in slices; `signal` abandons the render (nothing is retained). Never rejects but for aborts and defects. */
+/** A template run and the objects behind it. */
+export interface Attribution {
+  readonly template: string;
+  /** The source object; absent for a root template. */
+  readonly source?: ObjectKey;
+  /** Objects that the run fetched by key. */
+  readonly reads: readonly ObjectKey[];
+  /** Aliases that the run listed. */
+  readonly lists: readonly string[];
+  /** Source objects of the published values that the run read, directly or indirectly; nearest first. */
+  readonly publishers: readonly ObjectKey[];
+}
+
+export interface TransactionSource {
+  /**
+   * Renders on a fork of this state, rerunning only what `context` changes. Transactions may overlap. Rejects when it is
+   * aborted or an input cannot be loaded; template errors are part of the outcome.
+   */
+  begin(context: RenderContext, signal: AbortSignal): Promise<RenderTransaction>;
+}
+
+/** A finished render, successful or not. It has no effect on its service until committed; to discard it, drop it. */
+export interface RenderTransaction extends TransactionSource {
+  readonly context: RenderContext;
+  readonly outcome: RenderOutcome;
+  /** Makes this the state that the service's next transactions start from. The last commit wins. */
+  commit(): void;
+  /** The runs that wrote a 1-based line of an output file. Without a line, the runs that own or registered the file. */
+  locate(path: string, line?: number): readonly Attribution[];
+  /** The runs behind `outcome.problems`, then those behind `outcome.isolated`. */
+  failures(): readonly (Attribution & { readonly problem: TemplateProblem })[];
+  /** The objects that this object's instances fetched by key. */
+  readsOf(object: ObjectKey): readonly ObjectKey[];
+}
+
+/** The compiled templates of one configuration. Services can be used only when there are no problems. */
+export interface RenderProgram {
+  readonly problems: readonly TemplateProblem[];
+  readonly warnings: readonly TemplateProblem[];
+  /** Present when compiled with `provenance`. */
+  readonly provenance: Provenance | undefined;
+  /** A service with an empty render state. Nothing is compiled again. */
+  readonly createService: (overrides?: {
+    readonly extraContext?: Readonly<Record<string, unknown>> | undefined;
+  }) => RenderService;
+}
+
+/** Holds one render state: that of an iteration, or of a validation test. */
+export interface RenderService extends TransactionSource {
+  /** Begins a transaction and commits it. */
   render(context: RenderContext, signal: AbortSignal): Promise<RenderOutcome>;
   /** What was measured of the templates so far. Asking begins it; a minute after the last question it ends. */
   profile(): RenderProfile;

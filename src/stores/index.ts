@@ -12,7 +12,7 @@ export {
 } from "./json-path.ts";
 export { parseFieldSelector, type FieldSelector } from "./field-selector.ts";
 export { deepFreeze, sameContent, sameJson } from "./content.ts";
-export { ObjectStore, objectId } from "./object-store.ts";
+export { encodePart, ObjectStore, objectId } from "./object-store.ts";
 export { changesBetween, createStoreSet, type StoreSet } from "./store-set.ts";
 export { storeKey, streamKey, type Shared, type StreamIdentity } from "./sharing.ts";
 export { OnDemandStore } from "./on-demand-store.ts";

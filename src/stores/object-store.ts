@@ -16,7 +16,7 @@ export function objectId(object: {
  * Encodes one part of a key so that comparing encoded keys, each part ended by NUL, equals comparing part by part. A value
  * may hold NUL itself (an annotation may), so NUL and the escape character are escaped.
  */
-function encodePart(part: string): string {
+export function encodePart(part: string): string {
   // oxlint-disable-next-line no-control-regex -- exactly these two control characters carry the encoding
   return `${/[\u0000\u0001]/.test(part) ? part.replace(/\u0001/g, "\u0001\u0002").replace(/\u0000/g, "\u0001\u0001") : part}\u0000`;
 }

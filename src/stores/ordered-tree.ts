@@ -53,6 +53,13 @@ export class TreeVersion<V> {
     return node.keys[at] === key ? node.values[at] : undefined;
   }
 
+  /** The value of the greatest key. */
+  last(): V | undefined {
+    let node = this.root;
+    while (!node.leaf) node = node.values.at(-1)!;
+    return node.values.at(-1);
+  }
+
   /** Every value in the order of the keys. */
   values(): V[] {
     const leaves: V[][] = [];

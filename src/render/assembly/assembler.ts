@@ -1,410 +1,300 @@
-/**
- * Puts results of runs together: backends and their winners, text of mounted snippets, files, and the plan's trees. Keeps
- * all of it between renders and touches only what changed.
- */
-import { TemplateError } from "../../errors.ts";
+/** Turns node results into a plan: backend winners, mounted text, files and structure. Each fork applies one set of changes. */
 import {
   assemblePlan,
   backendDigest,
-  cutBytes,
   emptyTrees,
-  isSettingsMap,
-  planFile,
   POST_PROCESSING,
-  type PlanMap,
   type PlanTrees,
   profileDigest,
   structureKey,
   treeDifferences,
 } from "../../plan/index.ts";
-import { bytesOfText } from "../../templating/index.ts";
-import type { Block, Digest, PlanBackend, PlanConfiguration, PlanFile, RenderPlan } from "../../plan/types.ts";
-import { BackendPrecedence } from "./backend-precedence.ts";
+import type { Block, PlanBackend, RenderPlan } from "../../plan/types.ts";
+import type { EntryChange } from "../../stores/index.ts";
+import { MAIN, type Root } from "../compile/entry-points.ts";
+import type { Program } from "../compile/program.ts";
+import type { Causes } from "../graph/invalidation-causes.ts";
+import type { Slices } from "../graph/time-slicer.ts";
+import { templateProblem } from "../problems.ts";
+import { findInheritance } from "../registry/base-profile.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
+import { type Declared, NOTHING_DECLARED } from "../registry/plan-registry.ts";
+import type { Graph } from "../state/graph.ts";
+import { MultiMap } from "../state/multi-map.ts";
+import {
+  type Contribution,
+  contribution,
+  type Failure,
+  type NodeChange,
+  type NodeId,
+  outputOf,
+  type Publication,
+  sourceName,
+} from "../state/nodes.ts";
 import { updateInSlices } from "./batch-update.ts";
-import { Causes } from "../graph/invalidation-causes.ts";
-import { endsLine, wholeLines } from "./line-blocks.ts";
-import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./snippet-output.ts";
+import { splitParts } from "./documents.ts";
+import { FileSet } from "./file-set.ts";
+import { Mounts } from "./mounts.ts";
+import { Profiles } from "./profiles.ts";
 import { ProvenanceIndex } from "./provenance.ts";
 import { type Place, resolveText } from "./segments.ts";
-import type { PathResolver } from "../globals/path-resolver.ts";
-import { type BackendDeclaration, NOTHING_DECLARED } from "../registry/plan-registry.ts";
-import type { PostProcessing } from "../postprocess/pipeline.ts";
-import { Profiles } from "./profiles.ts";
-import { RegisteredSet } from "./file-set.ts";
-import type { TemplateProblem } from "../../templating/types.ts";
-import type { Slices } from "../graph/time-slicer.ts";
 import { SettingsMaps } from "./settings-maps.ts";
-import { ConfigStructure } from "./structure.ts";
-import { Instance, Root, type RunResult } from "../graph/nodes.ts";
-import { findInheritance } from "../registry/base-profile.ts";
-import { markSensitiveFiles } from "../registry/sensitive-files.ts";
+import { ConfigStructure, type StructureChanges } from "./structure.ts";
 
-/** A root's text as blocks, with places for mounts and profiles. */
-type RootPart = readonly Block[] | { readonly mount: string } | "profiles";
+/** The agent's limits. An apply request may have 256 MiB, including the manifest and the plan. */
+const MAX_FILES = 32_768;
+const MAX_MIB = 224;
 
-interface RootText {
-  readonly parts: readonly RootPart[];
-  /** Blocks of texts, mounts and profiles that the file was made from last. */
-  readonly inputs: readonly unknown[];
-}
-
-/** Bound of the agent's contract. */
-const MAX_FILES = 4096;
-
-/** A mistake that shows only when everything is put together. */
-export interface AssemblyProblem {
-  readonly template: string;
-  readonly message: string;
-  readonly hint: string;
+export interface GraphChanges {
+  readonly nodes: readonly NodeChange[];
+  readonly winners: readonly EntryChange<Publication>[];
+  readonly causes: Causes;
 }
 
 export class Assembly {
-  readonly #contest = new BackendPrecedence<Instance | Root>();
-  readonly #profiles = new Profiles();
-  readonly #mounts = new Map<string, MountTree>();
-  readonly #mountBlocks = new Map<string, MountBlocks>();
-  readonly #structure = new ConfigStructure();
-  readonly #registered = new RegisteredSet();
-  readonly #roots: readonly Root[];
-  /** Declarations taken over from each owner; an instance's only count while haproxy.cfg mounts its snippet. */
-  readonly #declared = new Map<Instance | Root, RunResult["declared"]>();
-  readonly #texts = new Map<Root, RootText>();
-  #mainMounted: ReadonlySet<string> = new Set();
-  #mapOrder = new Map<string, boolean>();
-  #trees: PlanTrees = emptyTrees();
-  /** Something was put together before. */
-  #warm = false;
+  /** Declarations by backend name. An instance's count only while haproxy.cfg renders its snippet. */
+  readonly backends: MultiMap<Contribution<BackendDeclaration>>;
+  readonly profiles: Profiles;
+  readonly files: FileSet;
+  readonly #program: Program;
+  readonly #graph: Graph;
+  readonly #main: Root;
+  readonly #mounts: Mounts;
+  readonly #structure: ConfigStructure;
   readonly #settings: SettingsMaps;
   readonly #origins: ProvenanceIndex;
-  readonly #processing: ReadonlyMap<Root, PostProcessing>;
-  readonly #mainProcessing: PostProcessing | undefined;
-  /** Roots whose text could not be processed. */
-  readonly #unprocessed = new Map<Root, TemplateProblem>();
+  #trees: Pick<PlanTrees, "structure" | "backends">;
 
-  /** `processing` = what is done to a root's text when it is whole. */
-  constructor(
-    roots: readonly Root[],
-    paths: PathResolver,
-    configuration: PlanConfiguration,
-    processing: ReadonlyMap<Root, PostProcessing> = new Map(),
-  ) {
-    this.#roots = roots;
-    this.#origins = new ProvenanceIndex(configuration);
-    this.#settings = new SettingsMaps(paths);
-    this.#processing = processing;
-    const main = roots.find((root) => root.main);
-    this.#mainProcessing = main === undefined ? undefined : processing.get(main);
-    if (this.#mainProcessing !== undefined && !this.#mainProcessing.neutral) {
-      // The rest of the structure is that of the text before it was processed.
-      const own = new Map([[structureKey(POST_PROCESSING, ""), this.#mainProcessing.identity]]);
-      this.#trees = { ...this.#trees, structure: this.#trees.structure.update(own) };
-    }
+  constructor(program: Program, graph: Graph, from?: Assembly) {
+    this.#program = program;
+    this.#graph = graph;
+    this.#main = program.roots[0]!;
+    this.#origins = new ProvenanceIndex(program.configuration, from && from.#origins);
+    this.backends = new MultiMap(from?.backends);
+    this.profiles = new Profiles(from?.profiles);
+    this.files = new FileSet(program.roots, this.#origins, from?.files);
+    this.#mounts = new Mounts(from && from.#mounts);
+    this.#structure = new ConfigStructure(from && from.#structure);
+    this.#settings = new SettingsMaps(program.paths, from && from.#settings);
+    this.#trees = from === undefined ? emptyTrees() : from.#trees;
   }
 
-  /**
-   * Takes over what ran: `instances` ran or changed, `gone` left, `roots` ran (with success). `all` gives every instance of
-   * a snippet, for the rare case that haproxy.cfg begins or ends to mount it.
-   */
-  async update(
-    instances: ReadonlySet<Instance>,
-    gone: readonly Instance[],
-    roots: readonly Root[],
-    all: (snippet: string) => Iterable<Instance>,
-    slices: Slices,
-  ): Promise<void> {
-    this.#origins.begin(Causes.tell(roots.map((root) => root.causes)));
-    const left = new Set(gone);
-    const retext = new Set(instances);
-    for (const root of roots) {
-      if (!root.main) continue;
-      const declared = root.result.declared;
-      this.#declare(root, "", { ...declared, backends: firstOfEachName(declared.backends) });
-      for (const snippet of symmetricDifference(this.#mainMounted, root.mounted))
-        for (const instance of all(snippet)) retext.add(instance);
-      this.#mainMounted = root.mounted;
-      const { segments } = root.result;
-      const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
-      this.#profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.#placeText)));
-    }
-    for (const instance of gone) {
-      retext.delete(instance);
-      this.#declare(instance, instance.order, NOTHING_DECLARED);
-    }
-    for (const instance of retext) {
-      this.#declare(
-        instance,
-        instance.order,
-        this.#mainMounted.has(instance.snippet) ? instance.result.declared : NOTHING_DECLARED,
+  /** Returns the output of the `k8sResources` templates that changed. */
+  async update({ nodes, winners, causes }: GraphChanges, slices: Slices): Promise<Map<Root, readonly Block[]>> {
+    const changes = nodes.filter(({ before, after }) => outputOf(before) !== outputOf(after));
+    const cells = Map.groupBy(winners, ({ before, after }) => (after ?? before)!.cell);
+    for (const { before, after } of winners) causes.add(sourceName((after ?? before)!.owner));
+    this.#origins.begin(causes.describe());
+    // Nodes whose text must be resolved again, by order.
+    const stale = new Map(changes.map(({ id }) => [id.order, id]));
+    const structure: StructureChanges = new Map();
+
+    await this.#declareAll(changes, slices);
+    const rivals = await this.#settleBackends(stale, slices);
+    if (stale.has(this.#main.id.order)) this.#inheritBase();
+    this.#settleProfiles();
+    await this.#updateInstanceTexts(stale.values(), structure, slices);
+    await this.#mounts.updateFragments(cells, slices);
+
+    const rootChanged = this.#updateRootTexts(stale, rivals);
+    await this.files.register(changes, slices);
+    if (rootChanged) {
+      const parts = [...this.files.documents.values()].flatMap((document) => document.parts);
+      await this.#mounts.useFragments(
+        parts.filter((part) => part.kind === "fragment"),
+        this.#graph.publications,
+        slices,
       );
-      if (slices.due()) await slices.breathe();
     }
-    await this.#settleBackends(retext, left, slices);
-    await this.#retext(retext, gone, slices);
-    // What another instance declares can take a place away from an instance whose text a root took as a string.
-    for (const root of this.#roots.filter((each) => roots.includes(each) || each.inlined.size > 0)) {
-      this.#rootParts(root);
-      if (root.main) {
-        const changes = this.#structure.setMain(root.result.segments);
-        for (const [key, digest] of changes) if (this.#trees.structure.get(key) !== digest) this.#origins.note(key);
-        this.#trees = { ...this.#trees, structure: this.#trees.structure.update(changes) };
-      }
-      if (slices.due()) await slices.breathe();
-    }
-    if (roots.length > 0) {
-      this.#orderMaps();
-      this.#setFiles(this.#registered.update(this.#roots));
-    }
-    this.#setFiles(await this.#settings.settle(slices));
-    await this.#files(slices);
-    this.#warm = true;
+    const mainParts = this.files.documents.get(MAIN)?.parts ?? [];
+    if (stale.has(this.#main.id.order) || mainParts.some((part) => part.kind === "fragment" && cells.has(part.cell)))
+      this.#updateMainStructure(structure);
+    this.#trees = { ...this.#trees, structure: await updateInSlices(this.#trees.structure, structure, slices) };
+
+    for (const [path, file] of await this.#settings.settle(slices)) this.files.set(path, file);
+    const manifests = await this.files.build(this.#mounts, this.profiles, slices);
+    await this.files.flush(slices);
+    return manifests;
   }
 
-  /** What stands in the way of a plan; empty = `plan()` can be used. */
-  problems(): readonly AssemblyProblem[] {
-    const problems = [...this.#registered.problems];
-    const main = this.#roots.find((root) => root.main);
-    const groups = main?.result.declared.groups ?? 0;
-    const template = main?.spec.template ?? "haproxy.cfg";
-    if (groups > 1)
-      problems.push({
-        template,
-        message: `planRegistry.ProfileGroup() stands ${groups} times`,
-        hint: "it may stand once",
-      });
-    if (groups === 0 && this.#profiles.grouped > 0) {
-      problems.push({
-        template,
-        message: "profiles are declared but planRegistry.ProfileGroup() stands nowhere",
-        hint: "show it once, before the first backend",
-      });
+  /** Problems that appear only in the assembled output. `plan()` is valid when there are none. */
+  failures(): readonly Failure[] {
+    const failures = [...this.files.failures.values()];
+    const fail = (message: string, hint: string, owners = [this.#main.id]): void => {
+      failures.push({ problem: templateProblem(MAIN, message, hint), owners });
+    };
+    const { groups } = outputOf(this.#graph.node(this.#main.id)).declared;
+    if (groups > 1) fail(`planRegistry.ProfileGroup() is called ${groups} times`, "call it once");
+    if (groups === 0 && this.profiles.grouped > 0)
+      fail(
+        "profiles are declared, but planRegistry.ProfileGroup() is never called",
+        "print it once, before the first backend",
+      );
+    for (const name of [...this.profiles.undeclared].sort()) {
+      const users = this.backends.winners("").filter(({ value }) => value.plan.record.profile === name);
+      fail(
+        `a backend uses the profile ${name}, which nothing declares`,
+        "use the name that planRegistry.Profile returned",
+        users.map(({ owner }) => owner),
+      );
     }
-    for (const name of [...this.#profiles.undeclared].sort()) {
-      problems.push({
-        template,
-        message: `a backend uses the profile ${name}, which nothing declares`,
-        hint: "use the name that planRegistry.Profile returned",
-      });
-    }
-    if (this.#trees.files.size > MAX_FILES) {
-      problems.push({
-        template,
-        message: `${this.#trees.files.size} files are more than the ${MAX_FILES} that an agent takes`,
-        hint: "register fewer files, e.g. one crt-list entry with several names instead of a certificate for each",
-      });
-    }
-    return problems;
-  }
-
-  /** What processors of rendered text could not do; empty = `plan()` can be used. */
-  processingProblems(): readonly TemplateProblem[] {
-    return [...this.#unprocessed.values()];
+    if (this.files.size > MAX_FILES)
+      fail(
+        `${this.files.size} files are more than the ${MAX_FILES} that an agent takes`,
+        "register fewer files, e.g. one crt-list entry with several names instead of a certificate for each",
+      );
+    if (this.files.bytes > MAX_MIB * 2 ** 20)
+      fail(`the files total more than the ${MAX_MIB} MiB that an agent takes`, "render fewer or smaller files");
+    return failures;
   }
 
   plan(): RenderPlan {
-    const files = markSensitiveFiles(
-      this.#trees.files,
-      this.#roots.flatMap((root) => [...root.result.declared.sensitive]),
-    );
-    return { ...assemblePlan({ ...this.#trees, files }), origins: this.#origins.origins };
+    const trees = { ...this.#trees, ...this.files.trees(), profiles: this.profiles.tree };
+    return { ...assemblePlan(trees), origins: this.#origins.origins };
   }
 
-  #declare(owner: Instance | Root, order: string, declared: RunResult["declared"]): void {
-    const before = this.#declared.get(owner) ?? NOTHING_DECLARED;
-    if (before === declared) return;
-    this.#contest.declare(owner, order, before.backends, declared.backends);
-    this.#profiles.declare(before, declared);
-    this.#settings.declare(before, declared);
-    if (declared === NOTHING_DECLARED) this.#declared.delete(owner);
-    else this.#declared.set(owner, declared);
-  }
-
-  /** Settles the winners; an instance that won or lost a name needs its text anew. */
-  async #settleBackends(retext: Set<Instance>, gone: ReadonlySet<Instance>, slices: Slices): Promise<void> {
-    const changes = new Map<string, PlanBackend | undefined>();
-    for (const { name, before, after } of this.#contest.settle()) {
-      const plan = after === undefined ? undefined : await this.#planOf(after.backend, slices);
-      const origin = after?.owner instanceof Instance ? after.owner.name : undefined;
-      if (this.#origins.knows && (after ?? before)?.owner instanceof Root) this.#noteBackend(name, plan);
-      changes.set(name, plan === undefined || origin === undefined ? plan : { ...plan, origin });
-      this.#settings.turn(name, before?.backend, after?.backend);
-      this.#profiles.use(before?.backend.plan.record.profile, after?.backend.plan.record.profile);
-      for (const candidate of [before, after]) {
-        if (candidate?.owner instanceof Instance && !gone.has(candidate.owner)) retext.add(candidate.owner);
-      }
-    }
-    const former = this.#profiles.tree;
-    this.#profiles.settle();
-    if (this.#origins.knows)
-      for (const { key } of treeDifferences(former, this.#profiles.tree, profileDigest))
-        this.#origins.note(`profile ${key}`);
-    const backends = await updateInSlices(this.#trees.backends, changes, slices);
-    this.#trees = { ...this.#trees, backends, profiles: this.#profiles.tree };
-  }
-
-  /** A root declares all its backends anew when it runs. */
-  #noteBackend(name: string, now: PlanBackend | undefined): void {
-    const was = this.#trees.backends.get(name);
-    const isSame = was !== undefined && now !== undefined && backendDigest(was) === backendDigest(now);
-    if (!isSame) this.#origins.note(`backend ${name}`);
-  }
-
-  #planOf(backend: BackendDeclaration, slices: Slices): PlanBackend | Promise<PlanBackend> {
-    return this.#mainProcessing?.planOf(backend, slices) ?? backend.plan;
-  }
-
-  readonly #placeText = (place: Place): string => {
-    if (place.kind === "backend") return this.#contest.wins(place.backend) ? place.backend.text : "";
-    return place.kind === "section" ? place.text : "";
+  /** The text of a declaration; "" for a backend that lost. */
+  readonly placeText = (place: Place): string => {
+    if (place.kind === "section") return place.text;
+    return place.kind === "backend" && this.backends.first(place.backend.name)?.value === place.backend
+      ? place.backend.text
+      : "";
   };
 
-  async #retext(instances: ReadonlySet<Instance>, gone: readonly Instance[], slices: Slices): Promise<void> {
-    const changes = new Map<string, Map<string, string | undefined>>();
-    const structure = new Map<string, Digest | undefined>();
-    const set = (instance: Instance, text: string, residue: string): void => {
-      const { snippet, key } = instance;
-      let perSnippet = changes.get(snippet);
-      if (perSnippet === undefined) changes.set(snippet, (perSnippet = new Map()));
-      // What says nothing is not in the tree: a file stays as it is when such an instance comes or goes.
-      perSnippet.set(key, text === "" ? undefined : text);
-      const parts = this.#structure.setResidue(snippet, key, residue, structure);
-      if (this.#warm) for (const part of parts) this.#origins.note(part, instance.name);
-    };
-    for (const instance of gone) set(instance, "", "");
-    for (const instance of instances) {
-      const { segments } = instance.result;
-      const residue = segments.length === 1 && typeof segments[0] === "object" ? "" : resolveText(segments, () => "");
-      set(instance, resolveText(segments, this.#placeText), residue);
-      if (slices.due()) await slices.breathe();
+  async #declareAll(changes: readonly NodeChange[], slices: Slices): Promise<void> {
+    const main = this.#main.id;
+    const mainChange = changes.find(({ id }) => id === main);
+    const mounted = outputOf(this.#graph.node(main)).usage?.mounted;
+    const wasMounted = mainChange === undefined ? mounted : outputOf(mainChange.before).usage?.mounted;
+    const all = new Map(changes.map((change) => [change.id.order, change]));
+    for (const snippet of mainChange?.before === undefined ? [] : this.#program.components.keys()) {
+      if (mounted?.has(snippet) === wasMounted?.has(snippet)) continue;
+      for (const node of this.#graph.instances(snippet))
+        if (!all.has(node.id.order)) all.set(node.id.order, { id: node.id, before: node, after: node });
     }
-    for (const [snippet, perSnippet] of changes) {
-      this.#mounts.set(snippet, await updateInSlices(this.#mounted(snippet), perSnippet, slices));
-      if (slices.due()) await slices.breathe();
+    for (const { id, before, after } of all.values()) {
+      this.#declare(
+        id,
+        id === main || wasMounted?.has(id.template) === true ? outputOf(before).declared : NOTHING_DECLARED,
+        id === main || mounted?.has(id.template) === true ? outputOf(after).declared : NOTHING_DECLARED,
+      );
+      if (slices.due()) await slices.turn();
     }
-    this.#trees = { ...this.#trees, structure: await updateInSlices(this.#trees.structure, structure, slices) };
   }
 
-  #mounted(snippet: string): MountTree {
-    let tree = this.#mounts.get(snippet);
-    if (tree === undefined) this.#mounts.set(snippet, (tree = emptyMount()));
-    return tree;
+  #declare(owner: NodeId, before: Declared, after: Declared): void {
+    if (before === after) return;
+    for (const { name } of before.backends) this.backends.remove(name, owner.order);
+    // Reversed, so that an owner's first declaration of a name replaces its later ones.
+    for (const backend of after.backends.toReversed()) this.backends.add(backend.name, contribution(owner, backend));
+    this.profiles.declare(before, after);
+    this.#settings.declare(before, after);
   }
 
-  async #blocksOf(snippet: string, slices: Slices): Promise<MountBlocks> {
-    const tree = this.#mounted(snippet);
-    const known = this.#mountBlocks.get(snippet);
-    if (known?.tree === tree) return known;
-    const blocks = await mountBlocks(tree, known, slices);
-    this.#mountBlocks.set(snippet, blocks);
-    return blocks;
-  }
-
-  /** A root's text as blocks; done when it ran. */
-  #rootParts(root: Root): void {
-    const parts: RootPart[] = [];
-    let run: (string | Place)[] = [];
-    const flush = (): void => {
-      const blocks = cutBytes(bytesOfText(resolveText(run, this.#placeText)));
-      if (blocks.length > 0) parts.push(blocks);
-      run = [];
-    };
-    let afterGroup = false;
-    for (const segment of root.result.segments) {
-      if (typeof segment === "object" && (segment.kind === "mount" || segment.kind === "profiles")) {
-        flush();
-        parts.push(segment.kind === "mount" ? { mount: segment.snippet } : "profiles");
-      } else {
-        // The group ends its own line: the line end after its token would leave an empty one.
-        run.push(afterGroup && typeof segment === "string" && segment.startsWith("\n") ? segment.slice(1) : segment);
+  /** Adds the nodes that won or lost a backend to `stale`. Returns the declarations that replaced one another. */
+  async #settleBackends(stale: Map<string, NodeId>, slices: Slices): Promise<Set<BackendDeclaration>> {
+    const plans = new Map<string, PlanBackend | undefined>();
+    const rivals = new Set<BackendDeclaration>();
+    const { processing } = this.#main;
+    for (const { key: name, before, after } of this.backends.settle()) {
+      if (before?.value === after?.value) continue;
+      const plan =
+        after && (processing?.neutral === false ? await processing.planOf(after.value, slices) : after.value.plan);
+      const origin = sourceName((after ?? before)!.owner);
+      if (origin === "" && this.#origins.knows) {
+        // A root declares all its backends again whenever it runs.
+        const was = this.#trees.backends.get(name);
+        if ((was && backendDigest(was)) !== (plan && backendDigest(plan))) this.#origins.note(`backend ${name}`);
       }
-      afterGroup = typeof segment === "object" && segment.kind === "profiles";
+      plans.set(name, plan === undefined || origin === "" ? plan : { ...plan, origin });
+      this.#settings.turn(name, before?.value, after?.value);
+      this.profiles.use(before?.value.plan.record.profile, after?.value.plan.record.profile);
+      for (const candidate of [before, after]) {
+        if (candidate === undefined) continue;
+        stale.set(candidate.order, candidate.owner);
+        rivals.add(candidate.value);
+      }
+      if (slices.due()) await slices.turn();
     }
-    flush();
-    this.#texts.set(root, { parts, inputs: [] });
+    this.#trees = { ...this.#trees, backends: await updateInSlices(this.#trees.backends, plans, slices) };
+    return rivals;
   }
 
-  /** Files of roots whose text, mounts or profiles changed. */
-  async #files(slices: Slices): Promise<void> {
-    const changes = new Map<string, PlanFile | undefined>();
-    for (const root of this.#roots) {
-      const text = this.#texts.get(root);
-      if (text === undefined) continue;
-      const inputs: (readonly Block[] | MountBlocks)[] = [];
-      for (const part of text.parts) {
-        if (part === "profiles") inputs.push(this.#profiles.groupBlocks());
-        else inputs.push("mount" in part ? await this.#blocksOf(part.mount, slices) : part);
-      }
-      if (
-        inputs.length === text.inputs.length &&
-        inputs.length > 0 &&
-        inputs.every((input, i) => input === text.inputs[i])
-      )
+  #inheritBase(): void {
+    const { segments } = outputOf(this.#graph.node(this.#main.id));
+    const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
+    this.profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.placeText)));
+  }
+
+  #settleProfiles(): void {
+    const before = this.profiles.tree;
+    this.profiles.settle();
+    if (!this.#origins.knows) return;
+    for (const { key } of treeDifferences(before, this.profiles.tree, profileDigest))
+      this.#origins.note(`profile ${key}`);
+  }
+
+  async #updateInstanceTexts(ids: Iterable<NodeId>, structure: StructureChanges, slices: Slices): Promise<void> {
+    const texts = new Map<string, Map<string, string | undefined>>();
+    for (const id of ids) {
+      const { template, source } = id;
+      if (source === undefined) continue;
+      const { segments } = outputOf(this.#graph.node(id));
+      // Keys are part of a plan's identity. Only a snippet with bindings needs the alias to keep them unique.
+      const prefix = this.#program.components.get(template)!.source === undefined ? `${source.alias} ` : "";
+      const key = prefix + source.id.replace("/", "\0");
+      const text = resolveText(segments, this.placeText);
+      if (!texts.has(template)) texts.set(template, new Map());
+      // Empty text has no entry, so that such an instance does not move block boundaries.
+      texts.get(template)!.set(key, text === "" ? undefined : text);
+      for (const part of this.#structure.setResidue(
+        template,
+        key,
+        resolveText(segments, () => ""),
+        structure,
+      ))
+        this.#origins.note(part, sourceName(id));
+      if (slices.due()) await slices.turn();
+    }
+    for (const [snippet, own] of texts) await this.#mounts.update(snippet, own, slices);
+  }
+
+  /** Returns whether any root changed. */
+  #updateRootTexts(stale: ReadonlyMap<string, NodeId>, rivals: ReadonlySet<BackendDeclaration>): boolean {
+    const { roots } = this.#program;
+    let changed = false;
+    for (const root of roots) {
+      // A root that took a snippet as a string contains that snippet's backends.
+      const contained = this.files.documents.get(root.path)?.backends;
+      if (!stale.has(root.id.order) && (contained === undefined || ![...rivals].some((each) => contained.has(each))))
         continue;
-      const blocks = inputs.flatMap((input) => ("blocks" in input ? input.blocks : input));
-      const whole = inputs.every((input) => ("blocks" in input ? input.whole : input.every(endsLine)));
-      const done = await this.#processed(root, whole && blocks.length > 0 ? blocks : wholeLines(blocks), slices);
-      if (done === undefined) continue;
-      const before = this.#trees.files.get(root.spec.path);
-      const file = planFile(root.spec.path, root.spec.kind, done, {
-        reloadOnChange: root.spec.reloadOnPush,
-        ...(before !== undefined && { before }),
+      const { segments } = outputOf(this.#graph.node(root.id));
+      const backends = segments.flatMap((each) =>
+        typeof each === "object" && each.kind === "backend" ? each.backend : [],
+      );
+      this.files.documents.set(root.path, {
+        owner: root.id,
+        target: root,
+        parts: splitParts(segments, this.placeText),
+        ...(backends.length > 0 && { backends: new Set(backends) }),
       });
-      this.#texts.set(root, { parts: text.parts, inputs });
-      changes.set(root.spec.path, file);
+      changed = true;
     }
-    this.#setFiles(changes);
+    if (changed) this.files.declare(roots.map(({ id }) => outputOf(this.#graph.node(id)).declared));
+    return changed;
   }
 
-  /** Undefined when a processor failed: the file is tried again at the next render. */
-  async #processed(root: Root, blocks: readonly Block[], slices: Slices): Promise<readonly Block[] | undefined> {
-    const processing = this.#processing.get(root);
-    if (processing === undefined) return blocks;
-    try {
-      const done = await processing.apply(blocks, slices);
-      this.#unprocessed.delete(root);
-      return done;
-    } catch (error) {
-      if (!(error instanceof TemplateError)) throw error;
-      this.#unprocessed.set(root, error.problem);
-      return undefined;
-    }
-  }
-
-  #setFiles(changes: ReadonlyMap<string, PlanFile | undefined>): void {
-    const maps = new Map<string, PlanMap | undefined>();
-    for (const [path, file] of changes) {
-      const was = this.#trees.files.get(path);
-      if (isTold(file ?? was) && was?.digest !== file?.digest) this.#origins.note(`file ${path}`);
-      const map = file?.kind === "map" ? { ordered: this.#isOrdered(path), fileDigest: file.digest } : undefined;
-      if (map !== undefined || this.#trees.maps.get(path) !== undefined) maps.set(path, map);
-    }
-    this.#trees = { ...this.#trees, files: this.#trees.files.update(changes), maps: this.#trees.maps.update(maps) };
-  }
-
-  /** Whether order matters, by path of map: what the map's entry says, then what MapMeta says. */
-  #orderMaps(): void {
-    this.#mapOrder = new Map(
-      this.#roots.filter((root) => root.spec.kind === "map").map((root) => [root.spec.path, root.spec.ordered]),
+  /** Fragments count as haproxy.cfg's own text, so that a new owner of the same lines causes no reload. */
+  #updateMainStructure(structure: StructureChanges): void {
+    const { id, processing } = this.#main;
+    const segments = outputOf(this.#graph.node(id)).segments.map((segment) =>
+      typeof segment === "object" && segment.kind === "fragment" ? this.#mounts.text(segment) : segment,
     );
-    for (const root of this.#roots)
-      for (const [path, ordered] of root.result.declared.mapOrder) this.#mapOrder.set(path, ordered);
-    const changes = new Map<string, PlanMap>();
-    for (const [path, map] of this.#trees.maps.entries()) changes.set(path, { ...map, ordered: this.#isOrdered(path) });
-    this.#trees = { ...this.#trees, maps: this.#trees.maps.update(changes) };
+    for (const [key, digest] of this.#structure.setMain(segments)) {
+      if (this.#trees.structure.get(key) !== digest) this.#origins.note(key);
+      structure.set(key, digest);
+    }
+    // The other entries describe the text before post-processing.
+    if (processing?.neutral === false) structure.set(structureKey(POST_PROCESSING, ""), processing.identity);
   }
-
-  #isOrdered(path: string): boolean {
-    return this.#mapOrder.get(path) ?? !isSettingsMap(path);
-  }
-}
-
-/** Changes of maps and of haproxy.cfg are told by what stands in them. */
-const isTold = (file: PlanFile | undefined): boolean => file?.kind !== "map" && file?.kind !== "config";
-
-function firstOfEachName(backends: readonly BackendDeclaration[]): readonly BackendDeclaration[] {
-  const seen = new Set<string>();
-  return backends.filter((backend) => !seen.has(backend.name) && seen.add(backend.name));
-}
-
-function symmetricDifference(a: ReadonlySet<string>, b: ReadonlySet<string>): string[] {
-  return [...[...a].filter((each) => !b.has(each)), ...[...b].filter((each) => !a.has(each))];
 }

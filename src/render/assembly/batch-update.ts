@@ -18,7 +18,7 @@ export async function updateInSlices<V>(
     const piece = new Map<string, V | undefined>();
     for (const key of keys.slice(i, i + BATCH)) piece.set(key, changes.get(key));
     result = result.update(piece);
-    if (slices.due()) await slices.breathe();
+    if (slices.due()) await slices.turn();
   }
   return result;
 }

@@ -1,57 +1,185 @@
-/** The files that templates register beside their own output, over all roots. */
-import { cutBytes, planFile } from "../../plan/index.ts";
+/** The files of a plan: the output of root templates, and the files that roots and components register. */
+import { TemplateError } from "../../errors.ts";
+import { cutBytes, emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees } from "../../plan/index.ts";
+import type { Block, PlanFile } from "../../plan/types.ts";
 import { bytesOfText } from "../../templating/index.ts";
-import type { PlanFile } from "../../plan/types.ts";
-import type { AssemblyProblem } from "./assembler.ts";
+import type { Root } from "../compile/entry-points.ts";
+import { sameFile } from "../globals/file-registry.ts";
+import type { Slices } from "../graph/time-slicer.ts";
+import { templateProblem } from "../problems.ts";
+import type { Declared } from "../registry/plan-registry.ts";
+import { markSensitiveFiles } from "../registry/sensitive-files.ts";
+import { MultiMap } from "../state/multi-map.ts";
+import {
+  type Contribution,
+  contribution,
+  type Failure,
+  type NodeChange,
+  type OutputFile,
+  outputOf,
+  sourceName,
+} from "../state/nodes.ts";
+import { updateInSlices } from "./batch-update.ts";
+import { type Document, joinParts, partVersion, splitParts } from "./documents.ts";
 import { wholeLines } from "./line-blocks.ts";
-import { type RegisteredFile, sameFile } from "../globals/file-registry.ts";
-import type { Root } from "../graph/nodes.ts";
+import type { Mounts } from "./mounts.ts";
+import type { Profiles } from "./profiles.ts";
+import type { ProvenanceIndex } from "./provenance.ts";
+import { resolveText } from "./segments.ts";
 
-interface Held {
-  readonly file: RegisteredFile;
-  readonly plan: PlanFile;
+/** File properties that roots declare, by path. */
+type FileMeta = Pick<Declared, "mapOrder" | "crtLists" | "sensitive">;
+
+export class FileSet {
+  /** By path. */
+  readonly documents: Map<string, Document>;
+  readonly registered: MultiMap<Contribution<OutputFile>>;
+  readonly failures: Map<string, Failure>;
+  /** Total size of all files. */
+  bytes: number;
+  readonly #roots: readonly Root[];
+  readonly #origins: ProvenanceIndex;
+  readonly #pending = new Map<string, PlanFile | undefined>();
+  #trees: Pick<PlanTrees, "files" | "maps">;
+  #meta: FileMeta;
+
+  constructor(roots: readonly Root[], origins: ProvenanceIndex, from?: FileSet) {
+    this.bytes = from?.bytes ?? 0;
+    this.#roots = roots;
+    this.#origins = origins;
+    this.documents = new Map(from?.documents);
+    this.registered = new MultiMap(from?.registered);
+    this.failures = new Map(from?.failures);
+    this.#trees = from === undefined ? emptyTrees() : from.#trees;
+    this.#meta = from === undefined ? { mapOrder: new Map(), crtLists: new Map(), sensitive: new Set() } : from.#meta;
+  }
+
+  get size(): number {
+    return this.#trees.files.size;
+  }
+
+  trees(): Pick<PlanTrees, "files" | "maps"> {
+    const { files, maps } = this.#trees;
+    const withoutDefault = new Map<string, PlanFile>();
+    for (const [path, defaultFirst] of this.#meta.crtLists) {
+      const file = files.get(path);
+      if (file?.kind === "crtlist" && !defaultFirst) withoutDefault.set(path, { ...file, defaultFirst });
+    }
+    return { files: markSensitiveFiles(files.update(withoutDefault), this.#meta.sensitive), maps };
+  }
+
+  /** Takes the declarations of all roots. `MapMeta` overrides a map's `ordered` field. */
+  declare(declared: readonly Declared[]): void {
+    const configured = this.#roots.map(({ path, entry }) => [path, entry.ordered ?? true] as const);
+    const before = this.#meta.mapOrder;
+    this.#meta = {
+      mapOrder: new Map([...configured, ...declared.flatMap(({ mapOrder }) => [...mapOrder])]),
+      crtLists: new Map(declared.flatMap(({ crtLists }) => [...crtLists])),
+      sensitive: new Set(declared.flatMap(({ sensitive }) => [...sensitive])),
+    };
+    for (const path of [...before.keys(), ...this.#meta.mapOrder.keys()])
+      if (before.get(path) !== this.#meta.mapOrder.get(path)) this.#pending.set(path, this.#trees.files.get(path));
+  }
+
+  /** Applies `fileRegistry.Register` calls. */
+  async register(changes: readonly NodeChange[], slices: Slices): Promise<void> {
+    for (const { id, before, after } of changes) {
+      for (const { path } of outputOf(before).files) this.registered.remove(path, id.order);
+      for (const file of outputOf(after).files) this.registered.add(file.path, contribution(id, file));
+      if (slices.due()) await slices.turn();
+    }
+    for (const { key: path, before, after } of this.registered.settle()) {
+      this.#checkConflict(path, after);
+      if (before && after && sameOutput(before.value, after.value)) continue;
+      this.documents.delete(path);
+      const file = after?.value;
+      if (file?.segments === undefined) {
+        const built = file && this.#toFile(file, wholeLines(cutBytes(bytesOfText(file.content))));
+        this.set(path, built, sourceName((after ?? before)!.owner));
+      } else
+        this.documents.set(path, { owner: after!.owner, target: file, parts: splitParts(file.segments, () => "") });
+      if (slices.due()) await slices.turn();
+    }
+  }
+
+  /** Rebuilds the documents whose parts changed. Returns those of `k8sResources` templates, which are not files. */
+  async build(mounts: Mounts, profiles: Profiles, slices: Slices): Promise<Map<Root, readonly Block[]>> {
+    const manifests = new Map<Root, readonly Block[]>();
+    for (const [path, document] of this.documents) {
+      const { owner, target, parts, built } = document;
+      if (built !== undefined && parts.every((part, i) => partVersion(part, mounts, profiles) === built[i])) continue;
+      this.documents.set(path, { ...document, built: parts.map((part) => partVersion(part, mounts, profiles)) });
+      let blocks = await joinParts(parts, mounts, profiles, slices);
+      if ("processing" in target && target.processing !== undefined) {
+        try {
+          blocks = await target.processing.apply(blocks, slices);
+          this.failures.delete(path);
+        } catch (error) {
+          if (!(error instanceof TemplateError)) throw error;
+          this.failures.set(path, { problem: error.problem, owners: [owner] });
+          continue;
+        }
+      }
+      if (target.kind === "resources") manifests.set(target, blocks);
+      else this.set(path, this.#toFile(target, blocks));
+    }
+    return manifests;
+  }
+
+  /** Queues a file for `flush`; undefined removes it. `cause` names the object responsible. */
+  set(path: string, file: PlanFile | undefined, cause = ""): void {
+    const was = this.#trees.files.get(path);
+    const kind = (file ?? was)?.kind;
+    // Changes of maps and of haproxy.cfg are explained by their content.
+    if (kind !== "map" && kind !== "config" && was?.digest !== file?.digest) this.#origins.note(`file ${path}`, cause);
+    this.#pending.set(path, file);
+  }
+
+  async flush(slices: Slices): Promise<void> {
+    const maps = new Map<string, PlanMap | undefined>();
+    for (const [path, file] of this.#pending) {
+      this.bytes += (file?.size ?? 0) - (this.#trees.files.get(path)?.size ?? 0);
+      const ordered = this.#meta.mapOrder.get(path) ?? !isSettingsMap(path);
+      if (file?.kind === "map") maps.set(path, { ordered, fileDigest: file.digest });
+      else if (this.#trees.maps.get(path) !== undefined) maps.set(path, undefined);
+    }
+    const files = await updateInSlices(this.#trees.files, this.#pending, slices);
+    this.#trees = { files, maps: this.#trees.maps.update(maps) };
+    this.#pending.clear();
+  }
+
+  #toFile(target: Root | OutputFile, blocks: readonly Block[]): PlanFile {
+    const before = this.#trees.files.get(target.path);
+    return planFile(target.path, target.kind as PlanFile["kind"], blocks, {
+      ...("entry" in target
+        ? { reloadOnChange: target.entry.reloadOnPush ?? true }
+        : { reloadOnChange: target.reloadOnPush, secret: target.secret }),
+      ...(before !== undefined && { before }),
+    });
+  }
+
+  /** Roots must agree on a file. Between components the winner order decides, so that no object can block the others. */
+  #checkConflict(path: string, first: Contribution<OutputFile> | undefined): void {
+    this.failures.delete(path);
+    if (first?.owner.kind !== "root") return;
+    const other = this.registered
+      .all(path, this.#roots.length)
+      .find(({ owner, value }) => owner.kind === "root" && !sameOutput(value, first.value));
+    if (other === undefined) return;
+    const message = `${path} is registered, but ${first.owner.template} registers it with other content`;
+    const problem = templateProblem(other.owner.template, message, "give one of the two another name");
+    this.failures.set(path, { problem, owners: [other.owner, first.owner] });
+  }
 }
 
-export class RegisteredSet {
-  problems: readonly AssemblyProblem[] = [];
-  #held = new Map<string, Held>();
-
-  /** Gathers what the roots' last runs registered; files to set, or to remove. A file that stayed is not made again. */
-  update(roots: readonly Root[]): Map<string, PlanFile | undefined> {
-    const problems: AssemblyProblem[] = [];
-    const next = new Map<string, Held>();
-    const crtLists = new Map(roots.flatMap(({ result }) => [...result.declared.crtLists]));
-    const own = new Map(roots.map((root) => [root.spec.path, root.spec.template]));
-    for (const { spec, result } of roots) {
-      const refuse = (path: string, why: string): void => {
-        problems.push({
-          template: spec.template,
-          message: `${path} is registered, but ${why}`,
-          hint: "give one of the two another name",
-        });
-      };
-      for (const [path, file] of result.files) {
-        const other = next.get(path);
-        const template = own.get(path);
-        if (template !== undefined) refuse(path, `${template} makes it too`);
-        else if (other === undefined) next.set(path, this.#hold(file, crtLists.get(path) ?? true));
-        else if (!sameFile(other.file, file)) refuse(path, "another template registers it with other content");
-      }
-    }
-    const changes = new Map<string, PlanFile | undefined>();
-    for (const path of this.#held.keys()) if (!next.has(path)) changes.set(path, undefined);
-    for (const [path, { plan }] of next) if (this.#held.get(path)?.plan !== plan) changes.set(path, plan);
-    this.#held = next;
-    this.problems = problems;
-    return changes;
-  }
-
-  #hold(file: RegisteredFile, defaultFirst: boolean): Held {
-    const known = this.#held.get(file.path);
-    if (known !== undefined && sameFile(known.file, file) && (known.plan.defaultFirst ?? true) === defaultFirst)
-      return known;
-    const blocks = wholeLines(cutBytes(bytesOfText(file.content)));
-    const plan = planFile(file.path, file.kind, blocks, { reloadOnChange: file.reloadOnPush, secret: file.secret });
-    return { file, plan: file.kind === "crtlist" && !defaultFirst ? { ...plan, defaultFirst } : plan };
-  }
+/** Tokens are numbered per run, so content with placeholders is compared by the fragments they stand for. */
+function sameOutput(a: OutputFile, b: OutputFile): boolean {
+  const comparable = (file: OutputFile): OutputFile =>
+    file.segments === undefined
+      ? file
+      : {
+          ...file,
+          content: resolveText(file.segments, (place) => (place.kind === "fragment" ? `\0${place.key}\0` : "")),
+        };
+  return sameFile(comparable(a), comparable(b));
 }

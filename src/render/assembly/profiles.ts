@@ -1,50 +1,60 @@
 /** Profiles that anything declares, and those that a backend uses though nothing declares them. */
 import { ChunkedTree, cutBlocks, profileDigest } from "../../plan/index.ts";
 import type { Block, PlanProfile } from "../../plan/types.ts";
+import { OrderedTree } from "../../stores/index.ts";
 import type { Declared } from "../registry/plan-registry.ts";
 import { inheritBase } from "../registry/base-profile.ts";
 
 interface Entry {
   readonly profile: PlanProfile;
-  declared: number;
+  readonly declared: number;
   /** Declarations that put the text in a place of their own. */
-  placed: number;
+  readonly placed: number;
 }
 
 export class Profiles {
   tree: ChunkedTree<PlanProfile> = ChunkedTree.empty(profileDigest);
-  readonly undeclared = new Set<string>();
-  readonly #entries = new Map<string, Entry>();
-  readonly #users = new Map<string, number>();
+  readonly undeclared: Set<string>;
+  readonly #entries: OrderedTree<Entry>;
+  readonly #users: OrderedTree<number>;
   #touched = new Set<string>();
   #blocks: readonly Block[] = [];
   #grouped = 0;
   #stale = false;
   #inheritance = "";
 
+  constructor(from?: Profiles) {
+    this.undeclared = new Set(from?.undeclared);
+    this.#entries = new OrderedTree(from && from.#entries);
+    this.#users = new OrderedTree(from && from.#users);
+    if (from === undefined) return;
+    this.tree = from.tree;
+    this.#blocks = from.groupBlocks();
+    this.#grouped = from.grouped;
+    this.#inheritance = from.#inheritance;
+  }
+
   inherit(inheritance: string): void {
     if (inheritance === this.#inheritance) return;
     this.#inheritance = inheritance;
-    for (const name of this.#entries.keys()) this.#touched.add(name);
+    for (const { profile } of this.#entries.values()) this.#touched.add(profile.name);
   }
 
   declare(before: Declared, after: Declared): void {
     for (const name of before.profiles.keys()) {
       const entry = this.#entries.get(name);
       if (entry === undefined) continue;
-      entry.declared--;
-      if (before.placedProfiles.has(name)) entry.placed--;
+      const placed = entry.placed - Number(before.placedProfiles.has(name));
+      this.#entries.set(name, { profile: entry.profile, declared: entry.declared - 1, placed });
       this.#touched.add(name);
     }
     for (const [name, profile] of after.profiles) {
-      let entry = this.#entries.get(name);
-      // A profile placed by hand may change its text under its name; one of the group cannot.
-      if (entry === undefined || entry.profile.digest !== profile.digest) {
-        entry = { profile, declared: entry?.declared ?? 0, placed: entry?.placed ?? 0 };
-        this.#entries.set(name, entry);
-      }
-      entry.declared++;
-      if (after.placedProfiles.has(name)) entry.placed++;
+      const { declared = 0, placed = 0 } = this.#entries.get(name) ?? {};
+      this.#entries.set(name, {
+        profile,
+        declared: declared + 1,
+        placed: placed + Number(after.placedProfiles.has(name)),
+      });
       this.#touched.add(name);
     }
   }
@@ -64,7 +74,7 @@ export class Profiles {
       if (!declared) this.#entries.delete(name);
       changes.set(name, declared ? inheritBase(entry.profile, entry.placed > 0 ? "" : this.#inheritance) : undefined);
       if ((this.#users.get(name) ?? 0) <= 0) this.#users.delete(name);
-      if (this.#users.has(name) && !declared) this.undeclared.add(name);
+      if (this.#users.get(name) !== undefined && !declared) this.undeclared.add(name);
       else this.undeclared.delete(name);
     }
     this.#touched = new Set();

@@ -9,8 +9,12 @@ export class ProvenanceIndex {
   #changes = new Map<string, string>();
   #by = "";
 
-  constructor(configuration: PlanConfiguration) {
-    this.#origins = { configuration, objects: new Map() };
+  /** The first render changes nothing, so it records nothing. */
+  readonly #warm: boolean;
+
+  constructor(configuration: PlanConfiguration, from?: ProvenanceIndex) {
+    this.#origins = from?.origins ?? { configuration, objects: new Map() };
+    this.#warm = from !== undefined;
   }
 
   /** What is noted from here on was made by these objects; "" = nobody knows. */
@@ -23,8 +27,8 @@ export class ProvenanceIndex {
     return this.#by !== "";
   }
 
-  note(part: string, by = this.#by): void {
-    this.#changes.set(part, by);
+  note(part: string, by = ""): void {
+    if (this.#warm) this.#changes.set(part, by === "" ? this.#by : by);
   }
 
   /** Of all that was noted; the same object as long as nothing was. */

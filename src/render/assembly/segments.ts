@@ -2,7 +2,8 @@
  * A run's output: text, mounts of incremental snippets, and the places of what planRegistry declared. Tokens stand for
  * declarations while a template runs; they are cut out as soon as the run has ended, so cached output holds none.
  */
-import type { BackendDeclaration } from "../registry/plan-registry.ts";
+import { TemplateFault } from "../../templating/index.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 
 /** Where the named defaults sections of all profiles go. */
 export interface ProfileGroupPlace {
@@ -26,7 +27,16 @@ export interface MountPlace {
   readonly snippet: string;
 }
 
-export type Place = ProfileGroupPlace | BackendPlace | SectionPlace | MountPlace;
+/** The winning strings of a cell, in rank order. */
+export interface FragmentPlace {
+  readonly kind: "fragment";
+  /** Identifies the cell and the separator. */
+  readonly key: string;
+  readonly cell: string;
+  readonly separator: string;
+}
+
+export type Place = FragmentPlace | ProfileGroupPlace | BackendPlace | SectionPlace | MountPlace;
 export type Segment = string | Place;
 
 const MARK = "\u0001";
@@ -42,6 +52,15 @@ export class Tokens {
 
   make(place: Place): string {
     return `${this.#head}${this.#places.push(place) - 1}${MARK}`;
+  }
+
+  /** Throws when `text` contains a token, which would never be resolved there. */
+  forbid(text: string, where: string): void {
+    if (this.#places.length > 0 && text.includes(this.#head))
+      throw new TemplateFault(
+        `${where} contains a placeholder`,
+        "print the results of planRegistry and incremental_ranked_text_fragment directly",
+      );
   }
 
   /** Cuts text at its tokens. */
@@ -68,9 +87,11 @@ const NOTHING: readonly Segment[] = [];
 export class OutputSink {
   readonly #tokens: Tokens;
   readonly #segments: Segment[] = [];
+  readonly #onMount: (snippet: string) => void;
   #text = "";
 
-  constructor(tokens: Tokens) {
+  constructor(tokens: Tokens, onMount: (snippet: string) => void) {
+    this.#onMount = onMount;
     this.#tokens = tokens;
   }
 
@@ -79,6 +100,7 @@ export class OutputSink {
   };
 
   readonly mount = (snippet: string): void => {
+    this.#onMount(snippet);
     this.#flush();
     this.#segments.push({ kind: "mount", snippet });
   };

@@ -4,7 +4,8 @@ import type { PlanFile } from "../../plan/types.ts";
 import { updateInSlices } from "./batch-update.ts";
 import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./snippet-output.ts";
 import type { PathResolver } from "../globals/path-resolver.ts";
-import type { BackendDeclaration, Declared } from "../registry/plan-registry.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
+import type { Declared } from "../registry/plan-registry.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 
 interface Setting {
@@ -21,7 +22,8 @@ export class SettingsMaps {
   /** Setting → backend → its line; "" takes it away. */
   #changes = new Map<string, Map<string, string | undefined>>();
 
-  constructor(paths: PathResolver) {
+  constructor(paths: PathResolver, from?: SettingsMaps) {
+    if (from !== undefined) for (const [name, setting] of from.#settings) this.#settings.set(name, { ...setting });
     this.#paths = paths;
   }
 
@@ -55,7 +57,7 @@ export class SettingsMaps {
         setting.file = planFile(path, "map", setting.blocks.blocks);
         files.set(path, setting.file);
       }
-      if (slices.due()) await slices.breathe();
+      if (slices.due()) await slices.turn();
     }
     return files;
   }

@@ -41,7 +41,7 @@ export async function mountBlocks(
       blocks.push(block);
       whole &&= endsLine(block);
     }
-    if (slices.due()) await slices.breathe();
+    if (slices.due()) await slices.turn();
   }
   if (before !== undefined && tail > 0) {
     const from = before.starts[before.tree.chunks.length - tail] as number;

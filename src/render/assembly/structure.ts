@@ -11,6 +11,7 @@ import {
   structurePieces,
 } from "../../plan/index.ts";
 import type { Digest } from "../../plan/types.ts";
+import { OrderedTree } from "../../stores/index.ts";
 import { type Place, resolveText, type Segment } from "./segments.ts";
 
 /** Where haproxy.cfg mounts a snippet. */
@@ -27,17 +28,23 @@ const NOTHING: readonly string[] = [];
 export class ConfigStructure {
   #own: ReadonlyMap<string, Digest> = new Map();
   #mounts: readonly Mount[] = [];
-  /** Snippet → instance key → digest of its text outside declared backends, where there is any. */
-  readonly #residues = new Map<string, Map<string, Digest>>();
+  /** Digests of the text that instances write outside declared backends, by `snippet\0key`. */
+  readonly #residues: OrderedTree<{ readonly key: string; readonly digest: Digest }>;
+
+  constructor(from?: ConfigStructure) {
+    this.#residues = new OrderedTree(from && from.#residues);
+    if (from === undefined) return;
+    this.#own = from.#own;
+    this.#mounts = from.#mounts;
+  }
 
   /** Takes an instance's text without its backends; "" when it has none, or left. Gives the keys that it has changed. */
   setResidue(snippet: string, key: string, text: string, changes: StructureChanges): readonly string[] {
-    const residues = this.#residuesOf(snippet);
+    const id = `${snippet}\0${key}`;
     const pieces = text.trim() === "" ? [] : structurePieces(text, "").pieces;
     const digest = pieces.length === 0 ? undefined : sha256(pieces.map((piece) => piece.digest).join(" "));
-    if (residues.get(key) === digest) return NOTHING;
-    if (digest === undefined) residues.delete(key);
-    else residues.set(key, digest);
+    if (this.#residues.get(id)?.digest === digest) return NOTHING;
+    this.#residues.put(id, digest === undefined ? undefined : { key, digest });
     const changed = this.#mounts.flatMap((mount, index) =>
       mount.snippet === snippet ? [mountKey(mount.header, index, snippet, key)] : [],
     );
@@ -61,14 +68,9 @@ export class ConfigStructure {
 
   #eachResidue(mounts: readonly Mount[], each: (key: string, digest: Digest) => void): void {
     mounts.forEach(({ snippet, header }, index) => {
-      for (const [key, digest] of this.#residuesOf(snippet)) each(mountKey(header, index, snippet, key), digest);
+      for (const { key, digest } of this.#residues.withPrefix(`${snippet}\0`))
+        each(mountKey(header, index, snippet, key), digest);
     });
-  }
-
-  #residuesOf(snippet: string): Map<string, Digest> {
-    let residues = this.#residues.get(snippet);
-    if (residues === undefined) this.#residues.set(snippet, (residues = new Map()));
-    return residues;
   }
 }
 

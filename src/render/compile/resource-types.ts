@@ -1,6 +1,6 @@
-/** What the specification says of watched resources and of groups, for the checker and the host. */
+/** The static types of watched resources. */
 import type { ObjectType, Schemas } from "../../templating/index.ts";
-import type { RenderSpec } from "./entry-points.ts";
+import type { RenderSpec } from "./spec.ts";
 
 /** Watched resources in order, with the types of their objects where schemas are known and templates can name them. */
 export function resourceTypes(
@@ -15,13 +15,4 @@ export function resourceTypes(
     types.set(alias, known && nameable ? schemas.resource(apiVersion, resources, alias) : undefined);
   }
   return types;
-}
-
-/** Groups of incremental snippets with the effect publishValue. */
-export function publishingGroups(spec: RenderSpec): ReadonlySet<string> {
-  const groups = new Set<string>();
-  for (const { incremental } of Object.values(spec.templateSnippets ?? {}))
-    if (incremental?.group !== undefined && incremental.effects?.includes("publishValue") === true)
-      groups.add(incremental.group);
-  return groups;
 }

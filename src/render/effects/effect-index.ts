@@ -1,41 +1,122 @@
-/** The calls that units recorded, as the outcome of a render tells them. */
-import type { CallNotice, RecordedCall } from "../types.ts";
-import { byOrder, type Instance, type Root } from "../graph/nodes.ts";
+/** Combines the effects of all nodes. Each is stored by owner, so a changed node costs only its own effects. */
+import { compareKeys } from "../../plan/index.ts";
+import { sameJson } from "../../stores/index.ts";
+import { CONTEXT } from "../graph/inputs.ts";
+import type { Slices } from "../graph/time-slicer.ts";
+import { externalKey } from "../state/dependency-index.ts";
+import { MultiMap } from "../state/multi-map.ts";
+import { type GraphNode, type NodeChange, type NodeId, NONE } from "../state/nodes.ts";
+import type { ExternalRead, StatusPatch, StatusVariant, TemplateEvent } from "../types.ts";
+import { TreeTable } from "./effect-table.ts";
+import { resourceKey } from "./validate.ts";
 
-export class Notices {
-  readonly #calling = new Set<Instance>();
-  #gathered: readonly CallNotice[] | undefined;
+interface EffectKind<T> {
+  readonly of: (node: GraphNode) => readonly T[];
+  readonly key: (effect: T) => string;
+  /** Combines the effects of one key, components before roots. Without it the first effect counts. */
+  readonly merge?: (earlier: T, later: T) => T;
+}
 
-  /** A root ran. */
-  rootRan(): void {
-    this.#gathered = undefined;
+const EVENTS: EffectKind<TemplateEvent> = { of: (node) => node.result.events, key: (event) => JSON.stringify(event) };
+
+const STATUS_PATCHES: EffectKind<StatusPatch> = {
+  of: (node) => node.result.statusPatches,
+  key: ({ object }) => resourceKey(object),
+  merge(earlier, later) {
+    const variants = { ...earlier.variants };
+    for (const name of Object.keys(later.variants) as StatusVariant[])
+      variants[name] = { ...variants[name], ...later.variants[name] };
+    const ownership = { ...earlier.ownership, ...later.ownership };
+    return { object: later.object, variants, ...(Object.keys(ownership).length > 0 && { ownership }) };
+  },
+};
+
+const EXTERNAL_READS: EffectKind<ExternalRead> = {
+  of: ({ externalReads }) =>
+    externalReads.length === 0
+      ? NONE
+      : externalReads
+          .filter(({ source }) => source !== CONTEXT)
+          .map(({ source, key, request, template }) => ({ source, key, request, template })),
+  key: externalKey,
+};
+
+/** Keys merged between two looks at the clock. */
+const BATCH = 256;
+
+class OwnedEffects<T> {
+  table: TreeTable<T>;
+  readonly #kind: EffectKind<T>;
+  readonly #calls: MultiMap<{ readonly order: string; readonly value: T }>;
+  /** Shared with earlier forks while nothing changes. */
+  #cache: { list?: readonly T[] };
+
+  constructor(kind: EffectKind<T>, from: OwnedEffects<T> | undefined) {
+    this.#kind = kind;
+    this.table = from?.table ?? new TreeTable();
+    this.#calls = new MultiMap(from && from.#calls);
+    this.#cache = from === undefined ? {} : from.#cache;
   }
 
-  /** An instance's result changed, or it is gone. */
-  instanceChanged(instance: Instance, gone = false): void {
-    const calls = !gone && instance.result.calls.length > 0;
-    if (!calls && !this.#calling.has(instance)) return;
-    if (calls) this.#calling.add(instance);
-    else this.#calling.delete(instance);
-    this.#gathered = undefined;
+  replace({ id, before, after }: NodeChange): void {
+    const { of, key } = this.#kind;
+    const old = before === undefined ? NONE : of(before);
+    const now = after === undefined ? NONE : of(after);
+    if (old === now || sameJson(old, now)) return;
+    for (const [i, value] of old.entries()) this.#calls.remove(key(value), this.#order(id, i));
+    for (const [i, value] of now.entries()) this.#calls.add(key(value), { order: this.#order(id, i), value });
+    this.#cache = {};
   }
 
-  /** Of roots, then of instances in order; equal ones of a template once. */
-  all(roots: readonly Root[]): readonly CallNotice[] {
-    return (this.#gathered ??= this.#gather(roots));
+  async settle(slices: Slices): Promise<void> {
+    const { merge } = this.#kind;
+    const batch: [string, T | undefined][] = [];
+    for (const { key, after } of this.#calls.settle()) {
+      const merged =
+        merge &&
+        after &&
+        this.#calls
+          .all(key)
+          .map(({ value }) => value)
+          .reduce(merge);
+      if (batch.push([key, merged ?? after?.value]) < BATCH) continue;
+      this.table = this.table.update(batch.splice(0));
+      if (slices.due()) await slices.turn();
+    }
+    this.table = this.table.update(batch);
   }
 
-  #gather(roots: readonly Root[]): readonly CallNotice[] {
-    const notices = new Map<string, CallNotice>();
-    const add = (template: string, calls: readonly RecordedCall[]): void => {
-      for (const call of calls) {
-        const message = `${call.call} ${call.subject}: recorded, not carried out yet`;
-        notices.set(JSON.stringify([template, call]), { call, template, message });
-      }
-    };
-    for (const root of roots) add(root.spec.template, root.result.calls);
-    const instances = [...this.#calling].sort(byOrder);
-    for (const instance of instances) add(instance.snippet, instance.result.calls);
-    return [...notices.values()];
+  /** The first effect of each key, in call order. The same array while nothing changes. */
+  list(): readonly T[] {
+    return (this.#cache.list ??= this.#calls
+      .winners("")
+      .sort((a, b) => compareKeys(a.order, b.order))
+      .map(({ value }) => value));
+  }
+
+  #order({ kind, order }: NodeId, index: number): string {
+    const last = kind === "root" && this.#kind.merge !== undefined;
+    return [last ? "1" : "0", order, "\0", index.toString(36).padStart(5, "0")].join("");
+  }
+}
+
+export class EffectIndex {
+  readonly events: OwnedEffects<TemplateEvent>;
+  readonly statusPatches: OwnedEffects<StatusPatch>;
+  readonly externalReads: OwnedEffects<ExternalRead>;
+
+  constructor(from?: EffectIndex) {
+    this.events = new OwnedEffects(EVENTS, from?.events);
+    this.statusPatches = new OwnedEffects(STATUS_PATCHES, from?.statusPatches);
+    this.externalReads = new OwnedEffects(EXTERNAL_READS, from?.externalReads);
+  }
+
+  async update(changes: readonly NodeChange[], slices: Slices): Promise<void> {
+    const kinds = [this.events, this.statusPatches, this.externalReads];
+    for (const change of changes) {
+      for (const kind of kinds) kind.replace(change);
+      if (slices.due()) await slices.turn();
+    }
+    for (const kind of kinds) await kind.settle(slices);
   }
 }

@@ -1,30 +1,45 @@
-/** What one run declares; made only as far as the run uses it, since most runs are short and use little. */
-import { type Segment, Tokens } from "../assembly/segments.ts";
-import type { PathResolver } from "../globals/path-resolver.ts";
-import { NOTHING_DECLARED, type PlanContext, PlanRecorder } from "../registry/plan-registry.ts";
-import { FileRecorder } from "../globals/file-registry.ts";
-import { SharedValues } from "../globals/shared.ts";
+/** Collects the declarations and effects of one run. */
+import { encodePart, type OverlayEntry } from "../../stores/index.ts";
+import { TemplateFault } from "../../templating/index.ts";
+import type { Segment, Tokens } from "../assembly/segments.ts";
+import { FileRecorder, type RegisteredFile } from "../globals/file-registry.ts";
 import { HttpRequests } from "../globals/http.ts";
-import type { HttpRequest, RecordedCall, TemplateEvent } from "../types.ts";
-import { EMPTY_RESULT, type RunResult } from "../graph/nodes.ts";
+import type { PathResolver } from "../globals/path-resolver.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
+import { NOTHING_DECLARED, type PlanContext, PlanRecorder } from "../registry/plan-registry.ts";
+import {
+  compact,
+  type NodeId,
+  NONE,
+  type OutputFile,
+  type Publication,
+  type RunResult,
+  type SnippetUsage,
+} from "../state/nodes.ts";
+import type { StatusPatch, TemplateEvent } from "../types.ts";
 
 export class Recorder {
   readonly tokens: Tokens;
+  readonly events: TemplateEvent[] = [];
+  readonly statusPatches: StatusPatch[] = [];
+  readonly derived: OverlayEntry[] = [];
+  readonly uniques: Publication[] = [];
+  readonly #publications: Publication[] = [];
+  readonly #owner: NodeId;
   readonly #paths: PathResolver;
   readonly #context: PlanContext;
+  // Created on first use: most runs are short and need few of them.
   #plan: PlanRecorder | undefined;
   #files: FileRecorder | undefined;
-  #events: TemplateEvent[] | undefined;
-  #shared: SharedValues | undefined;
-  #calls: RecordedCall[] | undefined;
   #requests: HttpRequests | undefined;
+  #callsByCell: Map<string, number> | undefined;
+  #conditions: Map<BackendDeclaration, readonly string[]> | undefined;
 
-  /** `shared` = values shared with other runs; absent = the run has its own. */
-  constructor(nonce: string, paths: PathResolver, context: PlanContext, shared?: SharedValues) {
-    this.tokens = new Tokens(nonce);
+  constructor(owner: NodeId, tokens: Tokens, paths: PathResolver, context: PlanContext) {
+    this.tokens = tokens;
+    this.#owner = owner;
     this.#paths = paths;
     this.#context = context;
-    this.#shared = shared;
   }
 
   get plan(): PlanRecorder {
@@ -35,33 +50,67 @@ export class Recorder {
     return (this.#files ??= new FileRecorder(this.#paths));
   }
 
-  get events(): TemplateEvent[] {
-    return (this.#events ??= []);
+  get requests(): HttpRequests {
+    return (this.#requests ??= new HttpRequests());
   }
 
-  /** Notes a call whose consequences lie outside the render. */
-  call(call: RecordedCall): void {
-    (this.#calls ??= []).push(call);
+  /** `cell` is a `cellKey`, `rank` is "" for an unranked value, and `value` must be frozen. */
+  publish(cell: string, key: string, rank: string, value: unknown): Publication {
+    const index = this.#callsByCell?.get(cell) ?? 0;
+    (this.#callsByCell ??= new Map()).set(cell, index + 1);
+    const owner = this.#owner;
+    const order = [encodePart(rank), owner.order, "\0", index.toString(36).padStart(5, "0")].join("");
+    const publication = { order, owner, value, cell, key: [cell, key].join(""), ranked: rank !== "", index };
+    this.#publications.push(publication);
+    return publication;
   }
 
-  /** Notes a request for content; a fault when the run asks for the same URL in another way. */
-  request(request: HttpRequest): void {
-    (this.#requests ??= new HttpRequests()).add(request);
-    this.call(request);
+  /** Declares a backend that counts only while this node wins one of these publication keys. */
+  conditionalBackend(record: unknown, text: string, keys: readonly string[]): string {
+    const token = this.plan.backend(record, text);
+    const [place] = this.tokens.split(token);
+    if (typeof place === "object" && place.kind === "backend")
+      (this.#conditions ??= new Map()).set(place.backend, keys);
+    return token;
   }
 
-  get shared(): SharedValues {
-    return (this.#shared ??= new SharedValues());
-  }
-
-  /** What the run leaves, with its output. */
-  result(segments: readonly Segment[]): RunResult {
+  /** Throws TemplateFault when the run as a whole breaks a rule. */
+  result(segments: readonly Segment[], usage?: SnippetUsage): RunResult {
+    if (this.uniques.length > 0 && segments.length > 0)
+      throw new TemplateFault(
+        "a snippet that calls shared.Unique must not write other text",
+        "whitespace is text too: trim it with {%- -%} and {{- -}}",
+      );
+    this.#checkConditions();
     return {
       segments,
       declared: this.#plan?.declared() ?? NOTHING_DECLARED,
-      events: this.#events ?? EMPTY_RESULT.events,
-      files: this.#files?.files() ?? EMPTY_RESULT.files,
-      calls: this.#calls ?? EMPTY_RESULT.calls,
+      events: compact(this.events),
+      files: this.#files === undefined ? NONE : [...this.#files.files().values()].map((file) => this.#output(file)),
+      statusPatches: compact(this.statusPatches),
+      publications: compact(this.#publications),
+      derived: compact(this.derived),
+      uniques: compact(this.uniques),
+      conditions: this.#conditions,
+      usage,
     };
+  }
+
+  #output(file: RegisteredFile): OutputFile {
+    const segments = this.tokens.split(file.content);
+    return segments.every((segment) => typeof segment === "string") ? file : { ...file, segments };
+  }
+
+  #checkConditions(): void {
+    if (this.#conditions === undefined) return;
+    const published = new Set(this.#publications.map(({ key }) => key));
+    for (const [backend, keys] of this.#conditions) {
+      const missing = keys.find((key) => !published.has(key))?.split("\0");
+      if (missing !== undefined)
+        throw new TemplateFault(
+          `backend ${backend.name} depends on key "${missing[2]}" of cell "${missing[1]}", which this snippet did not publish`,
+          "call shared.Publish for every key that BackendWhenAny lists",
+        );
+    }
   }
 }

@@ -1,12 +1,9 @@
-/**
- * Calls of templates whose consequences lie outside the render: they are checked and recorded, with the run that made them.
- * What a call asks for may be carried out by others; a record says what was asked.
- */
+/** Validates the arguments of `statusPatch` and `recordEvent`. */
 import { plainJson, TemplateFault } from "../../templating/index.ts";
-import type { ObjectReference, RecordedCall, StatusVariant } from "../types.ts";
+import type { ObjectReference, StatusPatch, StatusVariant, TemplateEvent } from "../types.ts";
 
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
+export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** The identity of a resource as the store returned it. */
@@ -28,13 +25,20 @@ export function referenceOf(resource: unknown, call: string): ObjectReference {
   };
 }
 
-const shown = ({ kind, namespace, name }: ObjectReference): string =>
-  `${kind} ${namespace === "" ? "" : `${namespace}/`}${name}`;
+/** Identifies an object across the versions of its API group. */
+export function resourceKey({
+  apiVersion,
+  kind,
+  namespace,
+  name,
+}: Omit<ObjectReference, "uid" | "resourceVersion">): string {
+  return [apiVersion.slice(0, Math.max(0, apiVersion.indexOf("/"))), kind, namespace, name].join("/");
+}
 
 const VARIANTS: readonly StatusVariant[] = ["rendered", "deployed", "renderFailed", "deployFailed"];
 
-/** `statusPatch(resource, variants)`: what `.status` shall hold, by the outcome of the render. */
-export function statusPatchCall(resource: unknown, variants: unknown): RecordedCall {
+/** `statusPatch(resource, variants[, ownership])`. */
+export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
   if (!isMap(variants) || Object.keys(variants).length === 0)
     throw new TemplateFault("statusPatch wants a map of variants", `its keys are ${VARIANTS.join(", ")}`);
@@ -52,25 +56,19 @@ export function statusPatchCall(resource: unknown, variants: unknown): RecordedC
       throw new TemplateFault(`statusPatch: the variant ${name} holds a status`, "give what stands below .status");
     contents[variant] = plainJson(content) as Readonly<Record<string, unknown>>;
   }
-  const names = VARIANTS.filter((variant) => contents[variant] !== undefined);
-  return { call: "statusPatch", subject: `${shown(object)} (${names.join(", ")})`, object, variants: contents };
+  const ownership = plainJson(rest[0] ?? null);
+  if (rest.length > 1 || (ownership !== null && !isMap(ownership)))
+    throw new TemplateFault("statusPatch takes a resource, variants and an optional map of owned list entries");
+  return { object, variants: contents, ...(ownership !== null && { ownership }) };
 }
 
-/** `deriveResource(name, item, path, value)`: the copy shall stand in place of the item for later reads. */
-export function deriveCall(alias: string, item: unknown, path: string, derived: unknown): RecordedCall {
-  const object = referenceOf(item, "deriveResource");
-  const subject = `${alias}: ${shown(object)} ${path}`;
-  return { call: "deriveResource", subject, alias, object, path, derived: plainJson(derived) };
-}
-
-/** What a component publishes in a cell of its group, or gives for it as unique text. */
-export function publishCall(
-  call: "shared.Publish" | "shared.PublishRanked" | "shared.Unique" | "planRegistry.BackendWhenAny",
-  cell: string,
-  key: string,
-  value: unknown,
-  rank = "",
-): RecordedCall {
-  if (cell === "") throw new TemplateFault(`${call}: the cell has no name`);
-  return { call, subject: `${cell} ${key}`, cell, key, value: plainJson(value), rank };
+/** The Event API requires a CamelCase reason and limits a message to 1,024 bytes. */
+export function parseEvent(resource: unknown, reason: string, message: string): TemplateEvent {
+  const { resourceVersion: _, ...object } = referenceOf(resource, "recordEvent");
+  if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason))
+    throw new TemplateFault(
+      `recordEvent got the reason ${JSON.stringify(reason)}`,
+      "a reason is one word in CamelCase",
+    );
+  return { object, reason, message: message.length > 1000 ? `${message.slice(0, 1000)}…` : message };
 }

@@ -102,11 +102,16 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   item: { type: "any" },
   resource: { type: "func(name string) Store", effect: false },
   deriveResource: { type: "func(name string, item any, path string, value any) any" },
-  statusPatch: { type: "func(resource any, variants any) string" },
-  incremental_values: { type: "func(group string, cell string) []any", effect: false },
-  incremental_value_count: { type: "func(group string, cell string) int", effect: false },
+  statusPatch: { type: "func(resource any, variants any, ownership ...any) string" },
+  fileRegistry: { type: "FileRegistry" },
   recordEvent: { type: "func(resource any, reason string, message string) string" },
   first_seen: { type: "func(parts ...any) bool", effect: false },
+};
+
+const FRAGMENT: GlobalDeclaration = { type: "func(group string, cell string) string", effect: false };
+const JOINED_FRAGMENT: GlobalDeclaration = {
+  type: "func(group string, cell string, separator string) string",
+  effect: false,
 };
 
 export const GLOBALS: {
@@ -115,7 +120,13 @@ export const GLOBALS: {
 } = {
   root: {
     ...COMMON,
-    fileRegistry: { type: "FileRegistry" },
+    incremental_values: { type: "func(group string, cell string) []any", effect: false },
+    incremental_value_count: { type: "func(group string, cell string) int", effect: false },
+    incremental_ranked_fragments: FRAGMENT,
+    incremental_ranked_fragments_join: JOINED_FRAGMENT,
+    incremental_ranked_text_fragment: FRAGMENT,
+    incremental_ranked_text_fragment_join: JOINED_FRAGMENT,
+    incremental_ranked_fragment_bytes: { type: "func(group string, cell string) int", effect: false },
     planRegistry: { type: "PlanRegistry" },
     currentConfig: { type: "any" },
     currentFiles: { type: "map[string]string" },
@@ -130,3 +141,15 @@ export const GLOBALS: {
     renderSubject: { type: "map[string]any" },
   },
 };
+
+export const BINDING_GLOBALS: Readonly<Record<string, GlobalDeclaration>> = Object.fromEntries(
+  [
+    "extraContext",
+    "capabilities",
+    "currentConfig",
+    "currentFiles",
+    "pathResolver",
+    "runtimeEnvironment",
+    "templateSnippets",
+  ].map((name) => [name, GLOBALS.root[name]!]),
+);

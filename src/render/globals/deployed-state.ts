@@ -80,7 +80,9 @@ function once<T>(compute: () => T): () => T {
 }
 
 /** A read-only map whose keys and values are computed on first use. */
-function lazyRecord<T>(build: () => ReadonlyMap<string | symbol, () => T>): Readonly<Record<string, T>> {
+export function lazyRecord<T>(
+  build: () => Pick<ReadonlyMap<string | symbol, () => T>, "get" | "has" | "keys">,
+): Readonly<Record<string, T>> {
   const entries = once(build);
   const reject = (): never => {
     throw new TemplateFault("the deployed state is read-only", "copy it first with merge()");

@@ -1,6 +1,21 @@
 /** `http`: contents of URLs. A call is checked and recorded; contents come from whoever fetches them. */
 import { durationOf, TemplateFault } from "../../templating/index.ts";
-import type { HttpRequest } from "../types.ts";
+
+/** `http.Fetch`, checked. Without content a fetch gives "", or fails the render where it is critical. */
+export interface HttpRequest {
+  readonly call: "http.Fetch";
+  readonly subject: string;
+  readonly url: string;
+  /** Time between two refreshes; 0 = fetched once. */
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  /** Attempts beside the first. */
+  readonly retries: number;
+  readonly critical: boolean;
+  /** Status codes that count as an answer; empty = 200 to 299. */
+  readonly acceptStatus: readonly number[];
+  readonly auth: HttpAuth | undefined;
+}
 
 type Json = Readonly<Record<string, unknown>>;
 

@@ -61,7 +61,7 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "deriveResource",
     where: "both",
-    doc: "A copy of the item with a value at a JSONPath, as jsonpathSet gives it, and a request that later reads of the alias see the copy. The request is recorded and not carried out yet. Incremental snippets need the effect deriveResource.",
+    doc: "A copy of the item with a value at a JSONPath, as jsonpathSet gives it. An incremental snippet with the effect deriveResource replaces its own item for all roots and all snippets without that effect. In a root template, only later reads by roots see the copy.",
     examples: [
       [
         `${ROUTE}{% var changed = deriveResource("routes", route, "$.spec.host", "x.example") %}{{ changed.spec.host }}`,
@@ -172,8 +172,8 @@ const OUTPUTS: readonly Provided[] = [
   },
   {
     name: "fileRegistry.Register",
-    where: "root",
-    doc: "Adds a file and gives its path. The kind is file, cert, map, crt-list or ca-file; a file may say with reloadOnPush whether its change reloads (default true). The same file twice is one; other content under one path is an error.",
+    where: "both",
+    doc: "Adds a file and gives its path. The kind is file, cert, map, crt-list or ca-file; a file may say with reloadOnPush whether its change reloads (default true). The same file twice is one; other content under one path is an error. Incremental snippets need the effect registerFile; between them, the first in winner order wins.",
     examples: [['{{ fileRegistry.Register("file", "note.txt", "hello") }}', "general/note.txt\n"]],
   },
   {
@@ -219,11 +219,11 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.BackendWhenAny",
     where: "component",
-    doc: "A backend that stands there only when one of the keys was published in the cell. Recorded, not carried out yet.",
+    doc: "Like Backend, but the declaration counts only while this instance wins at least one of the keys in the cell. The instance must publish every listed key.",
     examples: [
       [
-        '{{ planRegistry.BackendWhenAny(map[string]any{"name": item.metadata.name}, "backend " + tostring(item.metadata.name), "hosts", []any{item.spec.host}) }}ok\n',
-        "ok\nok\n",
+        '{% shared.Publish("ports", "80", true) %}{{ planRegistry.BackendWhenAny(map[string]any{"name": item.metadata.name}, "backend " + tostring(item.metadata.name), "ports", []string{"80"}) }}\n',
+        "backend api\n",
       ],
     ],
   },
@@ -281,7 +281,7 @@ const EFFECTS: readonly Provided[] = [
   {
     name: "statusPatch",
     where: "both",
-    doc: "What shall stand below the object's status, by outcome: a map with some of rendered, deployed, renderFailed and deployFailed. It writes nothing. Recorded, not carried out yet.",
+    doc: "What shall stand below the object's status, by outcome: a map with some of rendered, deployed, renderFailed and deployFailed. The optional third argument selects the list entries that HAPTIC owns. Calls for one object merge by top-level status field; the later call wins, and roots come last.",
     examples: [
       [`${ROUTE}{% statusPatch(route, map[string]any{"deployed": map[string]any{"ready": true}}) %}done`, "done\n"],
     ],
@@ -324,50 +324,85 @@ const SHARING: readonly Provided[] = [
   {
     name: "shared.Publish",
     where: "component",
-    doc: "Publishes a value under a key in a cell of the snippet's group (effect publishValue). Recorded, not carried out yet.",
+    doc: "Publishes a value under a key in a cell of the snippet's group (effect publishValue).",
     examples: [['{% shared.Publish("hosts", item.spec.host, 1) %}ok\n', "ok\nok\n"]],
   },
   {
     name: "shared.PublishRanked",
     where: "component",
-    doc: "As Publish, where of several values of a key the one with the smallest rank counts. Recorded, not carried out yet.",
+    doc: "As Publish, where of several values of a key the one with the smallest rank counts.",
     examples: [['{% shared.PublishRanked("hosts", item.spec.host, "10", 1) %}ok\n', "ok\nok\n"]],
   },
   {
     name: "shared.Unique",
     where: "component",
-    doc: "A text that stands once for its key, whoever gives it; such a snippet writes nothing else. Recorded, not carried out yet.",
-    examples: [['{% shared.Unique("hosts", item.spec.host, "text") %}ok\n', "ok\nok\n"]],
+    doc: "Writes the text once per cell and key in the group; the first instance wins. The snippet must write no other text, not even whitespace.",
+    examples: [['{{ shared.Unique("rules", "deny", "http-request deny\\n") }}', "http-request deny\n"]],
   },
   {
     name: "shared.Select",
     where: "component",
-    doc: "The value published under a key of a group's cell, and whether there is one.",
-    examples: [['{% var _, ok = shared.Select("names", "hosts", "a") %}{{ ok }}\n', "false\nfalse\n"]],
+    doc: "The winning value of a key, and whether there is one. The group must be in consumes or optionalConsumes. In these examples, each route publishes its name under its host.",
+    examples: [
+      [
+        '{% var name, ok = shared.Select("names", "hosts", item.spec.host) %}{{ name }} {{ ok }}\n',
+        "api true\nweb true\n",
+      ],
+    ],
   },
   {
     name: "shared.SelectValues",
     where: "component",
-    doc: "All values of a group's cell.",
-    examples: [['{{ len(shared.SelectValues("names", "hosts")) }}\n', "0\n0\n"]],
+    doc: "The winning values of a cell, ordered by snippet, source, namespace, name and call.",
+    examples: [['{{ toJSON(shared.SelectValues("names", "hosts")) }}\n', '["api","web"]\n["api","web"]\n']],
   },
   {
     name: "shared.Count",
     where: "component",
-    doc: "The number of values of a group's cell.",
-    examples: [['{{ shared.Count("names", "hosts") }}\n', "0\n0\n"]],
+    doc: "The number of keys in a cell, in constant time. The caller reruns only when the number changes.",
+    examples: [['{{ shared.Count("names", "hosts") }}\n', "2\n2\n"]],
   },
   {
     name: "incremental_values",
-    where: "both",
-    doc: "All values that a group of incremental snippets published in a cell; an unknown cell has none, an unknown group fails.",
-    examples: [['{{ len(incremental_values("names", "hosts")) }}', "0\n"]],
+    where: "root",
+    doc: "Like shared.SelectValues. An unknown cell is empty; an unknown group is an error.",
+    examples: [['{{ toJSON(incremental_values("names", "hosts")) }}', '["api","web"]\n']],
   },
   {
     name: "incremental_value_count",
-    where: "both",
-    doc: "The number of those values.",
-    examples: [['{{ incremental_value_count("names", "hosts") }}', "0\n"]],
+    where: "root",
+    doc: "Like shared.Count.",
+    examples: [['{{ incremental_value_count("names", "hosts") }}', "2\n"]],
+  },
+  {
+    name: "incremental_ranked_fragments",
+    where: "root",
+    doc: "The winning strings of a cell, concatenated in rank order. The root reruns whenever the cell changes.",
+    examples: [['{{ incremental_ranked_fragments("names", "hosts") }}', "apiweb\n"]],
+  },
+  {
+    name: "incremental_ranked_fragments_join",
+    where: "root",
+    doc: "The same with a separator between the strings.",
+    examples: [['{{ incremental_ranked_fragments_join("names", "hosts", ",") }}', "api,web\n"]],
+  },
+  {
+    name: "incremental_ranked_fragment_bytes",
+    where: "root",
+    doc: "The length of incremental_ranked_fragments in bytes.",
+    examples: [['{{ incremental_ranked_fragment_bytes("names", "hosts") }}', "6\n"]],
+  },
+  {
+    name: "incremental_ranked_text_fragment",
+    where: "root",
+    doc: "A placeholder for the text of incremental_ranked_fragments. Print it or pass it to fileRegistry.Register, but do not inspect or transform it. The root does not rerun when the cell changes.",
+    examples: [['{{ incremental_ranked_text_fragment("names", "hosts") }}', "apiweb\n"]],
+  },
+  {
+    name: "incremental_ranked_text_fragment_join",
+    where: "root",
+    doc: "The same with a separator between the strings.",
+    examples: [['{{ incremental_ranked_text_fragment_join("names", "hosts", ",") }}', "api,web\n"]],
   },
   {
     name: "first_seen",
@@ -402,7 +437,7 @@ function declared({ name, where }: Provided): string {
 
 const PLACES: Readonly<Record<Where, string>> = {
   both: "",
-  root: " Only in haproxy.cfg, maps, files and certificates.",
+  root: " Only in haproxy.cfg, maps, files, certificates and k8sResources.",
   component: " Only in incremental snippets.",
 };
 

@@ -1,57 +1,86 @@
-/** `resources.ALIAS` and `controller.haproxy_pods`: reads of one snapshot, each noted with the run that makes it. */
-import type { AliasView, KubeObject } from "../../stores/types.ts";
-import { hostObject, TemplateFault } from "../../templating/index.ts";
-import type { DependencyIndex } from "../graph/dependency-index.ts";
+/** `resources`, `controller`, `resource()` and `deriveResource()`. */
+import { deepFreeze, type KubeObject } from "../../stores/index.ts";
+import { hostObject, type HostObject, plainJson, setAtPath, TemplateFault } from "../../templating/index.ts";
+import type { Program } from "../compile/program.ts";
+import { referenceOf } from "../effects/validate.ts";
+import { findDerivers } from "../graph/bindings.ts";
+import type { Run } from "../graph/run.ts";
+import { storeTypeName } from "./declarations.ts";
 
-/** What a store of templates reads from; the view is replaced when a render begins. */
-export interface ViewHolder {
-  view: AliasView | undefined;
-  /** How many parts an object's key has. */
-  readonly keys: number;
-}
-
-/** Name under which reads of the HAProxy pods are noted; no alias can have it. */
+/** The internal alias of the HAProxy pods. No watched resource can have it. */
 export const PODS = "\u0002haproxy_pods";
 
-/** `type` = the host type's name: stores of resources with a schema have one of their own. */
-export function storeObject(
-  alias: string,
-  shownName: string,
-  holder: ViewHolder,
-  reads: DependencyIndex,
-  type = "Store",
-): unknown {
-  const checked = (method: string, given: readonly unknown[]): string[] => {
-    if (given.length === 0 || given.length > holder.keys) {
+export function resourceGlobals({ types, options }: Program, current: () => Run): Readonly<Record<string, unknown>> {
+  const store = (alias: string, type: string): HostObject =>
+    storeObject(alias, options.spec.watchedResources?.[alias]?.indexBy?.length ?? 1, type, current);
+  const typed = [...types].map(
+    ([alias, type]) => [alias, store(alias, type === undefined ? "Store" : storeTypeName(alias))] as const,
+  );
+  const untyped = new Map([...types.keys()].map((alias) => [alias, store(alias, "Store")]));
+  const watched = (call: string, alias: string): string => {
+    if (types.has(alias)) return alias;
+    throw new TemplateFault(
+      `${call}: there is no watched resource ${JSON.stringify(alias)}`,
+      `watchedResources has ${[...types.keys()].join(", ") || "no entry"}`,
+    );
+  };
+  return {
+    resources: hostObject("Stores", {}, Object.fromEntries(typed)),
+    controller: hostObject("Controller", {}, { haproxy_pods: storeObject(PODS, 2, "Store", current) }),
+    resource: (alias: string) => untyped.get(watched("resource", alias)),
+    deriveResource: (alias: string, item: unknown, path: string, value: unknown) =>
+      derive(current(), watched("deriveResource", alias), item, path, value),
+  };
+}
+
+function derive(run: Run, alias: string, item: unknown, path: string, value: unknown): unknown {
+  run.require("deriveResource");
+  const idOf = (object: unknown): string => {
+    const { namespace, name } = referenceOf(object, "deriveResource");
+    return `${namespace}/${name}`;
+  };
+  const { source } = run.job.id;
+  if (source === undefined) {
+    const [owner] = findDerivers(run.scope.graph, run.scope.program.components.values(), alias);
+    if (owner !== undefined)
       throw new TemplateFault(
-        `${shownName}.${method} got ${given.length} keys; its index has ${holder.keys}`,
+        `deriveResource: snippet ${owner.name} derives ${alias}`,
+        "move this call into that snippet",
+      );
+  } else if (source.alias !== alias || source.id !== idOf(item))
+    throw new TemplateFault("deriveResource: a snippet can derive only its own source object", "pass source and item");
+  const derived = setAtPath(item, path, value);
+  if (idOf(derived) !== idOf(item))
+    throw new TemplateFault("deriveResource cannot change the name or namespace of an object", "set another path");
+  run.derive(alias, deepFreeze(plainJson(derived) as KubeObject));
+  return derived;
+}
+
+function storeObject(alias: string, indexLength: number, type: string, current: () => Run): HostObject {
+  const name = alias === PODS ? "controller.haproxy_pods" : `resources.${alias}`;
+  const checked = (method: string, given: readonly unknown[]): string[] => {
+    if (given.length === 0 || given.length > indexLength) {
+      throw new TemplateFault(
+        `${name}.${method} got ${given.length} keys; its index has ${indexLength}`,
         given.length === 0 ? "List() gives all objects" : "fewer keys than the index has select by prefix",
       );
     }
-    const keys = given.map((key) => keyText(key, `${shownName}.${method}`));
-    reads.keys(alias, keys);
-    return keys;
+    return given.map((key) => keyText(key, `${name}.${method}`));
   };
   return hostObject(type, {
-    List: (): readonly KubeObject[] => {
-      reads.list(alias);
-      return holder.view?.list() ?? [];
-    },
-    Fetch: (...given: readonly unknown[]): readonly KubeObject[] => {
-      const keys = checked("Fetch", given);
-      return holder.view?.fetch(keys) ?? [];
-    },
-    GetSingle: (...given: readonly unknown[]): KubeObject | null => {
+    List: () => current().objects(alias, []),
+    Fetch: (...given: readonly unknown[]) => current().objects(alias, checked("Fetch", given)),
+    GetSingle(...given: readonly unknown[]): KubeObject | null {
       const keys = checked("GetSingle", given);
-      const found = holder.view?.fetch(keys) ?? [];
+      const found = current().objects(alias, keys);
       if (found.length > 1)
         throw new TemplateFault(
-          `${shownName}.GetSingle(${keys.join(", ")}) found ${found.length} objects`,
+          `${name}.GetSingle(${keys.join(", ")}) found ${found.length} objects`,
           "give more keys, or use Fetch",
         );
       return found[0] ?? null;
     },
-    APIVersion: (): string => holder.view?.apiVersion ?? "",
+    APIVersion: () => current().view(alias)?.apiVersion ?? "",
   });
 }
 

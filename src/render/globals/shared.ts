@@ -1,30 +1,28 @@
-import { textOf } from "../../templating/index.ts";
+/** `shared.Get`, `shared.ComputeIfAbsent` and `first_seen`. */
+import { callFunction, type HostMethod, type Suspension, textOf } from "../../templating/index.ts";
+import type { Tokens } from "../assembly/segments.ts";
 
-/** `shared`: values that the roots of one render compute once. */
+export function sharedMethods(current: () => SharedValues): Readonly<Record<string, HostMethod>> {
+  return {
+    Get: (key: string): unknown => current().values.get(key) ?? null,
+    *ComputeIfAbsent(key: string, factory: unknown): Generator<Suspension, readonly [unknown, boolean], unknown> {
+      const { values } = current();
+      if (values.has(key)) return [values.get(key), false];
+      const value = yield* callFunction(factory);
+      values.set(key, value);
+      return [value, true];
+    },
+  };
+}
 
 export class SharedValues {
-  readonly #values = new Map<string, unknown>();
+  readonly values = new Map<string, unknown>();
   readonly #seen = new Set<string>();
-  /** Called at each use: who shares is re-run together with all others that share. */
-  onUse: () => void = () => {};
-
-  get(key: string): unknown {
-    this.onUse();
-    return this.#values.get(key) ?? null;
-  }
-
-  has(key: string): boolean {
-    this.onUse();
-    return this.#values.has(key);
-  }
-
-  set(key: string, value: unknown): void {
-    this.#values.set(key, value);
-  }
+  /** Shared too, because one root may print a placeholder that another stored. */
+  tokens: Tokens | undefined;
 
   /** True the first time that these parts are seen. */
   firstSeen(parts: readonly unknown[]): boolean {
-    this.onUse();
     if (parts.length === 0) return true;
     const key = JSON.stringify(parts.map(textOf));
     if (this.#seen.has(key)) return false;

@@ -1,30 +1,19 @@
-/** Objects whose change asks for a run: what is told of who made what the run gives. */
+/** The objects whose changes made root templates run. Reload reasons name them. */
 import { fewObjects } from "../../plan/index.ts";
 
-/** More are not counted. */
-const MOST = 256;
+const MAX_OBJECTS = 256;
 
 export class Causes {
+  /** Everything runs again, so no single object is the cause. */
+  unknown = false;
   readonly #objects = new Set<string>();
-  #unknown = false;
 
   add(object: string): void {
-    if (this.#objects.size < MOST) this.#objects.add(object);
+    if (this.#objects.size < MAX_OBJECTS) this.#objects.add(object);
   }
 
-  /** Everything runs anew: what of it is another one has nothing to do with a single object. */
-  lose(): void {
-    this.#unknown = true;
-  }
-
-  clear(): void {
-    this.#objects.clear();
-    this.#unknown = false;
-  }
-
-  /** In words; "" where it is not known. */
-  static tell(all: readonly Causes[]): string {
-    if (all.some((causes) => causes.#unknown)) return "";
-    return fewObjects(all.flatMap((causes) => [...causes.#objects]));
+  /** "" when the cause is unknown. */
+  describe(): string {
+    return this.unknown ? "" : fewObjects(this.#objects);
   }
 }

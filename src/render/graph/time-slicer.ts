@@ -44,9 +44,8 @@ export class Slices {
     this.#started = options.now();
   }
 
-  /** The render is abandoned. */
-  get aborted(): boolean {
-    return this.#signal.aborted;
+  get watchdogMs(): number | undefined {
+    return this.#options.watchdogMs;
   }
 
   /** Does the work of one slice under the watchdog. Throws StarvedError when it was killed for what others did. */
@@ -72,17 +71,15 @@ export class Slices {
   readonly due = (): boolean => this.#options.now() - this.#started >= this.#options.sliceMs;
 
   /** Ends the slice; rejects with the signal's reason when the render is abandoned. */
-  async turn(): Promise<void> {
-    this.end();
-    await this.#options.pause();
-    this.#signal.throwIfAborted();
-    this.#started = this.#options.now();
+  turn(): Promise<void> {
+    return this.wait(() => this.#options.pause());
   }
 
-  /** Like `turn`, for work that must be brought to its end: the signal is looked at later. */
-  async breathe(): Promise<void> {
+  /** Ends the slice and starts the next one when `work` is done. */
+  async wait(work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     this.end();
-    await this.#options.pause();
+    await work(this.#signal);
+    this.#signal.throwIfAborted();
     this.#started = this.#options.now();
   }
 

@@ -8,7 +8,7 @@ import { cutBlocks, planBackend, sha256 } from "../../plan/index.ts";
 import type { Block, Digest, PlanBackend } from "../../plan/types.ts";
 import { type CompiledSet, createEngine, type TemplateProblem, type TemplateSource } from "../../templating/index.ts";
 import { wholeLines } from "../assembly/line-blocks.ts";
-import type { BackendDeclaration } from "../registry/plan-registry.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 import { type LineRule, lineProcessor, replaceLines } from "./regex-replace.ts";
 import { cutSections, type SectionCut } from "./sections.ts";
 import type { Slices } from "../graph/time-slicer.ts";
@@ -141,7 +141,7 @@ export class PostProcessing {
         const before = textOf(block);
         const after = replaceLines(before, step.rules);
         made = after === before ? [block] : cutBlocks(after);
-        if (slices.due()) await slices.breathe();
+        if (slices.due()) await slices.turn();
       }
       done.set(block.digest, made);
       out.push(...made);
@@ -179,7 +179,7 @@ export class PostProcessing {
       if (cut.last === "") continue;
       await put(block.digest, () => cut.whole(textOf(block)));
       open = [cut.last];
-      if (slices.due()) await slices.breathe();
+      if (slices.due()) await slices.turn();
     }
     if (open.length > 0) await put("", () => []);
     step.sections = cuts;
@@ -203,7 +203,7 @@ export class PostProcessing {
       sink: { text: (chunk) => (out += chunk), mount: () => undefined },
       due: slices.due,
     });
-    for (let step = run.next(); step.done !== true; step = run.next()) await slices.breathe();
+    for (let step = run.next(); step.done !== true; step = run.next()) await slices.turn();
     return out === "" || out.endsWith("\n") ? out : `${out}\n`;
   }
 }

@@ -1,34 +1,12 @@
 /** planRegistry: what templates declare of the configuration's structure, gathered for one run. */
-import { planBackend, planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
-import type { BackendRecord, PlanBackend, PlanProfile } from "../../plan/types.ts";
+import { planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
+import type { BackendRecord, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Tokens } from "../assembly/segments.ts";
+import { BackendDeclaration } from "./backend-declaration.ts";
 import { refuseDeadlyLines } from "./unsafe-directives.ts";
 import { backendRecord, type ProfileRecord, profileRecord } from "./arguments.ts";
 import { type KnownSettings, type SettledSettings, settleSettings } from "./backend-settings.ts";
-
-export class BackendDeclaration {
-  readonly text: string;
-  /** Its values of settings that are read from maps, by setting; "" = none. */
-  readonly settings: ReadonlyMap<string, string>;
-  readonly #record: BackendRecord;
-  #plan: PlanBackend | undefined;
-
-  constructor(record: BackendRecord, text: string, settings: ReadonlyMap<string, string>) {
-    this.#record = record;
-    this.text = text;
-    this.settings = settings;
-  }
-
-  get name(): string {
-    return this.#record.name;
-  }
-
-  /** Made when it is asked for: of all Ingresses that declare one Service's backend only one declaration counts. */
-  get plan(): PlanBackend {
-    return (this.#plan ??= planBackend(this.#record, this.text));
-  }
-}
 
 /** What one run declared. */
 export interface Declared {

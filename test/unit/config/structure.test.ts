@@ -6,7 +6,6 @@ import {
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
   judge,
-  notBuiltYet,
 } from "../../../src/config/index.ts";
 
 const ROUTES = {
@@ -183,20 +182,6 @@ test("the defaults that the API server fills in ask for nothing that is not buil
     dataplane: { configPublishInterval: "10s", syncTimeout: "2m", mapsDir: "/etc/haproxy/maps" },
   };
   assert.equal(fields(filled), []);
-});
-
-test("effects are refused one by one", () => {
-  const snippet = (effects: string[]) => ({
-    templateSnippets: { s: { template: "x", requires: ["routes"], incremental: { source: "routes", effects } } },
-  });
-  assert.equal(fields(snippet(["backendPlan", "recordEvent"])), []);
-  const { spec } = config(snippet(["backendPlan", "statusPatch"]));
-  const problems = notBuiltYet(spec, "o");
-  assert.equal(
-    problems.map(({ field }) => field),
-    ["spec.templateSnippets.s.incremental.effects"],
-  );
-  assert.match(problems[0]!.message, /statusPatch/);
 });
 
 test("a rule about a library's template names the library", () => {

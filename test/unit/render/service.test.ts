@@ -209,10 +209,10 @@ test("a defect met while one object is rendered harms that object only", async (
 test("more files than an agent takes are a problem", async () => {
   const templates = {
     ...TEMPLATES,
-    "file:many": `{% for i := 0; i < 4100; i++ %}{% fileRegistry.Register("file", "f" + tostring(i), "x") %}{% end %}`,
+    "file:many": `{% for i := 0; i < 32768; i++ %}{% fileRegistry.Register("file", "f" + tostring(i), "x") %}{% end %}`,
   };
   const { problems } = await render(service(templates), world());
-  assert.match(problems[0]?.message as string, "files are more than the 4096");
+  assert.match(problems[0]?.message as string, "files are more than the 32768");
 });
 
 test("a root that fails gives problems and no result, and the next good state a result", async () => {

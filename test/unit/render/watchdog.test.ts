@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createRenderServiceInSlices } from "../../../src/render/index.ts";
+import { compileProgram } from "../../../src/render/index.ts";
 import { context, never, options, route, service, TEMPLATES, texts, world } from "./fixture.ts";
 
 /** A clock that stands still: the run never learns that its slice is over, as in a function that does not come back. */
@@ -83,7 +83,7 @@ test("templates are compiled in slices, with the same result", async () => {
   on.put("routes", route("ns", "a", "a.example", "web"));
   let pauses = 0;
   let time = 0;
-  const { service: made, problems } = await createRenderServiceInSlices(
+  const { service: made, problems } = await compileProgram(
     options(undefined, {
       now: () => (time += 4),
       pause: async () => {

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { joinBlocks } from "../../../../src/plan/index.ts";
 import type { RenderResult } from "../../../../src/render/index.ts";
-import { createRenderService, type RenderSpec } from "../../../../src/render/index.ts";
+import { createRenderService } from "../../../../src/render/index.ts";
 import { readSchemas } from "../../../../src/templating/index.ts";
 import { options, planOf, render, route, service, text, world, type World } from "../fixture.ts";
 
@@ -26,16 +26,11 @@ async function problemOf(template: string): Promise<string> {
   return problems.map(({ message, hint }) => (hint === undefined ? message : `${message}; ${hint}`)).join("\n");
 }
 
-test("a status patch is recorded with the object's identity, and the outcome says that nothing is done with it yet", async () => {
+test("a status patch is recorded with the object's identity", async () => {
   const patch = `{% statusPatch(r, map[string]any{"rendered": map[string]any{"ok": true}, "deployFailed": map[string]any{"ok": false}}) %}`;
-  const { notCarriedOut } = await resultOf(ROUTE + patch + patch);
-  assert.is(notCarriedOut?.length, 1);
-  const [notice] = notCarriedOut ?? [];
-  assert.is(notice?.message, "statusPatch Route ns/a (rendered, deployFailed): recorded, not carried out yet");
-  assert.is(notice?.template, "haproxy.cfg");
-  assert.equal(notice?.call, {
-    call: "statusPatch",
-    subject: "Route ns/a (rendered, deployFailed)",
+  const { effects } = await resultOf(ROUTE + patch + patch);
+  assert.is(effects.statusPatches.size, 1);
+  assert.equal(effects.statusPatches.values()[0], {
     object: {
       apiVersion: "example.org/v1",
       kind: "Route",
@@ -62,35 +57,6 @@ test("a fetch is recorded with its options; its credentials are not written", as
   );
   assert.equal(call.auth?.headers(), { authorization: "Bearer s3cret" });
   assert.not.match(JSON.stringify(notice), "s3cret");
-});
-
-test("a derived resource is given back as a copy and recorded", async () => {
-  const { notCarriedOut } = await resultOf(
-    `${ROUTE}{% var d = deriveResource("routes", r, "$.spec.host", "new") %}# {{ d.spec.host }} {{ r.spec.host }}`,
-  );
-  const [notice] = notCarriedOut ?? [];
-  assert.is(notice?.call.subject, "routes: Route ns/a $.spec.host");
-});
-
-test("the notice of a call goes with the call", async () => {
-  const templates = {
-    "haproxy.cfg": '{{ planRegistry.ProfileGroup() }}\n{{ render "rules" }}',
-    rules: '{% statusPatch(item, map[string]any{"rendered": map[string]any{}}) %}',
-  };
-  const { spec } = options(templates);
-  const rules = { incremental: { source: "routes", effects: ["statusPatch"] } };
-  const own: RenderSpec = { ...spec, templateSnippets: { rules } };
-  const on = filled();
-  const rendering = service(templates, { spec: own });
-  assert.is((await render(rendering, on)).result?.notCarriedOut?.length, 1);
-  on.put("routes", route("ns", "b", "b.example", "web"));
-  assert.is((await render(rendering, on)).result?.notCarriedOut?.length, 2);
-  on.drop("routes", "ns", "a");
-  const { result } = await render(rendering, on);
-  assert.equal(
-    result?.notCarriedOut?.map(({ call }) => call.subject),
-    ["Route ns/b (rendered)"],
-  );
 });
 
 test("a component may do only what it declares", async () => {

@@ -11,8 +11,6 @@ function filled(): World {
   return on;
 }
 
-const EFFECTS = ["backendPlan", "recordEvent", "statusPatch", "deriveResource", "publishValue"];
-
 interface Place {
   readonly component?: boolean;
   readonly inConfiguration?: boolean;
@@ -24,21 +22,22 @@ const GROUP = "{{ planRegistry.ProfileGroup() }}";
 async function rendered(template: string, { component, inConfiguration }: Place): Promise<string | undefined> {
   const configuration = template.includes(GROUP) ? template : `${GROUP}${template}`;
   const templates = {
-    "haproxy.cfg": inConfiguration ? configuration : GROUP,
-    "file:example": component ? '{{ render "example" }}' : inConfiguration ? "" : template,
+    "haproxy.cfg": `{{ render "names" }}${inConfiguration ? configuration : '{{ render "example" }}'}`,
+    "file:example": component || inConfiguration ? "" : template,
     example: component ? template : "",
-    names: "",
+    names: '{% shared.Publish("hosts", item.spec.host, item.metadata.name) %}',
   };
+  const effects = template.includes("planRegistry") ? ["backendPlan", "publishValue"] : ["publishValue"];
   const base = options(templates);
   const spec = {
     ...base.spec,
     templateSnippets: {
-      example: component ? { incremental: { source: "routes", effects: EFFECTS } } : {},
+      example: component ? { incremental: { source: "routes", effects, consumes: ["names"] } } : {},
       names: { incremental: { source: "routes", group: "names", effects: ["publishValue"] } },
     },
   };
   const plan = await planOf(service(templates, { spec }), filled());
-  return text(plan, inConfiguration ? "haproxy.cfg" : "general/example");
+  return text(plan, component || inConfiguration ? "haproxy.cfg" : "general/example");
 }
 
 for (const fn of providedFamilies.flatMap((family) => family.functions)) {

@@ -1,0 +1,100 @@
+/** Text that roots mount without reading it: the output of snippets, and fragments of published strings. */
+import type { EntryChange } from "../../stores/index.ts";
+import type { Slices } from "../graph/time-slicer.ts";
+import type { Publication } from "../state/nodes.ts";
+import type { Publications } from "../state/publications.ts";
+import { updateInSlices } from "./batch-update.ts";
+import type { FragmentPlace, MountPlace } from "./segments.ts";
+import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./snippet-output.ts";
+
+interface Mount {
+  readonly tree: MountTree;
+  /** Of `tree`, unless `stale`. */
+  readonly blocks?: MountBlocks | undefined;
+  readonly stale: boolean;
+}
+
+const EMPTY: Mount = { tree: emptyMount(), stale: true };
+
+/** A value that is not a string fails the root that mounts it. */
+export function fragmentEntry({ value }: Publication, separator: string): string {
+  return (typeof value === "string" ? value : "") + separator;
+}
+
+export class Mounts {
+  /** By snippet name or fragment key. */
+  readonly #mounts: Map<string, Mount>;
+  /** The fragments in use, by key. Other cells have no text tree. */
+  #fragments: ReadonlyMap<string, FragmentPlace>;
+
+  constructor(from?: Mounts) {
+    this.#mounts = new Map(from && from.#mounts);
+    this.#fragments = from === undefined ? new Map() : from.#fragments;
+  }
+
+  async update(name: string, texts: ReadonlyMap<string, string | undefined>, slices: Slices): Promise<void> {
+    const mount = this.#mounts.get(name) ?? EMPTY;
+    const tree = await updateInSlices(mount.tree, texts, slices);
+    if (tree !== mount.tree) this.#mounts.set(name, { tree, blocks: mount.blocks, stale: true });
+  }
+
+  /** Applies changed winners, given by cell, to the fragments in use. */
+  async updateFragments(
+    changes: ReadonlyMap<string, readonly EntryChange<Publication>[]>,
+    slices: Slices,
+  ): Promise<void> {
+    for (const { key, cell, separator } of this.#fragments.values()) {
+      const own = changes.get(cell);
+      if (own === undefined) continue;
+      // A key can change in two stages, and another key can take over its position.
+      const texts = new Map<string, string | undefined>();
+      for (const { before } of own) if (before !== undefined) texts.set(before.order, undefined);
+      for (const winner of new Map(own.map((change) => [change.key, change.after])).values())
+        if (winner !== undefined) texts.set(winner.order, fragmentEntry(winner, separator));
+      await this.update(key, texts, slices);
+    }
+  }
+
+  /** Builds the fragments that are new and drops those that are no longer listed. */
+  async useFragments(places: readonly FragmentPlace[], publications: Publications, slices: Slices): Promise<void> {
+    const used = new Map(places.map((place) => [place.key, place]));
+    for (const key of this.#fragments.keys()) if (!used.has(key)) this.#mounts.delete(key);
+    for (const { key, cell, separator } of used.values()) {
+      if (this.#fragments.has(key)) continue;
+      const texts = new Map(
+        publications.byRank(cell).map((winner) => [winner.order, fragmentEntry(winner, separator)]),
+      );
+      await this.update(key, texts, slices);
+    }
+    this.#fragments = used;
+  }
+
+  /** The same tree while the text is unchanged. */
+  tree(place: MountPlace | FragmentPlace): MountTree {
+    return (this.#mounts.get(nameOf(place)) ?? EMPTY).tree;
+  }
+
+  text(place: FragmentPlace): string {
+    return [...withoutLastSeparator(this.tree(place), place.separator).values()].join("");
+  }
+
+  async blocks(place: MountPlace | FragmentPlace, slices: Slices): Promise<MountBlocks> {
+    const { tree, blocks: known, stale } = this.#mounts.get(nameOf(place)) ?? EMPTY;
+    if (!stale) return known!;
+    const blocks = await mountBlocks(
+      withoutLastSeparator(tree, place.kind === "mount" ? "" : place.separator),
+      known,
+      slices,
+    );
+    this.#mounts.set(nameOf(place), { tree, blocks, stale: false });
+    return blocks;
+  }
+}
+
+const nameOf = (place: MountPlace | FragmentPlace): string => (place.kind === "mount" ? place.snippet : place.key);
+
+function withoutLastSeparator(tree: MountTree, separator: string): MountTree {
+  const last = tree.chunks.at(-1);
+  if (separator === "" || last === undefined) return tree;
+  return tree.update(new Map([[last.keys.at(-1)!, last.values.at(-1)!.slice(0, -separator.length)]]));
+}

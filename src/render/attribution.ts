@@ -1,0 +1,120 @@
+/** Traces output lines and failures back to watched objects. Used only after an error, so it keeps no index. */
+import { joinBlocks, sectionKeyword } from "../plan/index.ts";
+import { objectId, type ObjectKey } from "../stores/index.ts";
+import type { Assembly } from "./assembly/assembler.ts";
+import type { Document } from "./assembly/documents.ts";
+import { fragmentEntry } from "./assembly/mounts.ts";
+import { resolveText } from "./assembly/segments.ts";
+import { PODS } from "./globals/resources.ts";
+import { Dependency } from "./state/dependency-index.ts";
+import type { Graph } from "./state/graph.ts";
+import { type NodeId, NONE } from "./state/nodes.ts";
+import type { Attribution } from "./types.ts";
+
+interface Line {
+  text: string;
+  readonly owners: NodeId[];
+}
+
+export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
+  return [...new Map(keys.map(({ alias, id }) => [`${alias}\0${id}`, { alias, id }])).values()];
+}
+
+export function attribute(graph: Graph, id: NodeId): Attribution {
+  const reads: ObjectKey[] = [];
+  const lists: string[] = [];
+  for (const key of graph.node(id)?.reads ?? NONE) {
+    const [kind, alias = "", ...keys] = key.split("\0");
+    if ((kind !== Dependency.objects && kind !== Dependency.rawObjects) || alias === PODS) continue;
+    const view = (kind === Dependency.objects ? graph.views : graph.rawViews).get(alias);
+    if (keys.length === 0) lists.push(alias);
+    else for (const object of view?.fetch(keys) ?? NONE) reads.push({ alias, id: objectId(object) });
+  }
+  return {
+    template: id.template,
+    ...(id.source !== undefined && { source: { alias: id.source.alias, id: id.source.id } }),
+    reads: uniqueKeys(reads),
+    lists,
+    get publishers() {
+      return findPublishers(graph, id);
+    },
+  };
+}
+
+/** Breadth first, so direct publishers come first. */
+function findPublishers(graph: Graph, id: NodeId): ObjectKey[] {
+  const found: ObjectKey[] = [];
+  const keys = new Set(graph.node(id)?.reads);
+  for (const key of keys) {
+    const winner = key.startsWith(Dependency.winner) ? graph.publications.winner(key.slice(1)) : undefined;
+    const cell = key.startsWith(Dependency.cell) ? graph.publications.byOwner(key.slice(1)) : NONE;
+    for (const { owner } of winner === undefined ? cell : [winner]) {
+      // A projection has no source object; it publishes the object it read.
+      found.push(...(owner.source === undefined ? attribute(graph, owner).reads : [owner.source]));
+      for (const next of graph.node(owner)?.reads ?? NONE) keys.add(next);
+    }
+  }
+  return uniqueKeys(found);
+}
+
+/** The nodes that wrote a 1-based line of a file. Without a line, the nodes that own the file. */
+export function findWriters(graph: Graph, assembly: Assembly, path: string, line?: number): readonly NodeId[] {
+  const document = assembly.files.documents.get(path);
+  if (document === undefined) return assembly.files.registered.all(path).map(({ owner }) => owner);
+  if (line === undefined) return [document.owner];
+  const lines = splitLines(pieces(graph, assembly, document));
+  const file = assembly.files.trees().files.get(path);
+  const processed = file !== undefined && "processing" in document.target && document.target.processing !== undefined;
+  const index = processed
+    ? unprocessedIndex(lines, joinBlocks(file.blocks).toString().split("\n"), line - 1)
+    : line - 1;
+  const owners = lines[index]?.owners;
+  if (owners === undefined) return [];
+  const mounted = owners.filter((owner) => owner !== document.owner);
+  if (mounted.length > 0) return mounted;
+  // Profiles, and backends of a snippet that the root took as a string, belong to the nodes that declared them.
+  const header = lines.slice(0, index + 1).findLast(({ text }) => sectionKeyword(text) !== undefined);
+  const [keyword, name = ""] = header?.text.split(/\s+/) ?? [];
+  if (keyword === "backend") return [assembly.backends.first(name)?.owner ?? document.owner];
+  const declarers =
+    keyword === "defaults" ? graph.nodes().filter(({ output }) => output.declared.profiles.has(name)) : [];
+  return declarers.length > 0 ? declarers.map(({ id }) => id) : [document.owner];
+}
+
+function* pieces(graph: Graph, assembly: Assembly, { owner, parts }: Document): Generator<[string, NodeId]> {
+  for (const part of parts) {
+    if (part.kind === "mount") {
+      for (const { id, output } of graph.instances(part.snippet))
+        yield [resolveText(output.segments, assembly.placeText), id];
+    } else if (part.kind === "fragment") {
+      const winners = graph.publications.byRank(part.cell);
+      for (const each of winners)
+        yield [fragmentEntry(each, each === winners.at(-1) ? "" : part.separator), each.owner];
+    } else yield [joinBlocks(part.kind === "text" ? part.blocks : assembly.profiles.groupBlocks()).toString(), owner];
+  }
+}
+
+function splitLines(texts: Iterable<[string, NodeId]>): Line[] {
+  const lines: Line[] = [{ text: "", owners: [] }];
+  for (const [text, owner] of texts) {
+    for (const [i, part] of text.split("\n").entries()) {
+      if (i > 0) lines.push({ text: "", owners: [] });
+      const last = lines.at(-1)!;
+      last.text += part;
+      if (part.trim() !== "") last.owners.push(owner);
+    }
+  }
+  return lines;
+}
+
+/** Post-processing can move lines. Finds the same occurrence of the line, or of one shortly before it. */
+function unprocessedIndex(lines: readonly Line[], processed: readonly string[], index: number): number {
+  for (let at = index; at >= 0 && at > index - 8; at--) {
+    const wanted = processed[at]?.trim() ?? "";
+    if (wanted === "") continue;
+    let earlier = processed.slice(0, at).filter((text) => text.trim() === wanted).length;
+    const found = lines.findIndex(({ text }) => text.trim() === wanted && earlier-- === 0);
+    if (found >= 0) return found + index - at;
+  }
+  return index;
+}

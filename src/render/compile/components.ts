@@ -1,0 +1,146 @@
+/** The declaration graph of incremental snippets: components, their groups, and the order in which groups run. */
+import { type JsonPath, parseJsonPath } from "../../stores/index.ts";
+import type { NodeId } from "../state/nodes.ts";
+import type { IncrementalSpec, RenderSpec } from "./spec.ts";
+
+export interface Component {
+  readonly name: string;
+  readonly group: string;
+  /** Undefined when a binding template selects the sources. */
+  readonly source: string | undefined;
+  /** The node of the binding template, if there is one. */
+  readonly bindings: NodeId | undefined;
+  readonly projection: boolean;
+  readonly effects: ReadonlySet<string>;
+  /** `consumes` and `optionalConsumes`. */
+  readonly consumes: ReadonlySet<string>;
+  /** `whenAnyPathExists`; empty = always active. */
+  readonly triggers: readonly JsonPath[];
+}
+
+/** Members by group. Producers come before their consumers, and members are in name order. */
+export type Groups = ReadonlyMap<string, readonly Component[]>;
+
+/** Reports a problem with a field below `templateSnippets.SNIPPET.incremental`. */
+export type Reject = (snippet: string, field: string, message: string, hint: string) => void;
+
+type Snippets = RenderSpec["templateSnippets"];
+
+export const publishes = (members: readonly Component[] | undefined): boolean =>
+  members?.some(({ effects }) => effects.has("publishValue")) === true;
+
+/**
+ * Validates the declarations of all snippets, including the `stripped` ones, so that an unavailable resource cannot hide
+ * a misspelled group or a cycle. Returns the groups of the snippets that remain.
+ */
+export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Reject): Groups {
+  const specs = new Map<string, IncrementalSpec>();
+  for (const [name, { incremental }] of Object.entries({ ...stripped, ...snippets }))
+    if (incremental !== undefined) specs.set(name, incremental);
+  const all = [...specs.keys()].sort().map((name) => parseComponent(name, specs.get(name)!, reject));
+  const remains = ({ name }: Component): boolean => Object.hasOwn(snippets ?? {}, name);
+  const declared = Map.groupBy(all, ({ group }) => group);
+  for (const component of all) {
+    for (const group of component.consumes) {
+      const required = specs.get(component.name)!.consumes?.includes(group) === true;
+      const fail = (message: string, hint: string): void =>
+        reject(component.name, required ? "consumes" : "optionalConsumes", `group "${group}" ${message}`, hint);
+      const members = declared.get(group);
+      if (members === undefined) fail("does not exist", `declared groups: ${[...declared.keys()].join(", ")}`);
+      else if (!publishes(members)) fail("publishes no values", "add publishValue to the effects of a member");
+      else if (required && remains(component) && !publishes(members.filter(remains)))
+        fail("was removed with an unavailable optional resource", "list it in optionalConsumes");
+    }
+  }
+  const derivers = all.filter((each) => remains(each) && each.effects.has("deriveResource"));
+  for (const [source, [first, second]] of Map.groupBy(derivers, (each) => each.source))
+    if (source !== undefined && second !== undefined)
+      reject(second.name, "effects", `${first!.name} already derives ${source}`, "derive a source in one snippet");
+  return new Map(
+    sortGroups(declared, reject)
+      .map((group) => [group, declared.get(group)!.filter(remains)] as const)
+      .filter(([, members]) => members.length > 0),
+  );
+}
+
+/** Keeps the groups that a root can render. Each set holds the incremental snippets that one root reaches. */
+export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlySet<string>[], reject: Reject): Groups {
+  const used = new Map(
+    [...groups].filter(([, members]) => members.some(({ name }) => reached.some((names) => names.has(name)))),
+  );
+  for (const [group, members] of used) {
+    const names = members.map(({ name }) => name);
+    if (!reached.some((root) => names.every((name) => root.has(name))))
+      reject(
+        names.find((name) => !reached.some((root) => root.has(name))) ?? names[0]!,
+        "group",
+        `no root template renders all members of group "${group}"`,
+        `render ${names.join(", ")} from one root, in this order`,
+      );
+    for (const { name, consumes } of members) {
+      for (const producer of consumes)
+        if (groups.has(producer) && !used.has(producer))
+          reject(name, "consumes", `no root template renders group "${producer}"`, `render it before ${name}`);
+    }
+  }
+  return used;
+}
+
+function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Component {
+  const effects = new Set(spec.effects);
+  const forbid = (fields: readonly (keyof IncrementalSpec)[], other: string): void => {
+    for (const field of fields)
+      if ((spec[field]?.length ?? 0) > 0) reject(name, field, `cannot be combined with ${other}`, `remove ${field}`);
+  };
+  const projection = spec.mode === "resourceProjection";
+  if (projection) {
+    forbid(["source", "whenAnyPathExists", "root", "consumes", "optionalConsumes"], "mode: resourceProjection");
+    if (effects.size !== 1 || !effects.has("publishValue"))
+      reject(name, "effects", "a resource projection has exactly one effect", "set effects: [publishValue]");
+  }
+  // Predicates and publishers see derived objects, so derivation cannot depend on them.
+  if (effects.has("deriveResource"))
+    forbid(["whenAnyPathExists", "consumes", "optionalConsumes"], "the deriveResource effect");
+  const triggers = (spec.whenAnyPathExists ?? []).flatMap((path, index) => {
+    try {
+      return [parseJsonPath(path)];
+    } catch (error) {
+      reject(
+        name,
+        `whenAnyPathExists[${index}]`,
+        (error as Error).message,
+        "use keys, indices and [*], but no filters",
+      );
+      return [];
+    }
+  });
+  return {
+    name,
+    group: spec.group === undefined || spec.group === "" ? name : spec.group,
+    source: spec.source,
+    bindings: spec.source === undefined ? { kind: "bindings", order: name, template: name } : undefined,
+    projection,
+    effects,
+    consumes: new Set([...(spec.consumes ?? []), ...(spec.optionalConsumes ?? [])]),
+    triggers,
+  };
+}
+
+function sortGroups(groups: Groups, reject: Reject): string[] {
+  const sorted = new Set<string>();
+  const visit = (group: string, path: readonly string[]): void => {
+    if (sorted.has(group) || !groups.has(group)) return;
+    for (const { name, consumes } of groups.get(group)!) {
+      for (const producer of consumes) {
+        const next = [...path, producer];
+        if (path.includes(producer)) {
+          const cycle = next.slice(path.indexOf(producer)).join(" -> ");
+          reject(name, "consumes", `groups form a cycle: ${cycle}`, "move the consumer to a group of its own");
+        } else visit(producer, next);
+      }
+    }
+    sorted.add(group);
+  };
+  for (const group of groups.keys()) visit(group, [group]);
+  return [...sorted];
+}

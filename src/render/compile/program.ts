@@ -1,0 +1,141 @@
+/** Compiles a configuration. The result is immutable and shared by every render state of that configuration. */
+import type { CompiledSet, EngineOptions, TemplateProblem, TemplateSource } from "../../templating/index.ts";
+import { BINDING_GLOBALS, GLOBALS, hostTypes } from "../globals/declarations.ts";
+import { PathResolver } from "../globals/path-resolver.ts";
+import { templateProblem } from "../problems.ts";
+import { type Component, declareGroups, type Groups, type Reject, selectRenderedGroups } from "./components.ts";
+import { listRoots, type Root } from "./entry-points.ts";
+import { resourceTypes } from "./resource-types.ts";
+import { ConfigurationSource } from "./source-locations.ts";
+import type { CompileOptions } from "./spec.ts";
+
+export interface Program {
+  readonly options: CompileOptions;
+  readonly problems: readonly TemplateProblem[];
+  readonly warnings: readonly TemplateProblem[];
+  readonly templates: CompiledSet;
+  /** Compiled separately, because binding templates see fewer globals. */
+  readonly bindingTemplates: CompiledSet | undefined;
+  readonly paths: PathResolver;
+  /** haproxy.cfg is first. */
+  readonly roots: readonly Root[];
+  /** The groups that a root can render, and their members by name. */
+  readonly groups: Groups;
+  readonly components: ReadonlyMap<string, Component>;
+  /** Includes the groups that no root renders. */
+  readonly declaredGroups: Groups;
+  readonly types: ReturnType<typeof resourceTypes>;
+  readonly configuration: ConfigurationSource;
+}
+
+export const bindingTemplateName = (snippet: string): string => `bindings:${snippet}`;
+
+/** Yields each set of templates to the caller, who compiles it at once or in time slices. */
+export function* buildProgram(options: CompileOptions): Generator<EngineOptions, Program, CompiledSet> {
+  const { spec, sources } = options;
+  const problems: TemplateProblem[] = [];
+  const warnings: TemplateProblem[] = [];
+  const reportTo =
+    (list: TemplateProblem[]): Reject =>
+    (snippet, field, message, hint) => {
+      const place = fieldOrigin(sources, snippet, field);
+      const where = place && `${place.origin.object}: ${place.origin.field}`;
+      const code = "HAPTIC_E_TEMPLATE_COMPILE";
+      const problem = templateProblem(where ?? `${snippet}: incremental.${field}`, message, hint, code);
+      list.push({ ...problem, template: snippet, ...place });
+    };
+  const reject = reportTo(problems);
+  const paths = new PathResolver(options.dataplane);
+  const roots = listRoots(options, paths);
+  const types = resourceTypes(spec, options.schemas);
+  const declaredGroups = declareGroups(spec.templateSnippets, options.strippedSnippets, reject);
+  const declared = membersByName(declaredGroups);
+  const common = { incremental: (name: string) => declared.has(name), hostTypes: hostTypes(types) };
+  const engineOptions = (members: ReadonlyMap<string, Component>): EngineOptions => ({
+    ...common,
+    sources,
+    entries: [
+      ...roots.map(({ id }) => ({ template: id.template, kind: "root" as const })),
+      ...[...members.values()].filter(({ projection }) => !projection).map(componentEntry),
+    ],
+    globals: GLOBALS,
+    resources: types,
+    provenance: options.provenance === true,
+  });
+
+  let templates = yield engineOptions(declared);
+  const reached = roots.map(({ id }) => new Set(templates.mounts(id.template)));
+  const renderingProblems: Parameters<Reject>[] = [];
+  const groups = selectRenderedGroups(declaredGroups, reached, (...problem) => renderingProblems.push(problem));
+  const components = membersByName(groups);
+  // As with ordinary snippets, an error in a component that nothing renders does not count.
+  if (components.size < declared.size && templates.problems.length > 0) templates = yield engineOptions(components);
+  // A root that does not compile seems to render less than it does.
+  if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
+  warnings.push(...templates.warnings);
+  // Not an error: existing configurations may declare the effect without using it.
+  for (const { name, effects } of templates.problems.length === 0 ? components.values() : [])
+    if (effects.has("backendPlan") && !reached[0]!.has(name))
+      reportTo(warnings)(
+        name,
+        "effects",
+        "backendPlan has no effect outside haproxy.cfg",
+        `render ${name} from haproxyConfig, or remove the effect`,
+      );
+
+  const bindings = [...components.values()]
+    .filter((component) => component.bindings !== undefined)
+    .map(({ name }) => ({
+      name: bindingTemplateName(name),
+      text: spec.templateSnippets?.[name]?.incremental?.bindingsTemplate ?? "",
+      ...fieldOrigin(sources, name, "bindingsTemplate"),
+    }));
+  const bindingTemplates =
+    bindings.length === 0
+      ? undefined
+      : yield {
+          ...common,
+          sources: [...sources, ...bindings],
+          entries: bindings.map(componentEntry),
+          globals: { root: {}, component: BINDING_GLOBALS },
+        };
+  problems.push(
+    ...templates.problems,
+    ...(bindingTemplates?.problems ?? []),
+    ...roots.flatMap(({ processing }) => processing?.problems ?? []),
+  );
+  const configuration = new ConfigurationSource(spec, sources);
+  return {
+    options,
+    problems,
+    warnings,
+    templates,
+    bindingTemplates,
+    paths,
+    roots,
+    groups,
+    components,
+    declaredGroups,
+    types,
+    configuration,
+  };
+}
+
+function componentEntry({ name }: { readonly name: string }): EngineOptions["entries"][number] {
+  return { template: name, kind: "component" };
+}
+
+function membersByName(groups: Groups): ReadonlyMap<string, Component> {
+  return new Map([...groups.values()].flat().map((component) => [component.name, component]));
+}
+
+function fieldOrigin(
+  sources: readonly TemplateSource[],
+  snippet: string,
+  field: string,
+): { readonly origin: { readonly object: string; readonly field: string } } | undefined {
+  const origin = sources.find(({ name }) => name === snippet)?.origin;
+  return (
+    origin && { origin: { object: origin.object, field: origin.field.replace(/template$/, `incremental.${field}`) } }
+  );
+}

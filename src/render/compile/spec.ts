@@ -1,0 +1,59 @@
+/** The input of the compiler. */
+import type { Schemas, TemplateSource } from "../../templating/index.ts";
+import type { Folders } from "../globals/path-resolver.ts";
+import type { ProcessorSpec } from "../postprocess/pipeline.ts";
+
+export interface RootEntry {
+  readonly postProcessing?: readonly ProcessorSpec[];
+  /** Maps only. */
+  readonly ordered?: boolean;
+  /** Files only. */
+  readonly reloadOnPush?: boolean;
+  /** Kubernetes resources only. */
+  readonly createOnlyFields?: readonly string[];
+}
+
+export interface RenderSource extends TemplateSource {
+  /** For each post-processor, the file and line of its parameters. */
+  readonly processors?: readonly Readonly<Record<string, { readonly file: string; readonly line: number }>>[];
+}
+
+export interface IncrementalSpec {
+  readonly source?: string;
+  readonly bindingsTemplate?: string;
+  readonly mode?: string;
+  readonly group?: string;
+  readonly root?: string;
+  readonly effects?: readonly string[];
+  readonly consumes?: readonly string[];
+  readonly optionalConsumes?: readonly string[];
+  readonly whenAnyPathExists?: readonly string[];
+}
+
+/** The parts of a merged HAProxyTemplateConfig spec that rendering needs. */
+export interface RenderSpec {
+  readonly watchedResources?: Readonly<
+    Record<string, { readonly indexBy?: readonly string[]; readonly apiVersion?: string; readonly resources?: string }>
+  >;
+  readonly templateSnippets?: Readonly<Record<string, { readonly incremental?: IncrementalSpec }>>;
+  readonly haproxyConfig?: RootEntry;
+  readonly maps?: Readonly<Record<string, RootEntry>>;
+  readonly files?: Readonly<Record<string, RootEntry>>;
+  readonly sslCertificates?: Readonly<Record<string, RootEntry>>;
+  readonly k8sResources?: Readonly<Record<string, RootEntry>>;
+  readonly templatingSettings?: { readonly extraContext?: Readonly<Record<string, unknown>> };
+}
+
+export interface CompileOptions {
+  readonly spec: RenderSpec;
+  /** Snippets removed from `spec` because an optional resource is unavailable. */
+  readonly strippedSnippets?: RenderSpec["templateSnippets"];
+  /** Every template of the spec, by registry name (see `toTemplateSources`). */
+  readonly sources: readonly RenderSource[];
+  /** The `dataplane` block with its defaults. */
+  readonly dataplane: Folders & Readonly<Record<string, unknown>>;
+  /** Gives watched objects static types. */
+  readonly schemas?: Schemas | undefined;
+  /** Marks all output with its origin (see `Provenance`). Such output explains a render and must not be deployed. */
+  readonly provenance?: boolean;
+}

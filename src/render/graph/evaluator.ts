@@ -1,0 +1,245 @@
+/**
+ * Brings a forked graph up to date with new inputs. The stages are derivation, the groups in dependency order, and the
+ * roots. A stage invalidates only later stages, so an instance completes at most once.
+ */
+import { objectName } from "../../plan/index.ts";
+import {
+  allValues,
+  changesBetween,
+  type EntryChange,
+  objectId,
+  sameJson,
+  type StoreChange,
+} from "../../stores/index.ts";
+import type { Component } from "../compile/components.ts";
+import { PODS } from "../globals/resources.ts";
+import { changedDependencies } from "../state/dependency-index.ts";
+import type { Views } from "../state/graph.ts";
+import { instanceId, type NodeId, NONE, outputOf, type Publication, sourceName } from "../state/nodes.ts";
+import type { RenderContext } from "../types.ts";
+import { activeBindings } from "./bindings.ts";
+import type { Executor } from "./executor.ts";
+import { CONTEXT } from "./inputs.ts";
+import { runRoots } from "./roots.ts";
+import type { Job, RunScope } from "./run.ts";
+import type { Slices } from "./time-slicer.ts";
+import { Worklist } from "./worklist.ts";
+
+/** The stores as one stage sees them, and the objects whose instances must run, by alias. */
+interface StageInputs {
+  readonly views: Views;
+  readonly changed: ReadonlyMap<string, readonly NonNullable<NodeId["source"]>[]>;
+}
+
+const derives = ({ effects }: Component): boolean => effects.has("deriveResource");
+
+export class Evaluator {
+  readonly work: Worklist;
+  readonly winnerChanges: EntryChange<Publication>[] = [];
+  readonly #scope: RunScope;
+  readonly #executor: Executor;
+  readonly #slices: Slices;
+  /** The context that the graph was last evaluated with. */
+  readonly #previous: RenderContext | undefined;
+  /** Instances whose output may depend on winners that changed. */
+  readonly #contested = new Map<string, NodeId>();
+
+  constructor(scope: RunScope, executor: Executor, slices: Slices, previous: RenderContext | undefined) {
+    this.#scope = scope;
+    this.#executor = executor;
+    this.#slices = slices;
+    this.#previous = previous;
+    this.work = new Worklist(scope.graph);
+  }
+
+  async evaluate(): Promise<void> {
+    const { program, graph, inputs } = this.#scope;
+    const { snapshot, haproxyPods } = inputs.context;
+    const rawViews = new Map([...program.types.keys()].map((alias) => [alias, snapshot.alias(alias)]));
+    rawViews.set(PODS, haproxyPods);
+    this.#invalidateContext(rawViews);
+
+    let views: Views = rawViews;
+    const derivers = [...program.components.values()].filter(derives);
+    if (derivers.length > 0) {
+      const raw = await this.#invalidateStores(graph.rawViews, rawViews, true);
+      await this.#runComponents(derivers, raw);
+      views = this.#deriveViews(raw);
+    }
+    const stage = await this.#invalidateStores(graph.views, views, false);
+    graph.rawViews = rawViews;
+    graph.views = views;
+    for (const members of program.groups.values())
+      await this.#runComponents(
+        members.filter((member) => !derives(member)),
+        stage,
+      );
+    for (let round = 0; this.work.templates.size > 0; round++) {
+      await runRoots(this.#scope, this.work, this.#executor);
+      await this.#load(round);
+    }
+  }
+
+  #invalidateContext(views: Views): void {
+    const { program, graph, inputs } = this.#scope;
+    const { capabilities, external } = inputs.context;
+    const previous = this.#previous;
+    const sameVersions = [...program.types.keys()].every(
+      (alias) => views.get(alias)?.apiVersion === graph.rawViews.get(alias)?.apiVersion,
+    );
+    if (previous === undefined || !sameVersions || !sameJson(previous.capabilities, capabilities)) {
+      this.work.causes.unknown = true;
+      for (const { id } of [...program.roots, ...graph.nodes()]) this.work.add(id);
+      for (const { bindings } of program.components.values()) if (bindings !== undefined) this.work.add(bindings);
+      return;
+    }
+    const replaced = Object.keys({ ...previous.external, ...external }).filter(
+      (name) => previous.external?.[name] !== external?.[name],
+    );
+    for (const source of [CONTEXT, ...replaced])
+      for (const id of graph.dependencies.staleReaders(source, (read) => inputs.isStale(read))) this.work.add(id);
+  }
+
+  async #invalidateStores(before: Views, views: Views, raw: boolean): Promise<StageInputs> {
+    const changed = new Map<string, NonNullable<NodeId["source"]>[]>();
+    // A cold graph has no readers, and lists its sources itself.
+    if (this.#previous === undefined) return { views, changed };
+    const note = ({ alias, id }: Pick<StoreChange, "alias" | "id">): string => {
+      const kind = (views.get(alias)?.get(id) ?? before.get(alias)?.get(id))?.kind ?? alias;
+      if (!changed.has(alias)) changed.set(alias, []);
+      changed.get(alias)!.push({ alias, id, kind });
+      return alias === PODS ? "the HAProxy pods" : objectName(kind, id);
+    };
+    for (const [alias, view] of views) {
+      for (const found of changesBetween(before.get(alias), view)) {
+        const change = { ...found, alias };
+        const cause = note(change);
+        for (const key of changedDependencies(raw, change)) this.work.invalidate(key, cause);
+        if (this.#slices.due()) await this.#slices.turn();
+      }
+    }
+    for (const { subjects = NONE } of [this.#previous, this.#scope.inputs.context])
+      for (const each of subjects) note(each);
+    return { views, changed };
+  }
+
+  /** Applies the changed objects and derivations to the previous derived views. */
+  #deriveViews(raw: StageInputs): Views {
+    const { graph } = this.#scope;
+    const changes = [...this.work.changes.values()];
+    const removed = changes.flatMap(({ before }) => outputOf(before).derived);
+    const added = changes.flatMap(({ after }) => outputOf(after).derived);
+    for (const { alias, id } of removed) graph.derived.delete(`${alias}\0${id}`);
+    for (const { alias, id, object } of added) graph.derived.put(`${alias}\0${id}`, object);
+    const touched = Map.groupBy([...removed, ...added], ({ alias }) => alias);
+    const views = new Map(raw.views);
+    for (const [alias, view] of raw.views) {
+      if (view === undefined || graph.derived.withPrefix(`${alias}\0`, 1).length === 0) continue;
+      const entries = [...(raw.changed.get(alias) ?? NONE), ...(touched.get(alias) ?? NONE)].map(({ id }) => ({
+        id,
+        object: graph.derived.get(`${alias}\0${id}`) ?? view.get(id),
+        stored: true,
+      }));
+      const base = graph.views.get(alias) ?? view;
+      views.set(alias, entries.length === 0 ? base : base.overlay(entries));
+    }
+    return views;
+  }
+
+  async #runComponents(components: readonly Component[], stage: StageInputs): Promise<void> {
+    const { revision } = this.work;
+    for (const component of components) {
+      const { name, source, bindings } = component;
+      if (bindings !== undefined && this.work.templates.delete(bindings)) await this.#rebind(component, stage.views);
+      else if (source !== undefined && this.#previous === undefined) await this.#addAll(name, source, stage.views);
+      for (const alias of source === undefined ? activeBindings(this.#scope.graph, component).keys() : [source])
+        for (const object of stage.changed.get(alias) ?? NONE) this.work.add(instanceId(name, object));
+      const pending = this.work.takeInstances(name);
+      if (pending !== NONE) await this.#runJobs(await this.#prepare(component, pending, stage.views));
+    }
+    if (this.work.revision > revision) await this.#settleWinners();
+  }
+
+  /** Runs a binding template, and queues the instances of each source whose props changed. */
+  async #rebind(component: Component, views: Views): Promise<void> {
+    const { graph } = this.#scope;
+    const before = activeBindings(graph, component);
+    await this.#runJobs([{ id: component.bindings!, component, views }]);
+    const after = activeBindings(graph, component);
+    for (const [alias, props] of after)
+      if (!sameJson(before.get(alias), props)) await this.#addAll(component.name, alias, views);
+    if ([...before.keys()].every((alias) => after.has(alias))) return;
+    for (const { id } of graph.instances(component.name)) if (!after.has(id.source!.alias)) this.work.add(id);
+  }
+
+  async #addAll(snippet: string, alias: string, views: Views): Promise<void> {
+    for (const object of views.get(alias)?.list() ?? NONE) {
+      this.work.add(instanceId(snippet, { alias, id: objectId(object), kind: object.kind }));
+      if (this.#slices.due()) await this.#slices.turn();
+    }
+  }
+
+  /** Returns the jobs of the active instances, and removes the others from the graph. */
+  async #prepare(component: Component, pending: Iterable<NodeId>, views: Views): Promise<Job[]> {
+    const { graph, inputs } = this.#scope;
+    const { triggers } = component;
+    const bindings = activeBindings(graph, component);
+    const jobs: Job[] = [];
+    const unloaded: NodeId[] = [];
+    for (const id of pending) {
+      const view = views.get(id.source!.alias);
+      const props = bindings.get(id.source!.alias);
+      const stub = props && view?.get(id.source!.id);
+      const item = stub === undefined ? null : inputs.object(view!, stub);
+      if (item === undefined) unloaded.push(id);
+      else if (item !== null && (triggers.length === 0 || triggers.some((path) => allValues(path, item).length > 0)))
+        jobs.push({ id, component, views, item, props: props! });
+      else this.work.replace(graph.node(id), undefined);
+      if (this.#slices.due()) await this.#slices.turn();
+    }
+    if (unloaded.length === 0) return jobs;
+    await this.#load(0);
+    return jobs.concat(await this.#prepare(component, unloaded, views));
+  }
+
+  async #runJobs(jobs: readonly Job[], round = 0): Promise<void> {
+    const suspended: Job[] = [];
+    await this.#executor.execute(jobs, (completion) => {
+      if (completion.run.suspended) {
+        suspended.push(completion.run.job);
+        return;
+      }
+      const { id, result } = this.work.complete(completion);
+      if (result.uniques.length > 0 || result.conditions !== undefined) this.#contested.set(id.order, id);
+    });
+    if (suspended.length === 0) return;
+    await this.#load(round);
+    await this.#runJobs(suspended, round + 1);
+  }
+
+  async #load(round: number): Promise<void> {
+    const { inputs } = this.#scope;
+    if (inputs.hasMisses) await this.#slices.wait((signal) => inputs.load(round, signal));
+  }
+
+  async #settleWinners(): Promise<void> {
+    const { graph } = this.#scope;
+    for (const { key, before, after, invalidates } of graph.publications.settle()) {
+      if (this.#previous !== undefined) {
+        for (const each of invalidates) this.work.invalidate(each, sourceName((after ?? before)!.owner));
+        if (before !== after) this.winnerChanges.push({ key, before, after });
+      }
+      if (before !== undefined && after !== undefined && before !== after)
+        for (const { owner } of [before, after]) this.#contested.set(owner.order, owner);
+      if (this.#slices.due()) await this.#slices.turn();
+    }
+    for (const id of this.#contested.values()) {
+      const node = graph.node(id);
+      if (node === undefined) continue;
+      const output = graph.publications.arbitrate(id, node.result);
+      if (output !== node.output) this.work.replace(node, { ...node, output });
+      if (this.#slices.due()) await this.#slices.turn();
+    }
+    this.#contested.clear();
+  }
+}

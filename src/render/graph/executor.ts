@@ -1,0 +1,138 @@
+/** Runs templates in time slices under the watchdog. Only templates run under it, so a kill never leaves state half written. */
+import { TemplateError } from "../../errors.ts";
+import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
+import type { TemplateProblem } from "../../templating/types.ts";
+import { OutputSink, resolveText } from "../assembly/segments.ts";
+import { bindingTemplateName } from "../compile/program.ts";
+import type { Host } from "../globals/host.ts";
+import { templateProblem } from "../problems.ts";
+import type { RunResult } from "../state/nodes.ts";
+import { bindingsResult } from "./bindings.ts";
+import { type Job, Run, type RunScope } from "./run.ts";
+import type { Slices } from "./time-slicer.ts";
+
+/** Work limits. A root that walks 10,000 objects and writes 5 MB uses less than 1% of its limit. */
+const ROOT_FUEL = 50_000_000;
+const INSTANCE_FUEL = 5_000_000;
+/** Up to this many instances of a warm render start without the watchdog, which costs as much to arm as several of them. */
+const UNWATCHED_JOBS = 64;
+
+export interface Completion {
+  readonly run: Run;
+  readonly result?: RunResult;
+  readonly problem?: TemplateProblem;
+}
+
+export interface ExecutorOptions {
+  readonly host: Host;
+  readonly slices: Slices;
+  readonly warm: boolean;
+  readonly profile: Profile | undefined;
+  readonly provenance: Provenance | undefined;
+}
+
+export class Executor {
+  /** Runs that finished and were not suspended. */
+  executed = 0;
+  readonly #scope: RunScope;
+  readonly #options: ExecutorOptions;
+  #running: Run | undefined;
+
+  constructor(scope: RunScope, options: ExecutorOptions) {
+    this.#scope = scope;
+    this.#options = options;
+  }
+
+  /** Runs each job once and passes its completion to `finish`. */
+  async execute(jobs: readonly Job[], finish: (completion: Completion) => void): Promise<void> {
+    const { host, slices, warm } = this.#options;
+    const done: Completion[] = [];
+    let watched = !warm || jobs.length > UNWATCHED_JOBS || jobs[0]?.id.kind === "root";
+    let steps = this.#steps(jobs, done);
+    for (let finished = 0; finished < jobs.length; watched = true) {
+      if (slices.due()) await slices.turn();
+      // Other transactions use the host between slices.
+      host.current = this.#running;
+      try {
+        if (watched) slices.watch(() => steps.next());
+        else steps.next();
+      } catch (error) {
+        const run = this.#running;
+        if (!isWatchdogTimeout(error)) throw error;
+        if (run !== undefined) done.push({ run, problem: timeoutProblem(run.job.id.template, slices.watchdogMs) });
+        this.#running = undefined;
+        steps = this.#steps(jobs.slice(finished + done.length), done);
+      } finally {
+        host.current = undefined;
+      }
+      for (const completion of done.splice(0)) {
+        finished++;
+        if (!completion.run.suspended) this.executed++;
+        finish(completion);
+        if (slices.due()) await slices.turn();
+      }
+    }
+  }
+
+  *#steps(jobs: readonly Job[], done: Completion[]): Generator<void> {
+    const { host, slices } = this.#options;
+    for (const job of jobs) {
+      const run = new Run(this.#scope, job);
+      host.current = this.#running = run;
+      let completion: Completion;
+      try {
+        completion = { run, result: yield* this.#run(run) };
+      } catch (error) {
+        completion = { run, problem: toProblem(error, job.id.template) };
+      }
+      this.#running = undefined;
+      done.push(completion);
+      if (slices.due()) yield;
+    }
+  }
+
+  *#run(run: Run): Generator<void, RunResult> {
+    const { host, slices, profile, provenance } = this.#options;
+    const { program, inputs } = this.#scope;
+    const { id, item } = run.job;
+    provenance?.begin(
+      item && { alias: id.source!.alias, namespace: item.metadata.namespace ?? "", name: item.metadata.name },
+    );
+    const sink = new OutputSink(run.recorder.tokens, (snippet) => run.sequence?.mount(snippet));
+    const environment = {
+      globals: host.globals(run),
+      sink,
+      due: slices.due,
+      renderIncremental: (snippet: string): string => run.snippetText(snippet),
+      limits: { fuel: id.kind === "root" ? ROOT_FUEL : INSTANCE_FUEL },
+      // A component's output is cached, so it sees the clock only through functions meant for that.
+      ...(id.kind === "root" ? { now: inputs.instant } : { instant: inputs.instant }),
+      ...(profile !== undefined && { profile }),
+      ...(provenance !== undefined && { provenance }),
+    };
+    const steps =
+      id.kind === "bindings"
+        ? program.bindingTemplates!.start(bindingTemplateName(id.template), environment)
+        : program.templates.start(id.template, environment);
+    while (steps.next().done !== true) yield;
+    if (id.kind === "bindings")
+      return bindingsResult(
+        run,
+        resolveText(sink.segments(), () => ""),
+      );
+    return run.finish(sink.segments());
+  }
+}
+
+/** An internal error fails only the node that hit it, so that one object cannot block the others. */
+function toProblem(error: unknown, template: string): TemplateProblem {
+  if (error instanceof TemplateError) return error.problem;
+  if (error instanceof TemplateFault) return templateProblem(template, error.message, error.hint ?? "fix the template");
+  const message = `internal error: ${error instanceof Error ? error.message : String(error)}`;
+  return templateProblem(template, message, "this is a bug in HAPTIC; please report it with the template");
+}
+
+function timeoutProblem(template: string, ms: number | undefined): TemplateProblem {
+  const hint = "the template limits did not catch this work; please report it with the template";
+  return templateProblem(template, `stopped after ${ms} ms without a pause`, hint, "HAPTIC_E_TEMPLATE_LIMIT");
+}

@@ -1,0 +1,132 @@
+/**
+ * Inputs of one transaction that may have to be loaded: objects of on-demand stores and external content. A run that
+ * misses one is discarded. The misses of all runs are then loaded in one batch, and those runs start again.
+ */
+import { type AliasView, deepFreeze, type KubeObject, sameJson } from "../../stores/index.ts";
+import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
+import { externalKey } from "../state/dependency-index.ts";
+import type { ObservedRead } from "../state/nodes.ts";
+import type { ExternalRead, RenderContext } from "../types.ts";
+
+/** The external source that serves fields of the render context. Its answers are compared by identity. */
+export const CONTEXT = "\u0002context";
+
+const NO_SUBJECT = Object.freeze({});
+/** Rounds of loading after which a template is assumed to stop at every stub it meets. */
+const READ_AHEAD_ROUND = 6;
+
+export class Inputs {
+  readonly context: RenderContext;
+  /** Milliseconds since 1970. */
+  readonly instant: number;
+  /** Pinned, so that a cache smaller than the render cannot keep it from finishing. Null = deleted meanwhile. */
+  readonly #objects = new Map<KubeObject, KubeObject | null>();
+  readonly #answers = new Map<string, unknown>();
+  readonly #missingObjects = new Map<KubeObject, AliasView>();
+  readonly #missingReads = new Map<string, ExternalRead>();
+  readonly #subjects: ReadonlySet<string>;
+
+  constructor(context: RenderContext, instant: number) {
+    this.context = context;
+    this.instant = instant;
+    this.#subjects = new Set(context.subjects?.map(({ alias, id }) => `${alias}\0${id}`));
+  }
+
+  /** The render mode that the instances of this object see. */
+  modeOf(alias: string, id: string): RenderContext["renderMode"] {
+    return this.#subjects.size > 0 && this.#subjects.has(`${alias}\0${id}`) ? this.context.renderMode : "reconcile";
+  }
+
+  /** The whole object; null when it no longer exists; undefined when it is now queued for `load`. */
+  object(view: AliasView, stub: KubeObject): KubeObject | null | undefined {
+    if (view.loader === undefined) return stub;
+    const object = this.#objects.has(stub) ? this.#objects.get(stub) : view.loader.peek(stub);
+    if (object === undefined) this.#missingObjects.set(stub, view);
+    else this.#objects.set(stub, object);
+    return object;
+  }
+
+  /** Null when the context has no such source; undefined when the answer must be loaded. */
+  peek(read: ExternalRead): unknown {
+    const key = externalKey(read);
+    if (!this.#answers.has(key)) {
+      const source = this.context.external?.[read.source];
+      if (read.source === CONTEXT) this.#answers.set(key, this.#contextValue(read));
+      else this.#answers.set(key, source === undefined ? null : source.peek(read.key, read.request));
+    }
+    return this.#answers.get(key);
+  }
+
+  queue(read: ExternalRead): void {
+    this.#missingReads.set(externalKey(read), read);
+  }
+
+  isStale(read: ObservedRead): boolean {
+    return read.source === CONTEXT ? this.peek(read) !== read.answer : !sameJson(this.peek(read), read.answer);
+  }
+
+  get hasMisses(): boolean {
+    return this.#missingObjects.size + this.#missingReads.size > 0;
+  }
+
+  /** Loads everything that is queued. `round` counts how often the same runs have waited. */
+  async load(round: number, signal: AbortSignal): Promise<void> {
+    if (round >= READ_AHEAD_ROUND) this.#readAhead(2 ** (round - READ_AHEAD_ROUND + 2));
+    const objects = Map.groupBy(this.#missingObjects.keys(), (stub) => this.#missingObjects.get(stub)!.loader!);
+    const reads = Map.groupBy(this.#missingReads.values(), ({ source }) => this.context.external![source]!);
+    this.#missingObjects.clear();
+    this.#missingReads.clear();
+    await Promise.all([
+      ...[...objects].map(async ([loader, stubs]) => {
+        const loaded = await loader.load(stubs, signal);
+        for (const [i, stub] of stubs.entries()) this.#objects.set(stub, loaded[i] ?? null);
+      }),
+      ...[...reads].map(async ([source, batch]) => {
+        const loaded = await source.load(batch, signal);
+        for (const [i, read] of batch.entries()) this.#answers.set(externalKey(read), loaded[i] ?? null);
+      }),
+    ]);
+  }
+
+  /** A loop that fails on each stub would otherwise need one round per object. */
+  #readAhead(count: number): void {
+    const limit = this.#missingObjects.size + count;
+    const lastMisses = new Map([...this.#missingObjects].map(([stub, view]) => [view, stub]));
+    for (const [view, missed] of lastMisses) {
+      const stubs = view.list();
+      const start = stubs.indexOf(missed);
+      for (let i = 1; i < stubs.length && this.#missingObjects.size < limit; i++)
+        this.object(view, stubs[(start + i) % stubs.length]!);
+    }
+  }
+
+  #contextValue({ key, request }: ExternalRead): unknown {
+    const { currentConfig, currentFiles } = this.context.deployed ?? NOTHING_DEPLOYED;
+    switch (key.split(":", 1)[0] as ContextField) {
+      case "renderMode":
+        return this.context.renderMode;
+      case "admissionSubject":
+        return admissionSubject(this.context);
+      case "currentConfig":
+        return currentConfig;
+      case "fileNames":
+        return JSON.stringify(Object.keys(currentFiles));
+      case "file":
+        return Object.hasOwn(currentFiles, request as string) ? currentFiles[request as string] : null;
+      case "timeBucket":
+        return Math.floor(this.instant / Number(request));
+    }
+  }
+}
+
+export type ContextField = "renderMode" | "admissionSubject" | "currentConfig" | "fileNames" | "file" | "timeBucket";
+
+/** Empty unless exactly one object is proposed; that object may be in several stores. */
+function admissionSubject({ renderMode, subjects = [] }: RenderContext): object {
+  const [first] = subjects;
+  if (renderMode !== "admission" || first === undefined || subjects.some(({ id }) => id !== first.id))
+    return NO_SUBJECT;
+  const [namespace, name] = first.id.split("/");
+  const stores = Object.fromEntries(subjects.map(({ alias }) => [alias, true]));
+  return deepFreeze({ namespace, name, stores, ...(subjects.length === 1 && { store: first.alias }) });
+}

@@ -1,0 +1,48 @@
+/** Runs the pending root templates in order. Roots that use `shared` values run together, all or none. */
+import { sameJson } from "../../stores/index.ts";
+import { SharedValues } from "../globals/shared.ts";
+import { Dependency, sameList } from "../state/dependency-index.ts";
+import type { Views } from "../state/graph.ts";
+import { type NodeId, outputOf, type RunResult } from "../state/nodes.ts";
+import type { Completion, Executor } from "./executor.ts";
+import type { RunScope } from "./run.ts";
+import type { Worklist } from "./worklist.ts";
+
+/** One pass. Roots stay pending when they wait for an input, or when the pass must be repeated. */
+export async function runRoots({ program, graph }: RunScope, work: Worklist, executor: Executor): Promise<void> {
+  const roots = program.roots.map(({ id }) => id);
+  const pending = work.templates;
+  const sharers = (): NodeId[] => roots.filter((id) => graph.node(id)?.usesShared === true);
+  if (sharers().some((id) => pending.has(id))) for (const id of sharers()) pending.add(id);
+  const shared = new SharedValues();
+  let skippedSharer = false;
+  let { views } = graph;
+  for (const [index, id] of roots.entries()) {
+    const before = graph.node(id);
+    if (pending.has(id)) {
+      let completion!: Completion;
+      await executor.execute([{ id, views, shared }], (done) => (completion = done));
+      const { suspended, usesShared } = completion.run;
+      const incomplete = suspended || (usesShared && skippedSharer);
+      if (usesShared || before?.usesShared === true)
+        for (const other of sharers()) if (incomplete || other.order > id.order) pending.add(other);
+      if (incomplete) return;
+      pending.delete(id);
+      const [old, now] = [outputOf(before), work.complete(completion).output];
+      if (!sameJson(old.derived, now.derived)) for (const later of roots.slice(index + 1)) pending.add(later);
+      if (index === 0 && !sameList(completedGroups(old), completedGroups(now)))
+        for (const reader of graph.dependencies.readers(Dependency.mainGroups)) pending.add(reader);
+    } else if (before?.usesShared === true) skippedSharer = true;
+    views = withDerived(views, outputOf(graph.node(id)));
+  }
+}
+
+const completedGroups = ({ usage }: RunResult): string[] => [...(usage?.completedGroups ?? [])];
+
+function withDerived(views: Views, { derived }: RunResult): Views {
+  if (derived.length === 0) return views;
+  const next = new Map(views);
+  for (const [alias, entries] of Map.groupBy(derived, (entry) => entry.alias))
+    next.set(alias, views.get(alias)?.overlay(entries));
+  return next;
+}

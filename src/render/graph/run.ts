@@ -1,0 +1,157 @@
+/** One execution of a node: its view of the inputs, and the dependencies it records. */
+import { type AliasView, type KubeObject, objectId } from "../../stores/index.ts";
+import { TemplateFault } from "../../templating/index.ts";
+import { type Segment, Tokens } from "../assembly/segments.ts";
+import type { Component } from "../compile/components.ts";
+import type { Program } from "../compile/program.ts";
+import { Recorder } from "../effects/recorder.ts";
+import { SharedValues } from "../globals/shared.ts";
+import type { PlanContext } from "../registry/plan-registry.ts";
+import { Dependency, externalKey, storeDependency } from "../state/dependency-index.ts";
+import type { Graph, Views } from "../state/graph.ts";
+import { type NodeId, NONE, type ObservedRead, outputOf, type RunResult } from "../state/nodes.ts";
+import { CONTEXT, type ContextField, type Inputs } from "./inputs.ts";
+import { GroupSequence } from "./sequence.ts";
+
+/** Shared by the runs of one transaction. */
+export interface RunScope {
+  readonly program: Program;
+  readonly graph: Graph;
+  readonly inputs: Inputs;
+  readonly plans: PlanContext;
+  readonly nonce: string;
+  /** Winning values by cell, sorted once for all readers. */
+  readonly cellValues: Map<string, readonly unknown[]>;
+}
+
+export interface Job {
+  readonly id: NodeId;
+  readonly views: Views;
+  /** Absent for a root. */
+  readonly component?: Component;
+  readonly item?: KubeObject;
+  readonly props?: Readonly<Record<string, unknown>>;
+  /** Roots only. */
+  readonly shared?: SharedValues;
+}
+
+export class Run {
+  readonly scope: RunScope;
+  readonly job: Job;
+  readonly recorder: Recorder;
+  readonly reads = new Set<string>();
+  /** Roots only. */
+  readonly sequence: GroupSequence | undefined;
+  externalReads: Map<string, ObservedRead> | undefined;
+  /** An input is not loaded yet. The run's result or error is discarded. */
+  suspended = false;
+  #views: Views;
+  #shared: SharedValues | undefined;
+
+  constructor(scope: RunScope, job: Job) {
+    const { program, graph } = scope;
+    this.scope = scope;
+    this.job = job;
+    this.#views = job.views;
+    const tokens = job.shared === undefined ? new Tokens(scope.nonce) : (job.shared.tokens ??= new Tokens(scope.nonce));
+    this.recorder = new Recorder(job.id, tokens, program.paths, scope.plans);
+    if (job.id.kind !== "root") return;
+    this.sequence = new GroupSequence(program, (group) => {
+      if (this.isMain) return false;
+      this.reads.add(Dependency.mainGroups);
+      return outputOf(graph.node(program.roots[0]!.id)).usage?.completedGroups.has(group) === true;
+    });
+  }
+
+  get isMain(): boolean {
+    return this.job.id === this.scope.program.roots[0]!.id;
+  }
+
+  /** Shared between roots; private to an instance. */
+  get shared(): SharedValues {
+    return (this.#shared ??= this.job.shared ?? new SharedValues());
+  }
+
+  get usesShared(): boolean {
+    return this.#shared !== undefined;
+  }
+
+  /** Throws when a component has not declared the effect. Roots may use every effect. */
+  require(effect: string, call = effect): void {
+    const { component } = this.job;
+    if (component?.effects.has(effect) === false)
+      throw new TemplateFault(
+        `snippet ${component.name} uses ${call} without declaring it`,
+        `add ${effect} to incremental.effects`,
+      );
+  }
+
+  view(alias: string): AliasView | undefined {
+    return this.#views.get(alias);
+  }
+
+  /** The objects whose index key starts with `keys`. */
+  objects(alias: string, keys: readonly string[]): readonly KubeObject[] {
+    this.reads.add(storeDependency(this.job.component?.effects.has("deriveResource") === true, alias, keys));
+    const view = this.view(alias);
+    if (view === undefined) return [];
+    // The view caches its list, and a template may sort its result in place.
+    const found = keys.length === 0 ? view.list().slice() : view.fetch(keys);
+    if (view.loader === undefined) return found;
+    return found.flatMap((stub) => {
+      const object = this.scope.inputs.object(view, stub);
+      if (object !== undefined) return object ?? NONE;
+      // Continuing with the stub finds the run's other misses, so that they are loaded in the same batch.
+      this.suspended = true;
+      return stub;
+    });
+  }
+
+  /** Throws TemplateFault when the run as a whole breaks a rule. */
+  finish(segments: readonly Segment[]): RunResult {
+    const result = this.recorder.result(segments, this.sequence?.finish());
+    for (const { path } of result.files) {
+      const root = this.scope.program.roots.find((each) => each.path === path);
+      if (root !== undefined)
+        throw new TemplateFault(
+          `${path} is registered, but ${root.id.template} makes it too`,
+          "give one of the two another name",
+        );
+    }
+    return result;
+  }
+
+  /** Replaces an object for later reads. */
+  derive(alias: string, object: KubeObject): void {
+    const entry = { alias, id: objectId(object), object, stored: true };
+    this.recorder.derived.push(entry);
+    this.#views = new Map(this.#views).set(alias, this.view(alias)?.overlay([entry]));
+  }
+
+  /** Reads `RenderContext.external[source]`; null when there is no such source. Requests with the same key must be equal. */
+  external(source: string, key: string, request?: unknown): unknown {
+    const read = { source, key, request, template: this.job.id.template };
+    const answer = this.scope.inputs.peek(read);
+    if (answer === undefined) {
+      // A suspended run may have built this request from a stub, so it must not be sent.
+      if (!this.suspended) this.scope.inputs.queue(read);
+      this.suspended = true;
+      throw new Error(`waiting for ${source} content`);
+    }
+    (this.externalReads ??= new Map()).set(externalKey(read), { ...read, answer });
+    return answer;
+  }
+
+  /** Reads a field of the render context and depends on it. */
+  context(field: ContextField, argument = ""): unknown {
+    return this.external(CONTEXT, `${field}:${argument}`, argument);
+  }
+
+  /** The text of all instances of a snippet. Declarations become tokens of this run. */
+  snippetText(snippet: string): string {
+    this.sequence?.mount(snippet);
+    this.reads.add(Dependency.snippetText + snippet);
+    const segments = this.scope.graph.text(snippet);
+    return segments.map((each) => (typeof each === "string" ? each : this.recorder.tokens.make(each))).join("");
+  }
+}

@@ -1,0 +1,57 @@
+/** Checks that a root renders each group completely, in name order, and after the groups it consumes. */
+import { TemplateFault } from "../../templating/index.ts";
+import type { Program } from "../compile/program.ts";
+import type { SnippetUsage } from "../state/nodes.ts";
+
+export class GroupSequence {
+  readonly #program: Program;
+  readonly #completedInMain: (group: string) => boolean;
+  /** The number of members rendered so far, for groups in mid-sequence. */
+  readonly #open = new Map<string, number>();
+  readonly #usage = { mounted: new Set<string>(), completedGroups: new Set<string>(), readGroups: new Set<string>() };
+
+  constructor(program: Program, completedInMain: (group: string) => boolean) {
+    this.#program = program;
+    this.#completedInMain = completedInMain;
+  }
+
+  mount(snippet: string): void {
+    const { components, groups } = this.#program;
+    const { group, consumes } = components.get(snippet)!;
+    const members = groups.get(group)!;
+    const position = this.#open.get(group) ?? 0;
+    if (members[position]!.name !== snippet) throw this.#outOfSequence(group, `${snippet} is rendered`);
+    for (const producer of consumes) {
+      if (this.#open.has(producer)) throw this.#outOfSequence(producer, `its consumer ${snippet} is rendered`);
+      if (groups.has(producer) && !this.#usage.completedGroups.has(producer) && !this.#completedInMain(producer))
+        throw new TemplateFault(
+          `${snippet} is rendered before group "${producer}", which it consumes`,
+          "render that group earlier in this root template, or in haproxy.cfg",
+        );
+    }
+    this.#usage.mounted.add(snippet);
+    this.#open.set(group, position + 1);
+    if (position + 1 < members.length) return;
+    this.#open.delete(group);
+    this.#usage.completedGroups.add(group);
+  }
+
+  read(group: string): void {
+    if (this.#open.has(group)) throw this.#outOfSequence(group, "its values are read");
+    this.#usage.readGroups.add(group);
+  }
+
+  finish(): SnippetUsage {
+    const [group] = this.#open.keys();
+    if (group !== undefined) throw this.#outOfSequence(group, "the template ends");
+    return this.#usage;
+  }
+
+  #outOfSequence(group: string, event: string): TemplateFault {
+    const names = this.#program.groups.get(group)!.map(({ name }) => name);
+    return new TemplateFault(
+      `group "${group}" expects ${names[this.#open.get(group) ?? 0]} next, but ${event}`,
+      `render ${names.join(", ")} from one root, in this order`,
+    );
+  }
+}

@@ -1,0 +1,89 @@
+/** The nodes that a transaction still has to run, and the changes it has made so far. */
+import { Dependency, sameList } from "../state/dependency-index.ts";
+import type { Graph } from "../state/graph.ts";
+import {
+  EMPTY_RESULT,
+  type GraphNode,
+  type NodeChange,
+  type NodeId,
+  NONE,
+  outputOf,
+  sourceName,
+} from "../state/nodes.ts";
+import type { Completion } from "./executor.ts";
+import { Causes } from "./invalidation-causes.ts";
+
+export class Worklist {
+  /** Grows with every change. */
+  revision = 0;
+  /** By node order. */
+  readonly changes = new Map<string, NodeChange>();
+  /** The objects whose changes made roots run. */
+  readonly causes = new Causes();
+  /** Pending roots and binding templates. */
+  readonly templates = new Set<NodeId>();
+  /** Pending instances by snippet, then by node order. */
+  readonly #instances = new Map<string, Map<string, NodeId>>();
+  /** Keys with many readers that were already queued. All writers of a key run before its readers. */
+  readonly #invalidated = new Set<string>();
+  readonly #graph: Graph;
+
+  constructor(graph: Graph) {
+    this.#graph = graph;
+  }
+
+  add(id: NodeId, cause = ""): void {
+    if (id.kind === "instance") {
+      const pending = this.#instances.get(id.template) ?? new Map<string, NodeId>();
+      this.#instances.set(id.template, pending.set(id.order, id));
+    } else {
+      this.templates.add(id);
+      if (id.kind === "root") this.causes.add(cause);
+    }
+  }
+
+  /** Queues the readers of a dependency key. */
+  invalidate(key: string, cause = ""): void {
+    if (this.#invalidated.has(key)) return;
+    const readers = this.#graph.dependencies.readers(key);
+    if (readers.length > 8) this.#invalidated.add(key);
+    for (const id of readers) this.add(id, cause);
+  }
+
+  takeInstances(snippet: string): Iterable<NodeId> {
+    const pending = this.#instances.get(snippet);
+    this.#instances.delete(snippet);
+    return pending?.values() ?? NONE;
+  }
+
+  /** Stores the outcome of a run. A node that failed keeps its last result. */
+  complete({ run, result, problem }: Completion): GraphNode {
+    const { id, views } = run.job;
+    const before = this.#graph.node(id);
+    const after: GraphNode = {
+      id: before?.id ?? id,
+      reads: run.reads.size === 0 ? NONE : [...run.reads],
+      externalReads: run.externalReads === undefined ? NONE : [...run.externalReads.values()],
+      result: result ?? before?.result ?? EMPTY_RESULT,
+      // Unique text is known only after the group's winners are.
+      output: result === undefined || result.uniques.length > 0 ? outputOf(before) : result,
+      problem,
+      item: problem && id.source && views.get(id.source.alias)?.get(id.source.id),
+      usesShared: run.usesShared,
+    };
+    this.replace(before, after);
+    return after;
+  }
+
+  replace(before: GraphNode | undefined, after: GraphNode | undefined): void {
+    const id = (after ?? before)?.id;
+    if (id === undefined) return;
+    const change = { id, before, after };
+    this.#graph.apply(change);
+    this.revision++;
+    const earlier = this.changes.get(id.order);
+    this.changes.set(id.order, earlier === undefined ? change : { ...earlier, after });
+    if (id.kind === "instance" && !sameList(outputOf(before).segments, outputOf(after).segments))
+      this.invalidate(Dependency.snippetText + id.template, sourceName(id));
+  }
+}

@@ -1,0 +1,136 @@
+/** Everything derived from one set of inputs. It is written only by the transaction that creates it, and immutable afterwards. */
+import { joinBlocks } from "../plan/index.ts";
+import type { RenderPlan } from "../plan/types.ts";
+import type { Provenance } from "../templating/index.ts";
+import { Assembly, type GraphChanges } from "./assembly/assembler.ts";
+import { findWriters } from "./attribution.ts";
+import type { Program } from "./compile/program.ts";
+import { EffectIndex } from "./effects/effect-index.ts";
+import { RenderedResources } from "./effects/resources.ts";
+import type { HttpRequest } from "./globals/http.ts";
+import { findDerivers } from "./graph/bindings.ts";
+import type { Slices } from "./graph/time-slicer.ts";
+import { templateProblem } from "./problems.ts";
+import { Dependency } from "./state/dependency-index.ts";
+import { Graph } from "./state/graph.ts";
+import { type Failure, outputOf } from "./state/nodes.ts";
+import type { CallNotice, RenderContext, RenderOutcome, RenderResult } from "./types.ts";
+
+const NO_NOTICES: readonly CallNotice[] = [];
+/** Attributing a document walks the whole output of its template. */
+const MAX_INVALID_DOCUMENTS = 16;
+
+export class RenderState {
+  readonly context: RenderContext;
+  readonly graph: Graph;
+  readonly assembly: Assembly;
+  /** Problems that prevent a plan. Failed instances are not among them. */
+  failures: readonly Failure[];
+  readonly #program: Program;
+  readonly #effects: EffectIndex;
+  readonly #resources: RenderedResources;
+  #plan: RenderPlan | undefined;
+  #graphFailures: readonly Failure[];
+
+  /** Forks `from` at a cost that does not depend on the number of objects. */
+  constructor(program: Program, context: RenderContext, from?: RenderState) {
+    this.#program = program;
+    this.context = context;
+    this.graph = new Graph(from?.graph);
+    this.assembly = new Assembly(program, this.graph, from?.assembly);
+    this.#effects = new EffectIndex(from && from.#effects);
+    this.#resources = new RenderedResources(from && from.#resources);
+    this.#plan = from && from.#plan;
+    this.#graphFailures = from === undefined ? [] : from.#graphFailures;
+    this.failures = from?.failures ?? [];
+  }
+
+  /** Updates the plan and the effects after `graph` was evaluated. */
+  async assemble(changes: GraphChanges, slices: Slices, provenance: Provenance | undefined): Promise<void> {
+    for (const [root, blocks] of await this.assembly.update(changes, slices)) {
+      const text = joinBlocks(blocks).toString();
+      await this.#resources.update(root, provenance?.plain(text) ?? text, slices);
+    }
+    await this.#effects.update(changes.nodes, slices);
+    if (changes.nodes.some(({ id }) => id.kind !== "instance")) this.#graphFailures = this.#checkGraph();
+    // The output of a failed root is out of date, so problems found in it would mislead.
+    this.failures = this.#graphFailures.length > 0 ? this.#graphFailures : this.#checkOutput();
+    this.#plan = this.failures.length === 0 ? this.assembly.plan() : undefined;
+  }
+
+  outcome(report: Pick<RenderResult, "cacheState" | "stats">): RenderOutcome {
+    const isolated = this.graph
+      .failed()
+      .flatMap(({ id: { source }, item, problem }) =>
+        source === undefined ? [] : [{ source: source.alias, id: source.id, object: item!, problem: problem! }],
+      );
+    const problems = this.failures.map(({ problem }) => problem);
+    if (this.#plan === undefined) return { result: undefined, problems, isolated };
+    const { events, statusPatches, externalReads } = this.#effects;
+    const result: RenderResult = {
+      plan: this.#plan,
+      get events() {
+        return events.list();
+      },
+      effects: {
+        events: events.table,
+        statusPatches: statusPatches.table,
+        resources: this.#resources.table,
+        externalReads: externalReads.table,
+      },
+      notCarriedOut: this.#unansweredFetches(),
+      ...report,
+    };
+    return { result, problems, isolated };
+  }
+
+  #unansweredFetches(): readonly CallNotice[] {
+    const reads = this.#effects.externalReads.table;
+    if (reads.size === 0 || this.context.external?.["http"] !== undefined) return NO_NOTICES;
+    return reads.values().map(({ template, request }) => {
+      const call = request as HttpRequest;
+      return { call, template, message: `${call.call} ${call.subject}: recorded, not carried out yet` };
+    });
+  }
+
+  /** Checks roots and binding templates. */
+  #checkGraph(): readonly Failure[] {
+    const { roots, types, components } = this.#program;
+    const failed = this.graph.failed().filter(({ id }) => id.kind !== "instance");
+    const failures: Failure[] = failed.map(({ id, problem }) => ({ problem: problem!, owners: [id] }));
+    // Other roots may have failed only because haproxy.cfg did not render the groups they consume.
+    if (failed[0]?.id === roots[0]!.id)
+      return failures.filter((_, i) => !failed[i]!.reads.includes(Dependency.mainGroups));
+    if (failures.length > 0) return failures;
+    const usages = roots.map(({ id }) => outputOf(this.graph.node(id)).usage);
+    for (const [index, { id }] of roots.entries()) {
+      for (const group of usages[index]?.readGroups ?? []) {
+        if (usages.some((usage) => usage?.completedGroups.has(group) === true)) continue;
+        const message = `group "${group}" is read, but no root template renders it`;
+        failures.push({
+          problem: templateProblem(id.template, message, "render its snippets, for example in haproxy.cfg"),
+          owners: [id],
+        });
+      }
+    }
+    for (const alias of types.keys()) {
+      const [first, second] = findDerivers(this.graph, components.values(), alias);
+      if (second === undefined) continue;
+      const problem = templateProblem(
+        second.name,
+        `${first!.name} already derives ${alias}`,
+        "derive a source in one snippet",
+      );
+      failures.push({ problem, owners: [(second.bindings ?? first!.bindings)!] });
+    }
+    return failures;
+  }
+
+  #checkOutput(): readonly Failure[] {
+    const invalid = this.#resources.invalid.slice(0, MAX_INVALID_DOCUMENTS).map(({ problem, line }) => ({
+      problem,
+      owners: findWriters(this.graph, this.assembly, problem.template, line),
+    }));
+    return [...this.graph.publications.failures(), ...this.assembly.failures(), ...invalid];
+  }
+}

@@ -1,0 +1,81 @@
+/** Maps each dependency key to the nodes whose last run read it, including reads that found nothing. */
+import type { StoreChange } from "../../stores/types.ts";
+import { MultiMap } from "./multi-map.ts";
+import { type Contribution, contribution, type GraphNode, type NodeId, NONE, type ObservedRead } from "./nodes.ts";
+
+/** The first character of a dependency key. */
+export const Dependency = {
+  /** An index prefix of a store, after derivation. */
+  objects: "o",
+  /** The same before derivation. */
+  rawObjects: "r",
+  /** The winner of one published key. */
+  winner: "w",
+  /** The winners of a cell and their order. */
+  cell: "v",
+  count: "n",
+  /** Whether all winners of a cell are strings. */
+  cellIsText: "s",
+  /** The text of a snippet's instances. */
+  snippetText: "t",
+  /** The groups that haproxy.cfg renders. */
+  mainGroups: "g",
+} as const;
+
+/** Without `keys`, the key stands for the whole store. */
+export function storeDependency(raw: boolean, alias: string, keys: readonly string[]): string {
+  // join() makes a flat string; concatenation would keep its parts alive.
+  return [raw ? Dependency.rawObjects : Dependency.objects, alias, ...keys].join("\0");
+}
+
+/** The keys that a changed object invalidates: every prefix of its index key, before and after. */
+export function changedDependencies(raw: boolean, { alias, before, after }: StoreChange): Set<string> {
+  const keys = new Set<string>();
+  for (const parts of [before ?? NONE, after ?? NONE])
+    for (let length = 0; length <= parts.length; length++)
+      keys.add(storeDependency(raw, alias, parts.slice(0, length)));
+  return keys;
+}
+
+export const externalKey = ({ source, key }: Pick<ObservedRead, "source" | "key">): string => `${source}\0${key}`;
+
+export function sameList<T>(a: readonly T[], b: readonly T[]): boolean {
+  return a.length === b.length && a.every((each, i) => each === b[i]);
+}
+
+type Reads = Pick<GraphNode, "reads" | "externalReads">;
+
+export class DependencyIndex {
+  readonly #readers: MultiMap<NodeId>;
+  readonly #external: MultiMap<Contribution<ObservedRead>>;
+
+  constructor(from?: DependencyIndex) {
+    this.#readers = new MultiMap(from && from.#readers);
+    this.#external = new MultiMap(from && from.#external);
+  }
+
+  replace(id: NodeId, before: Reads | undefined, after: Reads | undefined): void {
+    const [old, now] = [before?.reads ?? NONE, after?.reads ?? NONE];
+    if (!sameList(old, now)) {
+      const stale = new Set(old);
+      for (const key of now) if (!stale.delete(key)) this.#readers.add(key, id);
+      for (const key of stale) this.#readers.remove(key, id.order);
+      this.#readers.forgetChanges();
+    }
+    for (const read of before?.externalReads ?? NONE) this.#external.remove(externalKey(read), id.order);
+    for (const read of after?.externalReads ?? NONE) this.#external.add(externalKey(read), contribution(id, read));
+    this.#external.forgetChanges();
+  }
+
+  readers(key: string): readonly NodeId[] {
+    return this.#readers.all(key);
+  }
+
+  /** Nodes that read a key of this source whose answer is out of date. */
+  staleReaders(source: string, isStale: (read: ObservedRead) => boolean): NodeId[] {
+    return this.#external
+      .winners(`${source}\0`)
+      .filter(({ value }) => isStale(value))
+      .flatMap(({ value }) => this.#external.all(externalKey(value)).map(({ owner }) => owner));
+  }
+}

@@ -1,0 +1,136 @@
+/** Nodes of the render graph: root templates, binding templates, and instances of components. All are immutable. */
+import { objectName } from "../../plan/index.ts";
+import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
+import type { TemplateProblem } from "../../templating/types.ts";
+import type { Segment } from "../assembly/segments.ts";
+import type { RegisteredFile } from "../globals/file-registry.ts";
+import type { BackendDeclaration } from "../registry/backend-declaration.ts";
+import { type Declared, NOTHING_DECLARED } from "../registry/plan-registry.ts";
+import type { ExternalRead, StatusPatch, TemplateEvent } from "../types.ts";
+
+export interface NodeId {
+  readonly kind: "root" | "bindings" | "instance";
+  /** Unique, and the winner order: roots first, then by snippet, source, namespace and name. */
+  readonly order: string;
+  /** The root template or the snippet. */
+  readonly template: string;
+  /** The source object of an instance. */
+  readonly source?: ObjectKey & { readonly kind: string };
+}
+
+export function instanceId(template: string, source: NonNullable<NodeId["source"]>): NodeId {
+  const order = [template, source.alias, source.id.replace("/", "\0")].join("\0");
+  return { kind: "instance", order, template, source };
+}
+
+/** `Ingress default/web`; "" for a node without a source object. */
+export function sourceName({ source }: NodeId): string {
+  return source === undefined ? "" : objectName(source.kind, source.id);
+}
+
+/** A value that a node adds to a shared table. */
+export interface Contribution<T> {
+  readonly order: string;
+  readonly owner: NodeId;
+  readonly value: T;
+}
+
+export function contribution<T>(owner: NodeId, value: T): Contribution<T> {
+  return { order: owner.order, owner, value };
+}
+
+/** Its `order` is rank, then owner, then `index`. */
+export interface Publication extends Contribution<unknown> {
+  /** See `cellKey`. */
+  readonly cell: string;
+  /** `cell` followed by the published key. */
+  readonly key: string;
+  readonly ranked: boolean;
+  /** Call order among the owner's publications in this cell. */
+  readonly index: number;
+}
+
+/** Props by watched resource alias. */
+export type Bindings = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
+
+export interface OutputFile extends RegisteredFile {
+  /** Set when the content contains placeholders. */
+  readonly segments?: readonly Segment[];
+}
+
+/** The incremental snippets that a root used. */
+export interface SnippetUsage {
+  readonly mounted: ReadonlySet<string>;
+  readonly completedGroups: ReadonlySet<string>;
+  readonly readGroups: ReadonlySet<string>;
+}
+
+/** The result of a successful run. */
+export interface RunResult {
+  readonly segments: readonly Segment[];
+  readonly declared: Declared;
+  readonly events: readonly TemplateEvent[];
+  readonly files: readonly OutputFile[];
+  readonly statusPatches: readonly StatusPatch[];
+  readonly publications: readonly Publication[];
+  readonly derived: readonly OverlayEntry[];
+  /** `shared.Unique` calls; also listed in `publications`. */
+  readonly uniques: readonly Publication[];
+  /** `BackendWhenAny` declarations, with the publication keys of which the node must win one. */
+  readonly conditions?: ReadonlyMap<BackendDeclaration, readonly string[]> | undefined;
+  readonly usage?: SnippetUsage | undefined;
+  readonly bindings?: Bindings;
+}
+
+export const NONE: readonly never[] = [];
+
+/** An exact-size copy for long-lived state: an array that grew by `push` has spare capacity. */
+export function compact<T>(list: readonly T[]): readonly T[] {
+  return list.length === 0 ? NONE : list.slice();
+}
+
+export const EMPTY_RESULT: RunResult = {
+  segments: NONE,
+  declared: NOTHING_DECLARED,
+  events: NONE,
+  files: NONE,
+  statusPatches: NONE,
+  publications: NONE,
+  derived: NONE,
+  uniques: NONE,
+};
+
+export interface ObservedRead extends ExternalRead {
+  readonly answer: unknown;
+}
+
+export interface GraphNode {
+  readonly id: NodeId;
+  /** Dependency keys of the last run, even if it failed. */
+  readonly reads: readonly string[];
+  readonly externalReads: readonly ObservedRead[];
+  /** Of the last successful run. */
+  readonly result: RunResult;
+  /** `result` without the unique texts and conditional backends that lost. */
+  readonly output: RunResult;
+  readonly problem: TemplateProblem | undefined;
+  /** The source object of a failed instance. */
+  readonly item: KubeObject | undefined;
+  /** The root used values that roots share. */
+  readonly usesShared: boolean;
+}
+
+/** How a transaction changed one node. */
+export interface NodeChange {
+  readonly id: NodeId;
+  readonly before: GraphNode | undefined;
+  readonly after: GraphNode | undefined;
+}
+
+export const outputOf = (node: GraphNode | undefined): RunResult => node?.output ?? EMPTY_RESULT;
+
+/** A problem and the nodes responsible for it. */
+export interface Failure {
+  readonly problem: TemplateProblem;
+  readonly owners: readonly NodeId[];
+}

@@ -1,0 +1,124 @@
+/** Values that components publish, with the winner of each key. */
+import { compareKeys } from "../../plan/index.ts";
+import { encodePart, type EntryChange, OrderedTree, sameJson } from "../../stores/index.ts";
+import { templateProblem } from "../problems.ts";
+import { Dependency } from "./dependency-index.ts";
+import { MultiMap } from "./multi-map.ts";
+import type { Failure, NodeId, Publication, RunResult } from "./nodes.ts";
+
+/** Identifies a cell, and is the prefix of its keys. Cells of `shared.Unique` are separate from published ones. */
+export function cellKey(group: string, cell: string, unique = false): string {
+  return [unique ? "u" : "p", encodePart(group), encodePart(cell)].join("");
+}
+
+export interface WinnerChange extends EntryChange<Publication> {
+  /** Dependency keys whose values changed. */
+  readonly invalidates: readonly string[];
+}
+
+interface CellStats {
+  readonly count: number;
+  /** Winners that are not strings. */
+  readonly nonText: number;
+}
+
+const EMPTY_CELL: CellStats = { count: 0, nonText: 0 };
+const nonText = (winner: Publication | undefined): number =>
+  Number(winner !== undefined && typeof winner.value !== "string");
+
+export class Publications {
+  readonly #candidates: MultiMap<Publication>;
+  readonly #cells: OrderedTree<CellStats>;
+  readonly #conflicts: OrderedTree<Failure>;
+
+  constructor(from?: Publications) {
+    this.#candidates = new MultiMap(from && from.#candidates);
+    this.#cells = new OrderedTree(from && from.#cells);
+    this.#conflicts = new OrderedTree(from && from.#conflicts);
+  }
+
+  replace(before: readonly Publication[], after: readonly Publication[]): void {
+    const same = before.map(({ key, order, value }, i) => {
+      const other = after[i];
+      return other?.key === key && other.order === order && sameJson(other.value, value);
+    });
+    for (const [i, { key, order }] of before.entries()) if (same[i] !== true) this.#candidates.remove(key, order);
+    for (const [i, each] of after.entries()) if (same[i] !== true) this.#candidates.add(each.key, each);
+  }
+
+  /** The winners that changed since the last call. */
+  *settle(): Generator<WinnerChange> {
+    const resized = new Map<string, { readonly was: CellStats; readonly winner: Publication }>();
+    for (const { key, before, after } of this.#candidates.settle()) {
+      this.#conflicts.put(key, after?.ranked === false ? mixedRanks(after, this.#candidates.last(key)!) : undefined);
+      const sameValue = sameJson(before?.value, after?.value);
+      if (sameValue && before?.order === after?.order) continue;
+      const winner = (after ?? before)!;
+      const { cell } = winner;
+      const was = this.stats(cell);
+      const count = was.count + Number(after !== undefined) - Number(before !== undefined);
+      this.#cells.put(
+        cell,
+        count === 0 ? undefined : { count, nonText: was.nonText + nonText(after) - nonText(before) },
+      );
+      if (!resized.has(cell)) resized.set(cell, { was, winner });
+      const invalidates = sameValue ? [] : [Dependency.winner + key];
+      if (!sameValue || count > 1) invalidates.push(Dependency.cell + cell);
+      yield { key, before, after, invalidates };
+    }
+    // Counts are compared last: one key may leave a cell while another enters it.
+    for (const [cell, { was, winner }] of resized) {
+      const now = this.stats(cell);
+      const invalidates = now.count === was.count ? [] : [Dependency.count + cell];
+      if (now.nonText > 0 !== was.nonText > 0) invalidates.push(Dependency.cellIsText + cell);
+      yield { key: winner.key, before: winner, after: winner, invalidates };
+    }
+  }
+
+  winner(key: string): Publication | undefined {
+    return this.#candidates.first(key);
+  }
+
+  stats(cell: string): CellStats {
+    return this.#cells.get(cell) ?? EMPTY_CELL;
+  }
+
+  /** A cell's winners by snippet, source, namespace, name and call order. */
+  byOwner(cell: string): Publication[] {
+    return this.#candidates
+      .winners(cell)
+      .sort((a, b) => compareKeys(a.owner.order, b.owner.order) || a.index - b.index);
+  }
+
+  /** A cell's winners by rank, then as `byOwner`. */
+  byRank(cell: string): Publication[] {
+    return this.#candidates.winners(cell).sort((a, b) => compareKeys(a.order, b.order));
+  }
+
+  /** Removes the unique texts and conditional backends that `owner` lost. */
+  arbitrate(owner: NodeId, result: RunResult): RunResult {
+    const { uniques, conditions, declared } = result;
+    if (uniques.length > 0) {
+      const won = uniques.filter(({ key, order }) => this.winner(key)?.order === order);
+      const text = won.map(({ value }) => value as string).join("");
+      return { ...result, segments: text === "" ? [] : [text] };
+    }
+    if (conditions === undefined) return result;
+    const owns = (key: string): boolean => this.winner(key)?.owner.order === owner.order;
+    const backends = declared.backends.filter((backend) => conditions.get(backend)?.some(owns) ?? true);
+    return { ...result, declared: { ...declared, backends } };
+  }
+
+  failures(): readonly Failure[] {
+    return this.#conflicts.values();
+  }
+}
+
+/** Unranked publications sort first, so a key is mixed exactly when its first is unranked and its last is ranked. */
+function mixedRanks(first: Publication, last: Publication): Failure | undefined {
+  if (!last.ranked) return undefined;
+  const [, cell, key] = first.key.split("\0").map((part) => JSON.stringify(part));
+  const message = `key ${key} of cell ${cell} is published without a rank here and with a rank by ${last.owner.template}`;
+  const hint = "use either shared.Publish or shared.PublishRanked for one key";
+  return { problem: templateProblem(first.owner.template, message, hint), owners: [first.owner, last.owner] };
+}
