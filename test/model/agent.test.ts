@@ -86,6 +86,14 @@ modelTests({
     removals: { events: [...begun, { type: "REMOVALS.QUEUED" }, failed("removals"), lost] },
   },
   invariants: {
+    "a finished request frees the agent for the next": whenever(
+      [
+        anyOf("failed apply", "failed schedule", "failed prepareStart", "done prepareStart"),
+        "from ready",
+        ({ before }) => before.context.applies.length + before.context.starts.length === 0,
+      ],
+      anyOf("in ready.work.idle", "starts reload"),
+    ),
     "the apply queue is bounded": whenever(
       "on APPLY.REQUESTED",
       ({ after }) => after.context.applies.length <= input.maxWaiting,

@@ -28,6 +28,7 @@ modelTests({
     failed("answer"),
   ],
   invariants: {
+    "a missing worker is retried or reported": whenever("failed adopt", anyOf("in adoptPausing", "starts answer")),
     "every reload ends with a response": exactlyWhen("finishes", "from answering"),
     "the previous files are restored at most once": whenever("starts restore", [
       "done load value=false",

@@ -22,6 +22,10 @@ modelTests({
     podsSettled,
   }),
   invariants: {
+    "a finished render leads to idle or the next render": whenever(
+      anyOf("done", "failed"),
+      anyOf("in idle", "starts render"),
+    ),
     "a render needs a configuration and the pod list": whenever(
       "starts render",
       ({ after }) => after.context.iterationReady && after.context.podsSettled,

@@ -144,6 +144,7 @@ modelTests({
     },
   },
   invariants: {
+    "a stopping replica no longer competes": whenever("on CONTROLLER.STOPPING", anyOf("in releasing", "in stopped")),
     "a term begins only by taking the Lease": exactlyWhen("emits TERM.BEGAN", "done claim kind=taken"),
     "the end of every term is announced": exactlyWhen("emits TERM.ENDED", [
       "from electing.leading",

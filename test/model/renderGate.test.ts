@@ -69,6 +69,10 @@ modelTests({
     },
   },
   invariants: {
+    "an open gate announces why it holds": whenever(
+      ["from open", "in holding"],
+      ["emits PLAN.REFUSED", "emits GATE.HELD"],
+    ),
     "a plan known to be invalid is never released": whenever(
       "emits PLAN.RELEASED",
       not(anyOf("emits PLAN.RELEASED planId=bad", "emits PLAN.RELEASED planId=worse")),

@@ -17,7 +17,7 @@ const { values: flags } = parseArgs({
     list: { type: "boolean" },
     bounded: { type: "string" },
     seed: { type: "string", default: "1" },
-    "min-score": { type: "string", default: "70" },
+    "min-score": { type: "string", default: "75" },
   },
 });
 

@@ -17,6 +17,7 @@ import { kubectl, watchDuring } from "./kubectl.ts";
 import type { Outcome, Target } from "./kubectl.ts";
 import { mask } from "./mask.ts";
 import { Webhooks } from "./webhook-pair.ts";
+import { withoutVersionSkew } from "./version-skew.ts";
 
 const fixtures = join(import.meta.dirname, "fixtures");
 const plane = await realControlPlane({
@@ -84,7 +85,7 @@ async function untilPublished(to: Target, { path, word }: NonNullable<Command["p
 /** Code, output and errors as one text that shows well in a difference. */
 function shown(outcome: Outcome, command: Command): string {
   const lines = (text: string): string => {
-    const masked = mask(text);
+    const masked = withoutVersionSkew(mask(text));
     return command.unordered === true ? masked.split("\n").toSorted().join("\n") : masked;
   };
   return `exit ${outcome.code}\n${lines(outcome.stdout)}--- errors\n${lines(outcome.stderr)}`;

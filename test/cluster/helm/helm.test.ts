@@ -17,6 +17,7 @@ import type { Target } from "../contract/kubectl.ts";
 import { commands } from "./commands.ts";
 import type { HelmCommand } from "./commands.ts";
 import { mask } from "./mask.ts";
+import { withoutVersionSkew } from "../contract/version-skew.ts";
 
 const helm = (await providePrograms(["helm"])) ?? programPath("helm");
 const plane =
@@ -70,7 +71,9 @@ function target({ name, prefix, kubeconfig }: Side, program: HelmCommand["progra
 async function shown(side: Side, command: HelmCommand): Promise<string> {
   const { code, stdout, stderr } = await run(target(side, command.program), command.line, import.meta.dirname);
   const lines = (text: string): string =>
-    command.unordered === true ? mask(text).split("\n").toSorted().join("\n") : mask(text);
+    command.unordered === true
+      ? withoutVersionSkew(mask(text)).split("\n").toSorted().join("\n")
+      : withoutVersionSkew(mask(text));
   return `exit ${String(code)}\n${lines(stdout)}--- errors\n${lines(stderr)}`;
 }
 

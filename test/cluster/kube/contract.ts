@@ -27,6 +27,7 @@ import { readSchemas } from "../../../src/templating/index.ts";
 import { definition, fieldsOf, GROUP_VERSION, PLURAL } from "./definition.ts";
 import type { Plane } from "./plane.ts";
 import { tcpRelay, type TcpRelay } from "./tcp-relay.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const NAMESPACE = "kube-contract";
 const CONFIGMAPS = { apiVersion: "v1", resource: "configmaps", namespace: NAMESPACE };
@@ -533,9 +534,11 @@ export function kubeContract(test: Test, start: () => Promise<Plane>, secure = f
     });
   }
 
-  test("A quiet watch gets bookmarks and is not taken for dead", async () => {
-    await quiet!.until("a bookmark", () => quiet!.count("BOOKMARK") > 0, 100_000);
-  });
+  // Servers send the first bookmark after a minute.
+  if (isFullTier)
+    test("A quiet watch gets bookmarks and is not taken for dead", async () => {
+      await quiet!.until("a bookmark", () => quiet!.count("BOOKMARK") > 0, 100_000);
+    });
 
   test("A server that is restarted in the middle is found again, with what it holds", async () => {
     await client.create(CONFIGMAPS, configMap("restart", { v: "1" }));

@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: beside
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

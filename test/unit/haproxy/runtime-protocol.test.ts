@@ -55,19 +55,20 @@ test("the severity tag is read and taken off", () => {
 
 test("a word that would end the word, the command or begin a payload is refused", () => {
   for (const word of ["a b", "a;b", "a\\b", "<<", "a<<b", "a\nb", "a\tb", "a\u0000", "", "\u00a0"])
-    assert.throws(() => safeWord("name", word), undefined, JSON.stringify(word));
+    assert.throws(() => safeWord("name", word), /is empty|cannot be written/, JSON.stringify(word));
   for (const word of ["be1", "*.example.com/path", "a<b", "näme"]) assert.is(safeWord("name", word), word);
 });
 
 test("a key of a payload may hold what would end a command line, but no blank", () => {
   for (const key of ["^.*\\.example$", "a;b", "a<<b", '"q"']) assert.is(safePayloadKey(key), key);
-  for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined]) assert.throws(() => safePayloadKey(key));
+  for (const key of ["", "a b", "a\tb", "a\nb", "a\u0000", undefined])
+    assert.throws(() => safePayloadKey(key), /cannot be written/);
 });
 
 test("a payload line may hold blanks and semicolons, but no line break", () => {
   assert.is(safePayloadText("value", "a b; c"), "a b; c");
-  assert.throws(() => safePayloadText("value", "a\nb"));
-  assert.throws(() => safePayloadText("value", "a\rb"));
+  assert.throws(() => safePayloadText("value", "a\nb"), /line break/);
+  assert.throws(() => safePayloadText("value", "a\rb"), /line break/);
 });
 
 test("joined lines stay below the limit, keep the order and lose nothing", () => {
