@@ -1,0 +1,11 @@
+validationTests:
+  base-trusted-proxies:
+    description: Trusted proxies and the PROXY protocol give a valid configuration
+    extraContext:
+      trustedProxies: [10.0.0.0/8, "2001:db8::/32"]
+      proxyProtocol: {enabled: true, sources: [10.0.0.1]}
+    fixtures: {}
+    assertions:
+      - type: haproxy_valid
+      - {type: contains, pattern: "expect-proxy layer4 .* src 10.0.0.1 "}
+      - {type: contains, pattern: "acl trusted_source src 2001:db8::/32"}

@@ -1,0 +1,47 @@
+import { suite, type Test } from "uvu";
+import * as assert from "uvu/assert";
+import { type HaproxyVersion, missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { haproxyVersions } from "../../support/tier.ts";
+import { type Proxy, serve } from "./proxy.ts";
+import type { Libraries, Rendered } from "./render.ts";
+
+interface Site {
+  readonly proxy: Proxy;
+  readonly rendered: Rendered;
+}
+
+/** Runs a group of tests against one HAProxy for each version of the test tier. */
+export function trafficSuite(
+  name: string,
+  build: (version: HaproxyVersion) => Libraries,
+  define: (test: Test<Site>) => void,
+  environment: Record<string, string> = {},
+): void {
+  for (const version of haproxyVersions) {
+    const test = needing(suite<Site>(`${name} on HAProxy ${version}`), missingHaproxy(version));
+    // uvu hides errors that hooks throw, so the start is a test.
+    test(`${name}: HAProxy ${version} accepts the configuration without warnings`, async (site) => {
+      const rendered = await build(version).render();
+      Object.assign(site, { rendered, proxy: await serve(rendered, environment) });
+      assert.is(site.proxy.stderr().match(/^\[(ALERT|WARNING).* config : .*/gm)?.join("\n"), undefined);
+    });
+    define(test);
+    test.after((site) => site.proxy?.close());
+    test.run();
+  }
+}
+
+/** Requests each `host/path` and compares the Service that responded, or else the status. */
+export async function assertRoutes(proxy: Proxy, expected: Record<string, string | number>, tls = false): Promise<void> {
+  const actual: typeof expected = {};
+  for (const target of Object.keys(expected)) {
+    const slash = target.indexOf("/");
+    actual[target] = (await proxy.request({ host: target.slice(0, slash), path: target.slice(slash), tls })).outcome;
+  }
+  assert.equal(actual, expected);
+}
+
+/** The sorted reasons of the Events on `Kind namespace/name`. */
+export const reasons = ({ events }: Rendered, object: string): string[] =>
+  events.filter((event) => event.includes(` ${object}: `)).map((event) => event.split(" ")[0]!).sort();
