@@ -25,3 +25,5 @@ templatingSettings:
     publishService: ""
     # IP addresses or host names to report instead.
     statusAddresses: []
+    # Reported while no Service has an address.
+    fallbackAddresses: []

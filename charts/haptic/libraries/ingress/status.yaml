@@ -72,6 +72,9 @@ templateSnippets:
         if not addresses {
           addresses = shared.SelectValues("route-inputs", "ingress-addresses")
         }
+        if not addresses {
+          addresses = toSlice(extraContext.fallbackAddresses)
+        }
         entries := []any{}
         for _, address := range addresses {
           if IsIP(address) {

@@ -1,0 +1,39 @@
+/** Adds the bundled libraries to the manifests of `haptic dev`, as the Helm chart does in a cluster. */
+import { type HAProxyTemplateConfig, withBundledLibraries } from "../config/index.ts";
+import type { ManifestTransform } from "./api/index.ts";
+
+const isConfig = (object: object): object is HAProxyTemplateConfig =>
+  "kind" in object && object.kind === "HAProxyTemplateConfig" && "spec" in object && Boolean(object.spec);
+
+const hasOwnMainTemplate = ({ spec }: HAProxyTemplateConfig): boolean =>
+  spec.haproxyConfig !== undefined || spec.libraryRefs !== undefined;
+
+/**
+ * The libraries go underneath each configuration without a main template, or underneath all if `names` is not empty.
+ * A folder that starts without a configuration gets the default one.
+ */
+export function addBundledLibraries(names: readonly string[], podAddresses: readonly string[]): ManifestTransform {
+  const extend = (own?: HAProxyTemplateConfig): object[] => {
+    const { config, libraries } = withBundledLibraries(names, own);
+    const settings = config.spec.templatingSettings;
+    // There is no load balancer: clients connect to the pods.
+    const extraContext = {
+      publicPorts: { http: 8080, https: 8443, ...(settings?.extraContext?.["ports"] as object) },
+      fallbackAddresses: podAddresses,
+      ...settings?.extraContext,
+    };
+    return [
+      ...libraries.map(({ object }) => object),
+      { ...config, spec: { ...config.spec, templatingSettings: { ...settings, extraContext } } },
+    ];
+  };
+  let startedWithConfig: boolean | undefined;
+  return {
+    replace: (object) =>
+      isConfig(object) && (names.length > 0 || !hasOwnMainTemplate(object)) ? extend(object) : [object],
+    defaults(objects) {
+      startedWithConfig ??= objects.some(isConfig);
+      return startedWithConfig ? [] : extend();
+    },
+  };
+}
