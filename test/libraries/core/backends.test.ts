@@ -3,13 +3,28 @@ import { once } from "node:events";
 import { connect } from "node:http2";
 import { connect as connectTcp } from "node:net";
 import * as assert from "uvu/assert";
-import { assertRoutes, endpointSlice, ingress, issue, Libraries, reasons, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  assertRoutes,
+  endpointSlice,
+  ingress,
+  issue,
+  Libraries,
+  reasons,
+  secret,
+  service,
+  startBackend,
+  trafficSuite,
+  workload,
+} from "../harness/index.ts";
 
 /** Responds to every query with the A record 127.0.0.1. */
 async function startDns() {
   const socket = createSocket("udp4", (query, peer) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);
-    const [header, answer] = [Buffer.from("81800001000100000000", "hex"), Buffer.from("c00c000100010000003c00047f000001", "hex")];
+    const [header, answer] = [
+      Buffer.from("81800001000100000000", "hex"),
+      Buffer.from("c00c000100010000003c00047f000001", "hex"),
+    ];
     socket.send([query.subarray(0, 2), header, question, answer], peer.port, peer.address);
   });
   await once(socket.bind(0, "127.0.0.1").unref(), "listening");
@@ -18,10 +33,16 @@ async function startDns() {
 
 const identity = await issue(["default.test"]);
 const [right, wrong] = [await startBackend("right"), await startBackend("wrong")];
-right.server.on("upgrade", (_, socket) => socket.end("HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\ntunnel"));
+right.server.on("upgrade", (_, socket) =>
+  socket.end("HTTP/1.1 101 Switching Protocols\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\ntunnel"),
+);
 const slow = await startBackend("slow", { handle: () => new Promise(() => {}) });
 const slice = (name, { port }, endpoint = {}, suffix = "1", addressType = "IPv4") =>
-  endpointSlice(name, { addressType, ports: [{ name: "http", port }], endpoints: [{ addresses: ["127.0.0.1"], ...endpoint }] }, suffix);
+  endpointSlice(
+    name,
+    { addressType, ports: [{ name: "http", port }], endpoints: [{ addresses: ["127.0.0.1"], ...endpoint }] },
+    suffix,
+  );
 const withPorts = (name, ports) => endpointSlice(name, { ports, endpoints: [{ addresses: ["127.0.0.1"] }] });
 const pod = { targetRef: { name: "web-0" } };
 const terminating = { conditions: { ready: false, serving: true, terminating: true } };
@@ -29,24 +50,44 @@ const ports = [{ name: "http", port: 80 }];
 
 /** Each of these Services must send all its requests to the backend `right`. */
 const shapes = {
-  "named-target": (name) => [service(name, { clusterIP: "None", ports: [{ ...ports[0], targetPort: "web" }] }), slice(name, right)],
+  "named-target": (name) => [
+    service(name, { clusterIP: "None", ports: [{ ...ports[0], targetPort: "web" }] }),
+    slice(name, right),
+  ],
   "unnamed-port": (name) => [service(name, { ports: [{ port: 80 }] }), withPorts(name, [{ port: right.port }])],
   "all-ports": (name) => [service(name, { ports: [{ port: 80, targetPort: right.port }] }), withPorts(name, [{}])],
   "udp-and-tcp": (name) => [
-    service(name, { ports: [{ name: "voice", port: 80, protocol: "UDP" }, ...ports, { name: "signal", port: 80, protocol: "SCTP" }] }),
-    withPorts(name, [{ name: "voice", port: wrong.port, protocol: "UDP" }, { name: "http", port: right.port }]),
+    service(name, {
+      ports: [{ name: "voice", port: 80, protocol: "UDP" }, ...ports, { name: "signal", port: 80, protocol: "SCTP" }],
+    }),
+    withPorts(name, [
+      { name: "voice", port: wrong.port, protocol: "UDP" },
+      { name: "http", port: right.port },
+    ]),
   ],
   "dual-stack": (name) => [
     service(name, { ports, ipFamilies: ["IPv4", "IPv6"] }),
     slice(name, right, pod, "m"),
     ...["c", "x"].map((suffix) => slice(name, wrong, { ...pod, addresses: ["::1"] }, suffix, "IPv6")),
   ],
-  "duplicate-pod": (name) => [service(name), slice(name, wrong, { ...pod, ...terminating }), slice(name, right, pod, "2")],
-  "not-ready": (name) => [service(name), slice(name, wrong, { conditions: { ready: false } }), slice(name, right, {}, "2")],
+  "duplicate-pod": (name) => [
+    service(name),
+    slice(name, wrong, { ...pod, ...terminating }),
+    slice(name, right, pod, "2"),
+  ],
+  "not-ready": (name) => [
+    service(name),
+    slice(name, wrong, { conditions: { ready: false } }),
+    slice(name, right, {}, "2"),
+  ],
   "rolling-update": (name) => [service(name), slice(name, wrong, terminating), slice(name, right, {}, "2")],
   "only-terminating": (name) => [service(name), slice(name, right, terminating)],
   "external-name": (name) => [
-    service(name, { type: "ExternalName", externalName: "app.example.test.", ports: [{ port: 80, targetPort: right.port }] }),
+    service(name, {
+      type: "ExternalName",
+      externalName: "app.example.test.",
+      ports: [{ port: 80, targetPort: right.port }],
+    }),
     slice(name, wrong),
   ],
   "fqdn-endpoint": (name) => [service(name), slice(name, right, { addresses: ["app.example.test"] }, "1", "FQDN")],
@@ -58,8 +99,13 @@ const objects = [
   ingress("portless", { "portless.test/": `portless:${right.port}` }),
   service("portless", { type: "ExternalName", externalName: "app.example.test" }),
   secret("default-certificate", identity),
-  workload(await startBackend("grpc", { h2c: true, handle: (_, response) => response.addTrailers({ "grpc-status": "0" }) }), { appProtocol: "kubernetes.io/h2c" }),
-  workload(await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } }), { appProtocol: "https" }),
+  workload(
+    await startBackend("grpc", { h2c: true, handle: (_, response) => response.addTrailers({ "grpc-status": "0" }) }),
+    { appProtocol: "kubernetes.io/h2c" },
+  ),
+  workload(await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } }), {
+    appProtocol: "https",
+  }),
   service("slow", undefined, { annotations: { "haproxy-haptic.org/timeout-server": "50ms" } }),
   slice("slow", slow),
   service("empty"),
@@ -72,42 +118,57 @@ const objects = [
 ];
 const extraContext = { nameservers: [await startDns()] };
 
-trafficSuite("backends", (version) => new Libraries({ version, extraContext }).put(...objects), (test) => {
-  test("an ExternalName without ports serves the first request after a start", ({ proxy }) => assertRoutes(proxy, { "portless.test/": "right" }));
+trafficSuite(
+  "backends",
+  (version) => new Libraries({ version, extraContext }).put(...objects),
+  (test) => {
+    test("an ExternalName without ports serves the first request after a start", ({ proxy }) =>
+      assertRoutes(proxy, { "portless.test/": "right" }));
 
-  for (const name of Object.keys(shapes))
-    test(`the Service shape ${name} reaches its endpoint`, ({ proxy }) => assertRoutes(proxy, { [`${name}.test/1`]: "right", [`${name}.test/2`]: "right" }));
+    for (const name of Object.keys(shapes))
+      test(`the Service shape ${name} reaches its endpoint`, ({ proxy }) =>
+        assertRoutes(proxy, { [`${name}.test/1`]: "right", [`${name}.test/2`]: "right" }));
 
-  test("only the first address family is used", ({ rendered }) => {
-    assert.equal(rendered.servers("default_dual-stack_80"), [`web-0 127.0.0.1:${right.port}`]);
-    assert.equal(rendered.servers("default_six_80"), [`web-0 [::1]:${right.port}`]);
-  });
+    test("only the first address family is used", ({ rendered }) => {
+      assert.equal(rendered.servers("default_dual-stack_80"), [`web-0 127.0.0.1:${right.port}`]);
+      assert.equal(rendered.servers("default_six_80"), [`web-0 [::1]:${right.port}`]);
+    });
 
-  test("a Service without endpoints returns the 503 page", async ({ proxy }) => {
-    await assertRoutes(proxy, { "empty.test/": 503, "bare.test/": 503 });
-    assert.match((await proxy.request({ host: "empty.test" })).body, "No endpoint");
-  });
+    test("a Service without endpoints returns the 503 page", async ({ proxy }) => {
+      await assertRoutes(proxy, { "empty.test/": 503, "bare.test/": 503 });
+      assert.match((await proxy.request({ host: "empty.test" })).body, "No endpoint");
+    });
 
-  test("an ExternalName for the pod itself gets an Event and no backend", ({ rendered }) => {
-    assert.equal(reasons(rendered, "Ingress default/all"), ["UnsupportedService"]);
-    assert.not.match(rendered.cfg, "localhost");
-  });
+    test("an ExternalName for the pod itself gets an Event and no backend", ({ rendered }) => {
+      assert.equal(reasons(rendered, "Ingress default/all"), ["UnsupportedService"]);
+      assert.not.match(rendered.cfg, "localhost");
+    });
 
-  test("appProtocol https uses TLS, and the Service's timeout annotation applies", ({ proxy }) => assertRoutes(proxy, { "secure.test/": "secure", "slow.test/": 504 }));
+    test("appProtocol https uses TLS, and the Service's timeout annotation applies", ({ proxy }) =>
+      assertRoutes(proxy, { "secure.test/": "secure", "slow.test/": 504 }));
 
-  test("gRPC trailers arrive over TLS and cleartext HTTP/2", async ({ proxy }) => {
-    for (const origin of [`https://${proxy.address}:8443`, `http://${proxy.address}:8080`]) {
-      const session = connect(origin, { rejectUnauthorized: false, servername: "grpc.test" });
-      const stream = session.request({ ":authority": "grpc.test", ":method": "POST", "content-type": "application/grpc", te: "trailers" });
-      const [[headers], [trailers]] = await Promise.all([once(stream, "response"), once(stream.end().resume(), "trailers")]);
-      session.close();
-      assert.equal([headers[":status"], trailers["grpc-status"]], [200, "0"]);
-    }
-  });
+    test("gRPC trailers arrive over TLS and cleartext HTTP/2", async ({ proxy }) => {
+      for (const origin of [`https://${proxy.address}:8443`, `http://${proxy.address}:8080`]) {
+        const session = connect(origin, { rejectUnauthorized: false, servername: "grpc.test" });
+        const stream = session.request({
+          ":authority": "grpc.test",
+          ":method": "POST",
+          "content-type": "application/grpc",
+          te: "trailers",
+        });
+        const [[headers], [trailers]] = await Promise.all([
+          once(stream, "response"),
+          once(stream.end().resume(), "trailers"),
+        ]);
+        session.close();
+        assert.equal([headers[":status"], trailers["grpc-status"]], [200, "0"]);
+      }
+    });
 
-  test("an upgraded connection becomes a tunnel", async ({ proxy }) => {
-    const socket = connectTcp(8080, proxy.address);
-    socket.write("GET / HTTP/1.1\r\nHost: unnamed-port.test\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n");
-    assert.match((await socket.toArray()).join(""), /^HTTP\/1.1 101 .*tunnel$/s);
-  });
-});
+    test("an upgraded connection becomes a tunnel", async ({ proxy }) => {
+      const socket = connectTcp(8080, proxy.address);
+      socket.write("GET / HTTP/1.1\r\nHost: unnamed-port.test\r\nConnection: upgrade\r\nUpgrade: echo\r\n\r\n");
+      assert.match((await socket.toArray()).join(""), /^HTTP\/1.1 101 .*tunnel$/s);
+    });
+  },
+);

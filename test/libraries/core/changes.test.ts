@@ -6,8 +6,12 @@ import { diffPlans } from "../../../src/plan/index.ts";
 import { endpointSlice, ingress, issue, Libraries, reasons, secret, service } from "../harness/index.ts";
 
 const [first, second] = [await issue(["first"]), await issue(["second"])];
-const site = (name, backend, secretName) => ingress(name, { [`${name}.test/`]: backend }, { tls: [{ hosts: [`${name}.test`], secretName }] });
-const pods = (name, ...numbers) => endpointSlice(name, { endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`], targetRef: { name: `pod-${n}` } })) });
+const site = (name, backend, secretName) =>
+  ingress(name, { [`${name}.test/`]: backend }, { tls: [{ hosts: [`${name}.test`], secretName }] });
+const pods = (name, ...numbers) =>
+  endpointSlice(name, {
+    endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`], targetRef: { name: `pod-${n}` } })),
+  });
 const ingressClass = (name, controller, isDefault) => ({
   apiVersion: "networking.k8s.io/v1",
   kind: "IngressClass",
@@ -30,7 +34,8 @@ for (const version of ["3.0", "3.4"]) {
       "scale up": () => live.put(pods("web", 1, 2, 3)),
       "scale to zero": () => live.put(pods("web")),
       "new pods": () => live.put(pods("web", 4)),
-      timeout: () => live.put(service("web", undefined, { annotations: { "haproxy-haptic.org/timeout-server": "5s" } })),
+      timeout: () =>
+        live.put(service("web", undefined, { annotations: { "haproxy-haptic.org/timeout-server": "5s" } })),
       "oldest host of a certificate is deleted": () => live.remove(a),
       "other certificate": () => live.put({ ...c, spec: site("c", "web", "own").spec }),
       "all hosts are deleted": () => live.remove(b, c),
@@ -38,7 +43,10 @@ for (const version of ["3.0", "3.4"]) {
     let before = await live.render();
     for (const [name, step] of Object.entries(steps)) {
       const after = await step().render();
-      const diff = diffPlans(after.result.plan, before.result.plan, { haproxyVersion: version, agentOps: new Set(agentOpsBeside(version)) });
+      const diff = diffPlans(after.result.plan, before.result.plan, {
+        haproxyVersion: version,
+        agentOps: new Set(agentOpsBeside(version)),
+      });
       assert.is(diff.verdict, "runtime", `${name}: ${JSON.stringify(diff.reasons)}`);
       before = after;
     }
@@ -51,7 +59,11 @@ test("a change reruns the same number of snippets, however many routes share the
   const costs = [];
   for (const size of [5, 50]) {
     await executed(Array.from({ length: size }, (_, index) => site(`site-${size}-${index}`, "web", "shared")));
-    costs.push([await executed(pods("web", size)), await executed(pods("unused", size)), await executed(site(`new-${size}`, "web", "shared"))]);
+    costs.push([
+      await executed(pods("web", size)),
+      await executed(pods("unused", size)),
+      await executed(site(`new-${size}`, "web", "shared")),
+    ]);
   }
   assert.equal(costs[1], costs[0]);
   assert.equal(costs[0].slice(0, 2), [1, 0]);
@@ -77,10 +89,17 @@ test("classless Ingresses belong to the default class, unless a setting override
       ingress("annotated", { "annotated/": "web" }, {}, { "kubernetes.io/ingress.class": "haptic" }),
       ingress("classless", { "classless/": "web" }),
     );
-    for (const [step, change] of [ours(false), ingressClass("other", "example.test/other", true), ours(true)].entries()) {
+    for (const [step, change] of [
+      ours(false),
+      ingressClass("other", "example.test/other", true),
+      ours(true),
+    ].entries()) {
       const rendered = await live.put(change).render();
       assert.equal(rendered.map("host.map"), ["annotated annotated", ...(served[step] ? ["classless classless"] : [])]);
-      assert.equal(rendered.events.map((event) => event.split(" ")[0]), step === 0 ? ["IngressClassNotFound"] : []);
+      assert.equal(
+        rendered.events.map((event) => event.split(" ")[0]),
+        step === 0 ? ["IngressClassNotFound"] : [],
+      );
     }
   }
 });
@@ -94,7 +113,8 @@ test("the status follows the load balancer Service in the controller's namespace
     ingress("site", { "site.test/": "absent" }),
     ["tenant/edge", "other"].map((id) => balancer(id, "LoadBalancer", { ip: "192.0.2.9" })),
   );
-  const addresses = async (...args) => (await live.put(balancer("edge", ...args)).render()).status("Ingress", "site")?.deployed.loadBalancer.ingress;
+  const addresses = async (...args) =>
+    (await live.put(balancer("edge", ...args)).render()).status("Ingress", "site")?.deployed.loadBalancer.ingress;
   const entries = [{ ip: "2001:db8::1" }, { hostname: "lb.example.test" }];
   assert.is(await addresses("LoadBalancer"), undefined);
   assert.equal(await addresses("LoadBalancer", ...entries), entries);

@@ -14,50 +14,82 @@ const snippets = {
   "ingress-options-900-passthrough": `{% import "util-publish" for MapEntry %}{% import "util-service-backend" for UseService %}
     {% MapEntry("ssl-passthrough.map", "*.test", UseService("default", "secure", "80", map[string]any{"mode": "tcp"}).Name, rank) %}`,
 };
-const extraContext = { trustedProxies: ["127.0.1.0/24", "10.0.0.0/8"], proxyProtocol: { enabled: true, sources: ["127.0.2.1"] }, http3: { enabled: true } };
+const extraContext = {
+  trustedProxies: ["127.0.1.0/24", "10.0.0.0/8"],
+  proxyProtocol: { enabled: true, sources: ["127.0.2.1"] },
+  http3: { enabled: true },
+};
 const forwarded = async (proxy, options) => {
   const { headers } = (await proxy.request({ host: "site.test", ...options })).echo;
   return ["x-forwarded-for", "x-real-ip", "x-forwarded-proto", "x-forwarded-host"].map((name) => headers[name]);
 };
 
-trafficSuite("proxies", (version) => new Libraries({ version, extraContext, snippets }).put(...objects), (test) => {
-  const headers = { "x-forwarded-for": "192.0.2.1, 192.0.2.2, 10.0.0.1", "x-forwarded-proto": "https", "x-forwarded-host": "outer.test" };
+trafficSuite(
+  "proxies",
+  (version) => new Libraries({ version, extraContext, snippets }).put(...objects),
+  (test) => {
+    const headers = {
+      "x-forwarded-for": "192.0.2.1, 192.0.2.2, 10.0.0.1",
+      "x-forwarded-proto": "https",
+      "x-forwarded-host": "outer.test",
+    };
 
-  test("a trusted proxy's headers are kept, and the client is the last untrusted hop", async ({ proxy }) => {
-    assert.equal(await forwarded(proxy, { from: "127.0.1.5", headers }), ["192.0.2.1, 192.0.2.2, 10.0.0.1, 127.0.1.5", "192.0.2.2", "https", "outer.test"]);
-  });
+    test("a trusted proxy's headers are kept, and the client is the last untrusted hop", async ({ proxy }) => {
+      assert.equal(await forwarded(proxy, { from: "127.0.1.5", headers }), [
+        "192.0.2.1, 192.0.2.2, 10.0.0.1, 127.0.1.5",
+        "192.0.2.2",
+        "https",
+        "outer.test",
+      ]);
+    });
 
-  test("other clients' headers are replaced", async ({ proxy }) => {
-    assert.equal(await forwarded(proxy, { from: "127.0.0.9", headers }), ["127.0.0.9", "127.0.0.9", "http", "site.test"]);
-  });
+    test("other clients' headers are replaced", async ({ proxy }) => {
+      assert.equal(await forwarded(proxy, { from: "127.0.0.9", headers }), [
+        "127.0.0.9",
+        "127.0.0.9",
+        "http",
+        "site.test",
+      ]);
+    });
 
-  test("the PROXY protocol supplies the client address, from listed sources only", async ({ proxy }) => {
-    const preamble = "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n";
-    for (const tls of [false, true]) assert.is((await forwarded(proxy, { from: "127.0.2.1", preamble, tls }))[0], "192.0.2.9");
-    assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
-  });
+    test("the PROXY protocol supplies the client address, from listed sources only", async ({ proxy }) => {
+      const preamble = "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n";
+      for (const tls of [false, true])
+        assert.is((await forwarded(proxy, { from: "127.0.2.1", preamble, tls }))[0], "192.0.2.9");
+      assert.is((await proxy.request({ host: "site.test", preamble }).catch(() => ({}))).echo, undefined);
+    });
 
-  test("passthrough and terminated hosts share the HTTPS port", async ({ proxy }) => {
-    const passed = await proxy.request({ host: "pass.test", tls: true });
-    const terminated = await proxy.request({ host: "site.test", tls: true });
-    assert.equal([passed.certificate, passed.outcome, terminated.certificate], ["backend", "secure", "default"]);
-    assert.is(terminated.headers["alt-svc"], 'h3=":443"; ma=3600');
-  });
-});
+    test("passthrough and terminated hosts share the HTTPS port", async ({ proxy }) => {
+      const passed = await proxy.request({ host: "pass.test", tls: true });
+      const terminated = await proxy.request({ host: "site.test", tls: true });
+      assert.equal([passed.certificate, passed.outcome, terminated.certificate], ["backend", "secure", "default"]);
+      assert.is(terminated.headers["alt-svc"], 'h3=":443"; ma=3600');
+    });
+  },
+);
 
-if (Object.values(networkInterfaces()).flat().some(({ address }) => address === "::1")) {
+if (
+  Object.values(networkInterfaces())
+    .flat()
+    .some(({ address }) => address === "::1")
+) {
   // A wildcard bind needs ports that no other test uses.
   const reserved = await Promise.all(["http", "https", "status"].map((name) => startBackend(name, { address: "::" })));
   const ports = Object.fromEntries(reserved.map(({ name, port }) => [name, port]));
   for (const { server } of reserved) server.close();
 
-  trafficSuite("dual stack", (version) => new Libraries({ version, extraContext: { ports, http3: { enabled: true } } }).put(...objects), (test) => {
-    test("every port serves IPv4 and IPv6, and IPv4 clients keep their plain address", async ({ proxy }) => {
-      for (const address of ["127.0.0.1", "::1"]) {
-        assert.is((await forwarded(proxy, { address, port: ports.http }))[0], address);
-        assert.is((await forwarded(proxy, { address, port: ports.https, tls: true }))[0], address);
-        assert.is((await proxy.request({ address, port: ports.status, path: "/ready" })).status, 200);
-      }
-    });
-  }, { HAPTIC_BIND_ADDRESS: "[::]" });
+  trafficSuite(
+    "dual stack",
+    (version) => new Libraries({ version, extraContext: { ports, http3: { enabled: true } } }).put(...objects),
+    (test) => {
+      test("every port serves IPv4 and IPv6, and IPv4 clients keep their plain address", async ({ proxy }) => {
+        for (const address of ["127.0.0.1", "::1"]) {
+          assert.is((await forwarded(proxy, { address, port: ports.http }))[0], address);
+          assert.is((await forwarded(proxy, { address, port: ports.https, tls: true }))[0], address);
+          assert.is((await proxy.request({ address, port: ports.status, path: "/ready" })).status, 200);
+        }
+      });
+    },
+    { HAPTIC_BIND_ADDRESS: "[::]" },
+  );
 }

@@ -1,5 +1,14 @@
 import * as assert from "uvu/assert";
-import { assertRoutes, ingress, issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  assertRoutes,
+  ingress,
+  issue,
+  Libraries,
+  secret,
+  startBackend,
+  trafficSuite,
+  workload,
+} from "../harness/index.ts";
 
 const literal = "a 'b' \"c\" # \\ %[src] ${HOME}";
 const snippets = {
@@ -17,9 +26,11 @@ const snippets = {
   "map-backend-service-900": "default_api_80 api",
   "log-fields-900": "%(tenant)[str(blue)]",
   "forwarded-for-mode-900": "http-request set-var(txn.xff_mode) urlp(mode)",
-  "refusal-pages-900": "{{ rule }} return status {{ refusalStatus }} content-type text/plain string custom if {{ cond }}",
+  "refusal-pages-900":
+    "{{ rule }} return status {{ refusalStatus }} content-type text/plain string custom if {{ cond }}",
   "default-backend-900": "backend default_backend\n  http-request return status 410",
-  "frontend-filters-900": '{% import "util-escape" for QuoteFormat %}http-request set-header X-Literal {{ QuoteFormat(extraContext.literal) }}',
+  "frontend-filters-900":
+    '{% import "util-escape" for QuoteFormat %}http-request set-header X-Literal {{ QuoteFormat(extraContext.literal) }}',
   "backend-directives-900": `{% if ingress.metadata.name == "tuned" %}{% serverOpts["maxconn"] = 7 %}http-request set-header X-Tuned {{ svcName }}{% end %}`,
   "ingress-route-900": `{% import "util-publish" for MapEntry %}{%%
     if ingress.metadata.name == "tuned" {
@@ -36,36 +47,64 @@ const objects = [
   ingress("tuned", { "site.test/v[0-9]+$|.*x": "web" }),
 ];
 
-trafficSuite("extension points", (version) => new Libraries({ version, snippets, extraContext: { literal } }).put(...objects), (test) => {
-  test("snippets add hosts, paths, weights, timeouts and a default backend", ({ proxy }) =>
-    assertRoutes(proxy, { "pr-7.test/": "web", "alias.test/": "web", "custom.test/one": "web", "custom.test/split": "api", "site.test/slow": 504, "custom.test/x": 410 }));
+trafficSuite(
+  "extension points",
+  (version) => new Libraries({ version, snippets, extraContext: { literal } }).put(...objects),
+  (test) => {
+    test("snippets add hosts, paths, weights, timeouts and a default backend", ({ proxy }) =>
+      assertRoutes(proxy, {
+        "pr-7.test/": "web",
+        "alias.test/": "web",
+        "custom.test/one": "web",
+        "custom.test/split": "api",
+        "site.test/slow": 504,
+        "custom.test/x": 410,
+      }));
 
-  test("per-backend maps rewrite, limit and log requests", async ({ proxy }) => {
-    const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });
-    const [{ echo }, refused] = [await post("1234"), await post("12345")];
-    assert.equal([echo.url, echo.headers.host, refused.status, refused.body], ["/new?q", "inner.test", 413, "custom"]);
-    const entry = JSON.parse(await proxy.logLine("POST"));
-    assert.equal([entry.service, entry.tenant], ["api", "blue"]);
-  });
+    test("per-backend maps rewrite, limit and log requests", async ({ proxy }) => {
+      const post = (body) => proxy.request({ host: "site.test", path: "/api?q", method: "POST", body });
+      const [{ echo }, refused] = [await post("1234"), await post("12345")];
+      assert.equal(
+        [echo.url, echo.headers.host, refused.status, refused.body],
+        ["/new?q", "inner.test", 413, "custom"],
+      );
+      const entry = JSON.parse(await proxy.logLine("POST"));
+      assert.equal([entry.service, entry.tenant], ["api", "blue"]);
+    });
 
-  test("quoted text stays literal", async ({ proxy }) => {
-    assert.is((await proxy.request({ host: "site.test" })).echo.headers["x-literal"], literal);
-  });
+    test("quoted text stays literal", async ({ proxy }) => {
+      assert.is((await proxy.request({ host: "site.test" })).echo.headers["x-literal"], literal);
+    });
 
-  test("each X-Forwarded-For mode applies", async ({ proxy }) => {
-    const modes = { replace: ["127.0.0.9", "127.0.0.9"], append: ["192.0.2.1, 127.0.0.9", "127.0.0.9"], ifmissing: ["192.0.2.1", "127.0.0.9"], ignore: ["192.0.2.1", undefined] };
-    for (const [mode, expected] of Object.entries(modes)) {
-      const send = async (headers) => (await proxy.request({ host: "site.test", path: `/?mode=${mode}`, from: "127.0.0.9", headers })).echo.headers["x-forwarded-for"];
-      assert.equal([await send({ "x-forwarded-for": "192.0.2.1" }), await send({})], expected, mode);
-    }
-  });
+    test("each X-Forwarded-For mode applies", async ({ proxy }) => {
+      const modes = {
+        replace: ["127.0.0.9", "127.0.0.9"],
+        append: ["192.0.2.1, 127.0.0.9", "127.0.0.9"],
+        ifmissing: ["192.0.2.1", "127.0.0.9"],
+        ignore: ["192.0.2.1", undefined],
+      };
+      for (const [mode, expected] of Object.entries(modes)) {
+        const send = async (headers) =>
+          (await proxy.request({ host: "site.test", path: `/?mode=${mode}`, from: "127.0.0.9", headers })).echo.headers[
+            "x-forwarded-for"
+          ];
+        assert.equal([await send({ "x-forwarded-for": "192.0.2.1" }), await send({})], expected, mode);
+      }
+    });
 
-  test("one Ingress's settings do not reach another on the same Service", async ({ proxy, rendered }) => {
-    const observe = async (path) => {
-      const { echo, headers } = await proxy.request({ host: "site.test", path, tls: true });
-      return [echo.headers["x-tuned"], headers["strict-transport-security"]];
-    };
-    assert.equal([await observe("/v12"), await observe("/v")], [["web", "max-age=5"], [undefined, undefined]]);
-    assert.is(rendered.cfg.match(/ maxconn 7$/gm).length, 1);
-  });
-});
+    test("one Ingress's settings do not reach another on the same Service", async ({ proxy, rendered }) => {
+      const observe = async (path) => {
+        const { echo, headers } = await proxy.request({ host: "site.test", path, tls: true });
+        return [echo.headers["x-tuned"], headers["strict-transport-security"]];
+      };
+      assert.equal(
+        [await observe("/v12"), await observe("/v")],
+        [
+          ["web", "max-age=5"],
+          [undefined, undefined],
+        ],
+      );
+      assert.is(rendered.cfg.match(/ maxconn 7$/gm).length, 1);
+    });
+  },
+);

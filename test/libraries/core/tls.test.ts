@@ -1,5 +1,15 @@
 import * as assert from "uvu/assert";
-import { assertRoutes, ingress, issue, Libraries, reasons, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  assertRoutes,
+  ingress,
+  issue,
+  Libraries,
+  reasons,
+  secret,
+  startBackend,
+  trafficSuite,
+  workload,
+} from "../harness/index.ts";
 
 const daysAgo = (days) => new Date(Date.now() - days * 86_400_000);
 const own = await issue(["own"]);
@@ -21,63 +31,101 @@ const broken = {
   truncated: { ...own, certificate: `${own.certificate}\n${own.ca.slice(0, 200)}` },
   empty: both(() => ""),
 };
-const site = (name, secretName = name, host = `${name}.test`) => ingress(name, { [`${host}/${name}`]: "web" }, { tls: [{ hosts: [host], secretName }] });
+const site = (name, secretName = name, host = `${name}.test`) =>
+  ingress(name, { [`${host}/${name}`]: "web" }, { tls: [{ hosts: [host], secretName }] });
 const longName = "s".repeat(252);
 const objects = [
   workload(await startBackend("web")),
   secret("default-certificate", await issue(["default", "crlf.test"])),
-  Object.entries({ ...formats, ...broken, expired: await issue(["expired"], daysAgo(90)), expiring: await issue(["expiring"], daysAgo(25)) }).map(([name, identity]) => [secret(name, identity), site(name)]),
+  Object.entries({
+    ...formats,
+    ...broken,
+    expired: await issue(["expired"], daysAgo(90)),
+    expiring: await issue(["expiring"], daysAgo(25)),
+  }).map(([name, identity]) => [secret(name, identity), site(name)]),
   [secret("opaque", own, "Opaque"), site("opaque"), site("missing"), secret("other.example.com", other)],
-  [secret(`${longName}a`, own), secret(`${longName}b`, other), site("long-a", `${longName}a`), site("long-b", `${longName}b`)],
-  [site("older", "crlf", "shared.test"), site("newer", "other.example.com", "shared.test"), site("same", "crlf", "shared.test")],
+  [
+    secret(`${longName}a`, own),
+    secret(`${longName}b`, other),
+    site("long-a", `${longName}a`),
+    site("long-b", `${longName}b`),
+  ],
+  [
+    site("older", "crlf", "shared.test"),
+    site("newer", "other.example.com", "shared.test"),
+    site("same", "crlf", "shared.test"),
+  ],
   site("wildcard", "crlf", "*.wild.test"),
   ingress("no-hosts", { "from-rule.test/": "web" }, { tls: [{ secretName: "crlf" }] }),
   ingress("no-rule-hosts", { "/any": "web" }, { tls: [{ secretName: "other.example.com" }] }),
   ingress("plain", { "plain.test/": "web" }),
 ];
 const extraContext = { sslRedirect: { enabled: true }, hsts: { enabled: true, maxAge: 60, includeSubdomains: true } };
-const served = (proxy, ...names) => Promise.all(names.map(async (name) => (await proxy.request({ host: `${name}.test`, tls: true })).certificate));
+const served = (proxy, ...names) =>
+  Promise.all(names.map(async (name) => (await proxy.request({ host: `${name}.test`, tls: true })).certificate));
 
-trafficSuite("TLS", (version) => new Libraries({ version, extraContext }).put(...objects), (test) => {
-  for (const name of Object.keys(formats))
-    test(`a certificate in the format ${name} is served`, async ({ proxy }) => assert.equal(await served(proxy, name), ["own"]));
+trafficSuite(
+  "TLS",
+  (version) => new Libraries({ version, extraContext }).put(...objects),
+  (test) => {
+    for (const name of Object.keys(formats))
+      test(`a certificate in the format ${name} is served`, async ({ proxy }) =>
+        assert.equal(await served(proxy, name), ["own"]));
 
-  test("Opaque Secrets and Secret names of 253 characters work", async ({ proxy }) => {
-    assert.equal(await served(proxy, "opaque", "long-a", "long-b"), ["own", "own", "other"]);
-  });
+    test("Opaque Secrets and Secret names of 253 characters work", async ({ proxy }) => {
+      assert.equal(await served(proxy, "opaque", "long-a", "long-b"), ["own", "own", "other"]);
+    });
 
-  test("names come from the TLS hosts, else the rules, else the certificate", async ({ proxy }) => {
-    assert.equal(await served(proxy, "a.wild", "a.b.wild", "from-rule", "from-certificate"), ["own", "default", "own", "other"]);
-    assert.is((await proxy.request({ tls: { servername: "" } })).certificate, "default");
-  });
+    test("names come from the TLS hosts, else the rules, else the certificate", async ({ proxy }) => {
+      assert.equal(await served(proxy, "a.wild", "a.b.wild", "from-rule", "from-certificate"), [
+        "own",
+        "default",
+        "own",
+        "other",
+      ]);
+      assert.is((await proxy.request({ tls: { servername: "" } })).certificate, "default");
+    });
 
-  test("a missing or broken Secret gives the default certificate and an Event", async ({ proxy, rendered }) => {
-    for (const name of Object.keys(broken)) {
-      assert.equal(await served(proxy, name), ["default"]);
-      for (const kind of ["Secret", "Ingress"]) assert.equal(reasons(rendered, `${kind} default/${name}`), ["InvalidCertificate"]);
-    }
-    await assertRoutes(proxy, { "missing.test/missing": "web" }, true);
-    assert.equal(reasons(rendered, "Ingress default/missing"), ["CertificateNotFound"]);
-  });
+    test("a missing or broken Secret gives the default certificate and an Event", async ({ proxy, rendered }) => {
+      for (const name of Object.keys(broken)) {
+        assert.equal(await served(proxy, name), ["default"]);
+        for (const kind of ["Secret", "Ingress"])
+          assert.equal(reasons(rendered, `${kind} default/${name}`), ["InvalidCertificate"]);
+      }
+      await assertRoutes(proxy, { "missing.test/missing": "web" }, true);
+      assert.equal(reasons(rendered, "Ingress default/missing"), ["CertificateNotFound"]);
+    });
 
-  test("the oldest Ingress decides a host's certificate", async ({ proxy, rendered }) => {
-    assert.equal(await served(proxy, "shared"), ["own"]);
-    assert.equal(["older", "newer", "same"].map((name) => reasons(rendered, `Ingress default/${name}`)), [[], ["CertificateConflict"], []]);
-  });
+    test("the oldest Ingress decides a host's certificate", async ({ proxy, rendered }) => {
+      assert.equal(await served(proxy, "shared"), ["own"]);
+      assert.equal(
+        ["older", "newer", "same"].map((name) => reasons(rendered, `Ingress default/${name}`)),
+        [[], ["CertificateConflict"], []],
+      );
+    });
 
-  test("expired and expiring certificates are served with a warning", async ({ proxy, rendered }) => {
-    assert.equal(await served(proxy, "expired"), ["expired"]);
-    assert.equal(["expired", "expiring", "crlf"].map((name) => reasons(rendered, `Secret default/${name}`)), [["CertificateExpired"], ["CertificateExpiring"], []]);
-  });
+    test("expired and expiring certificates are served with a warning", async ({ proxy, rendered }) => {
+      assert.equal(await served(proxy, "expired"), ["expired"]);
+      assert.equal(
+        ["expired", "expiring", "crlf"].map((name) => reasons(rendered, `Secret default/${name}`)),
+        [["CertificateExpired"], ["CertificateExpiring"], []],
+      );
+    });
 
-  test("TLS hosts redirect to HTTPS, except for ACME challenges", async ({ proxy }) => {
-    const { status, headers } = await proxy.request({ host: "from-rule.test:8080", path: "/a%20b?c=d" });
-    assert.equal([status, headers.location], [308, "https://from-rule.test/a%20b?c=d"]);
-    await assertRoutes(proxy, { "a.wild.test/wildcard": 308, "plain.test/": "web", "from-rule.test/.well-known/acme-challenge/x": "web" });
-  });
+    test("TLS hosts redirect to HTTPS, except for ACME challenges", async ({ proxy }) => {
+      const { status, headers } = await proxy.request({ host: "from-rule.test:8080", path: "/a%20b?c=d" });
+      assert.equal([status, headers.location], [308, "https://from-rule.test/a%20b?c=d"]);
+      await assertRoutes(proxy, {
+        "a.wild.test/wildcard": 308,
+        "plain.test/": "web",
+        "from-rule.test/.well-known/acme-challenge/x": "web",
+      });
+    });
 
-  test("HSTS is sent over HTTPS only", async ({ proxy }) => {
-    const header = async (tls) => (await proxy.request({ host: "plain.test", tls })).headers["strict-transport-security"];
-    assert.equal([await header(true), await header(false)], ["max-age=60; includeSubDomains", undefined]);
-  });
-});
+    test("HSTS is sent over HTTPS only", async ({ proxy }) => {
+      const header = async (tls) =>
+        (await proxy.request({ host: "plain.test", tls })).headers["strict-transport-security"];
+      assert.equal([await header(true), await header(false)], ["max-age=60; includeSubDomains", undefined]);
+    });
+  },
+);

@@ -24,7 +24,13 @@ export function trafficSuite(
     test(`${name}: HAProxy ${version} accepts the configuration without warnings`, async (site) => {
       const rendered = await build(version).render();
       Object.assign(site, { rendered, proxy: await serve(rendered, environment) });
-      assert.is(site.proxy.stderr().match(/^\[(ALERT|WARNING).* config : .*/gm)?.join("\n"), undefined);
+      assert.is(
+        site.proxy
+          .stderr()
+          .match(/^\[(ALERT|WARNING).* config : .*/gm)
+          ?.join("\n"),
+        undefined,
+      );
     });
     define(test);
     test.after((site) => site.proxy?.close());
@@ -33,7 +39,11 @@ export function trafficSuite(
 }
 
 /** Requests each `host/path` and compares the Service that responded, or else the status. */
-export async function assertRoutes(proxy: Proxy, expected: Record<string, string | number>, tls = false): Promise<void> {
+export async function assertRoutes(
+  proxy: Proxy,
+  expected: Record<string, string | number>,
+  tls = false,
+): Promise<void> {
   const actual: typeof expected = {};
   for (const target of Object.keys(expected)) {
     const slash = target.indexOf("/");
@@ -44,4 +54,7 @@ export async function assertRoutes(proxy: Proxy, expected: Record<string, string
 
 /** The sorted reasons of the Events on `Kind namespace/name`. */
 export const reasons = ({ events }: Rendered, object: string): string[] =>
-  events.filter((event) => event.includes(` ${object}: `)).map((event) => event.split(" ")[0]!).sort();
+  events
+    .filter((event) => event.includes(` ${object}: `))
+    .map((event) => event.split(" ")[0]!)
+    .sort();
