@@ -1,17 +1,17 @@
 /** `haptic diff`: what a change would ask of HAProxy, before it is made. */
 import { agentOpsBeside, chosenBasic } from "../agent/index.ts";
-import { loadFiles } from "../config/index.ts";
+import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../errors.ts";
-import { createKubeClient, findConnection } from "../kube/index.ts";
 import { diffPlans, type DiffOptions, type PlanDiff, type RenderPlan, WORKER_BEHIND } from "../plan/index.ts";
 import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
-import { type Side, SideProblems } from "./diff/rendering.ts";
-import { agentSide, ClusterSides, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
+import { ClusterSides } from "./diff/cluster-sides.ts";
+import type { Side } from "./diff/rendering.ts";
+import { agentSide, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
 import { kubeconfigFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { load, type Loaded } from "./input/loading.ts";
-import { listing, printJson, say } from "./output/problems.ts";
-import { schemasIn } from "./input/schemas.ts";
+import { load, loadObjects, type LoadOptions } from "./input/loading.ts";
+import { printJson, say } from "./output/print.ts";
+import { listLibraries, withCluster } from "./input/cluster.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 
 const flagSpecs = {
@@ -60,38 +60,26 @@ interface Sides {
   readonly after: Side;
 }
 
-function loaded(
-  paths: readonly string[],
-  common: readonly string[],
-  libraries: Parameters<typeof load>[2] = [],
-): Loaded {
-  const found = load([...common, ...paths], [], libraries);
-  if (!("config" in found)) throw new SideProblems(found);
-  return found;
-}
-
 async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
   const common = flags.file;
   const pod = await podOf(flags);
-  const folders = flags["schema-dir"];
-  const typed = folders.length === 0 ? undefined : schemasIn(folders);
-  if (typed !== undefined && typed.problems.length > 0) throw new SideProblems(typed.problems);
+  const options: LoadOptions = { schemaDirs: flags["schema-dir"] };
   if (flags.cluster || pod !== undefined) {
     if (words.length > 0)
       throw new UsageError(
         `${words.join(" ")}: OLD and NEW do not go with --cluster, --state and --agent`,
         "give the new files with -f",
       );
-    if (flags.cluster) return clusterSides(flags, common, pod);
+    if (flags.cluster) return clusterSides(flags, options, pod);
     if (common.length === 0) throw new UsageError("give the new configuration and resources with -f, or --cluster");
-    return { before: pod!, after: fileSide(common.join(", "), loaded(common, []), typed?.schemas) };
+    return { before: pod!, after: fileSide(common.join(", "), load(common, options)) };
   }
   const [old, now] = words;
   if (old === undefined || now === undefined)
     throw new UsageError("give two sides, OLD and NEW", "`haptic help diff` shows how; files of both sides go with -f");
   return {
-    before: fileSide(old, loaded([old], common), typed?.schemas),
-    after: fileSide(now, loaded([now], common), typed?.schemas),
+    before: fileSide(old, load([...common, old], options)),
+    after: fileSide(now, load([...common, now], options)),
   };
 }
 
@@ -125,39 +113,27 @@ async function podOf(flags: Flags): Promise<PodSide | undefined> {
   });
 }
 
-async function clusterSides(flags: Flags, common: readonly string[], pod: PodSide | undefined): Promise<Sides> {
-  const connection = await findConnection(flags.kubeconfig === undefined ? {} : { kubeconfig: flags.kubeconfig });
-  const kube = createKubeClient(connection, { env: process.env });
-  try {
-    if (common.length === 0 && (pod === undefined || flags["crd-name"] === undefined))
-      throw new UsageError(
-        "--cluster wants the edited configuration: -f FILE",
-        "or a pod to compare with (--state, --agent) and the configuration's name (--crd-name)",
-      );
-    const own = common.length === 0 ? undefined : namesOf(common);
-    const namespace = flags.namespace ?? own?.namespace ?? connection.namespace;
-    const name = flags["crd-name"] ?? own!.name;
-    const cluster = new ClusterSides(kube, namespace);
-    const libraries = await cluster.libraries();
-    const after =
-      common.length === 0
-        ? await cluster.live(name, libraries)
-        : await cluster.edited(common.join(", "), loaded(common, [], libraries));
-    return { before: pod ?? (await cluster.live(name, libraries)), after };
-  } finally {
-    await kube.close();
-  }
-}
-
-/** Name and namespace of the configuration among files, whatever else is wrong with it. */
-function namesOf(paths: readonly string[]): { readonly name: string; readonly namespace: string | undefined } {
-  const found = load(paths, [], []);
-  if ("config" in found) return { name: found.config.metadata.name, namespace: found.config.metadata.namespace };
-  // Its libraries may be in the cluster only.
-  const { objects } = loadFiles(paths);
-  const config = objects.find(({ object }) => object.kind === "HAProxyTemplateConfig")?.object;
-  if (config === undefined) throw new SideProblems(found);
-  return { name: config.metadata.name, namespace: config.metadata.namespace };
+function clusterSides(flags: Flags, options: LoadOptions, pod: PodSide | undefined): Promise<Sides> {
+  if (flags.file.length === 0 && (pod === undefined || flags["crd-name"] === undefined))
+    throw new UsageError(
+      "--cluster requires the edited configuration: -f FILE",
+      "To compare the cluster with a pod instead, pass --crd-name and --state or --agent.",
+    );
+  const files = loadFiles(flags.file);
+  const own = files.objects.find(({ object }) => object.kind === CONFIG_KIND)?.object.metadata;
+  return withCluster({ ...flags, namespace: flags.namespace ?? own?.namespace }, async (cluster) => {
+    const sides = new ClusterSides(cluster);
+    const clusterLibraries = await listLibraries(cluster);
+    if (flags.file.length === 0) return { before: pod!, after: await sides.live(flags["crd-name"]!, clusterLibraries) };
+    const label = flags.file.join(", ");
+    const { config, merged, members } = loadObjects(files, label, {
+      ...options,
+      namespace: cluster.namespace,
+      clusterLibraries,
+    });
+    const after = await sides.edited(label, merged, members);
+    return { before: pod ?? (await sides.live(flags["crd-name"] ?? config.metadata.name, clusterLibraries)), after };
+  });
 }
 
 function optionsOf(before: Side | PodSide, version: string): DiffOptions {
@@ -222,15 +198,5 @@ export const command = defineCommand({
   errorExitCode: 2,
   flags: flagSpecs,
   epilog: `Exit codes: 0 no changes; 1 changes; 2 error.`,
-  async run(flags, args) {
-    const json = flags.json || flags.output === "json";
-    try {
-      return await compare(flags, args, json);
-    } catch (error) {
-      if (!(error instanceof SideProblems)) throw error;
-      if (json) printJson({ ok: false, problems: error.problems });
-      else process.stderr.write(listing(error.problems));
-      return 2;
-    }
-  },
+  run: (flags, args) => compare(flags, args, flags.json || flags.output === "json"),
 });

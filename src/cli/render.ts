@@ -1,7 +1,7 @@
 /** `haptic render`: a whole configuration, rendered from files without a cluster. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { dataplaneOf, MAIN_TEMPLATE, watchSpecs } from "../config/index.ts";
+import { dataplaneOf, MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
 import { HaproxyNotFoundError, UsageError } from "../errors.ts";
 import {
   capabilitiesOf,
@@ -23,10 +23,13 @@ import {
 import { Profile } from "../templating/index.ts";
 import { explained, type ExplainedFile, explainedText } from "./output/explain-lines.ts";
 import { haproxyFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { load, type Loaded, PODS, podsWatch } from "./input/loading.ts";
-import { listing, ofTemplate, type OutputForm, printJson, type ReportedProblem, say } from "./output/problems.ts";
-import { fillStores } from "./input/resources.ts";
-import { schemasIn } from "./input/schemas.ts";
+import { load, type Loaded } from "./input/loading.ts";
+import { printJson, say } from "./output/print.ts";
+import { ofTemplate, type OutputForm, type ReportedProblem } from "./output/problems.ts";
+import { loadStores } from "./input/resources.ts";
+import { InputError, listing } from "./output/errors.ts";
+import { formatProfile } from "./output/profile.ts";
+import { warnAboutStaleFiles } from "./output/stale-files.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {
@@ -37,7 +40,7 @@ const flagSpecs = {
     required: true,
     help: "File or directory with the configuration, libraries and resources",
   },
-  resources: { value: "path", multiple: true, help: "File or directory with more resources" },
+  resources: { value: "path", multiple: true, help: "File or directory with more resources, or - for standard input" },
   "schema-dir": schemaDirFlag,
   namespace: { value: "name", help: "Namespace for objects without one (default: the configuration's namespace)" },
   snippet: { value: "name", help: "Render only this snippet instead of haproxy.cfg" },
@@ -50,8 +53,6 @@ const flagSpecs = {
   output: outputFlag,
 } as const;
 
-/** Rows of a profile that are printed. */
-const TOP = 20;
 /** The configuration with one snippet in the place of haproxy.cfg, and nothing else to render. */
 function onlySnippet({ spec, sources }: Loaded, name: string): Pick<Loaded, "spec" | "sources"> {
   const known = Object.keys(spec.templateSnippets ?? {});
@@ -93,28 +94,16 @@ async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promi
   }
 }
 
-function table(profile: Profile): string {
-  const rows = profile.rows();
-  const lines = rows
-    .slice(0, TOP)
-    .map(({ template, count, totalMs, selfMs, maxMs }) =>
-      [
-        String(count).padStart(8),
-        ...[totalMs, selfMs, maxMs].map((ms) => ms.toFixed(3).padStart(11)),
-        ` ${template}`,
-      ].join(" "),
-    );
-  const head = `${"count".padStart(8)} ${["total ms", "self ms", "max ms"].map((title) => title.padStart(11)).join(" ")}  template`;
-  const more = rows.length > TOP ? [`and ${rows.length - TOP} more`] : [];
-  return [head, ...lines, ...more, ""].join("\n");
-}
-
 function write(files: readonly PlanFile[], directory: string): void {
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, joinBlocks(blocks), secret ? { mode: 0o600 } : {});
   }
+  warnAboutStaleFiles(
+    directory,
+    files.map(({ path }) => path),
+  );
 }
 
 type Processing = { readonly postProcessing?: unknown };
@@ -216,7 +205,7 @@ function tell(report: Report): number {
   for (const { object, reason, message } of result?.events ?? [])
     say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
   for (const { message } of result?.notCarriedOut ?? []) say(message);
-  if (profile !== undefined) process.stderr.write(table(profile));
+  if (profile !== undefined) process.stderr.write(formatProfile(profile));
   if (verdict !== undefined && verdict.message !== "") say(verdict.message);
   if (verdict !== undefined) say(verdict.accepted ? "HAProxy accepts it" : "HAProxy refuses it");
   if (directory !== undefined && result !== undefined) say(`${files.length} files written to ${directory}`);
@@ -229,14 +218,10 @@ export const command = defineCommand({
   epilog: `Exit codes: 0 success; 1 invalid file, template or object, or rejected by HAProxy; 2 usage error.`,
   async run(flags) {
     const form = flags.output;
-    const paths = flags.file;
-    const fail = (problems: readonly ReportedProblem[]): number => {
-      if (form === "json") printJson({ ok: false, problems });
-      else process.stderr.write(listing(problems));
-      return 1;
-    };
-    const loaded = load(paths, flags.resources);
-    if (!("config" in loaded)) return fail(loaded);
+    const loaded = load([...flags.file, ...flags.resources], {
+      schemaDirs: flags["schema-dir"],
+      namespace: flags.namespace,
+    });
     const { config } = loaded;
     const { spec, sources } = flags.snippet === undefined ? loaded : onlySnippet(loaded, flags.snippet);
     const haproxy = flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy) : undefined;
@@ -244,25 +229,19 @@ export const command = defineCommand({
     // oxlint-disable-next-line haptic/no-ambient-time -- handed on: what is rendered does not depend on it
     const profile =
       flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;
-    const folders = flags["schema-dir"];
-    const typed = folders.length === 0 ? undefined : schemasIn(folders);
-    if (typed !== undefined && typed.problems.length > 0) return fail(typed.problems);
     const options: RenderServiceOptions = {
       spec,
-      ...(typed !== undefined && { schemas: typed.schemas }),
+      schemas: loaded.api.schemas,
       sources,
       dataplane: dataplaneOf(config.spec),
     };
     const { service, problems } = createRenderService({ ...options, ...(profile !== undefined && { profile }) });
-    if (problems.length > 0) return fail(problems.map(ofTemplate));
-    const namespace = flags.namespace ?? config.metadata.namespace ?? "default";
-    const watches = [...watchSpecs(spec), podsWatch(config)];
-    const { stores, notes: leftOut } = fillStores({ watches, objects: loaded.objects, namespace });
-    const notes = [...(typed?.notes ?? []), ...leftOut];
+    if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
+    const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();
     const context: RenderContext = {
       snapshot,
-      haproxyPods: snapshot.alias(PODS),
+      haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities: capabilitiesOf(haproxy?.version ?? "3.4"),
       renderMode: "reconcile",
     };
@@ -273,11 +252,10 @@ export const command = defineCommand({
         ? await explain(files, { ...options, spec: withoutProcessors(spec) }, context)
         : undefined;
     const directory = flags["output-dir"];
-    if (directory !== undefined) write(files, directory);
+    if (directory !== undefined && outcome.result !== undefined) write(files, directory);
     const checked = flags.check && haproxy !== undefined && outcome.result !== undefined;
     const verdict = checked ? await check(files, haproxy) : undefined;
     const single = flags.snippet !== undefined && files.length === 1;
-    const { warnings } = loaded;
     return tell({
       form,
       outcome,

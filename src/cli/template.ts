@@ -1,7 +1,7 @@
 /** `haptic template`: one expression or file of the template language, with values from YAML. For authors and for tests. */
-import { readFileSync } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
-import { LineCounter, parseDocument } from "yaml";
+import { toConfigProblem } from "../config/index.ts";
+import { isMap, readDocuments, readText } from "../manifest/index.ts";
 import { TemplateError, UsageError } from "../errors.ts";
 import {
   type CompiledSet,
@@ -13,8 +13,10 @@ import {
   type TemplateSource,
 } from "../templating/index.ts";
 import { outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { schemasIn } from "./input/schemas.ts";
-import { listing, ofFile, ofTemplate, type OutputForm, printJson, type ReportedProblem } from "./output/problems.ts";
+import { loadOfflineApi } from "./input/schemas.ts";
+import { printJson } from "./output/print.ts";
+import { ofFile, ofTemplate, ofConfig, type ReportedProblem } from "./output/problems.ts";
+import { InputError } from "./output/errors.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {
@@ -48,7 +50,7 @@ interface Input {
 
 function read(path: string, problems: ReportedProblem[]): string {
   try {
-    return readFileSync(path === "-" ? 0 : path, "utf8");
+    return readText(path);
   } catch (error) {
     problems.push(ofFile(path, `cannot be read: ${error instanceof Error ? error.message : String(error)}`));
     return "";
@@ -72,15 +74,11 @@ function sourcesOf(
 /** The maps of all files, laid over each other. */
 function valuesOf(paths: readonly string[], problems: ReportedProblem[]): Readonly<Record<string, unknown>> {
   const values: Record<string, unknown> = {};
-  for (const path of paths) {
-    const lines = new LineCounter();
-    const document = parseDocument(read(path, problems), { lineCounter: lines, merge: true, prettyErrors: false });
-    for (const { message, pos } of document.errors)
-      problems.push(ofFile(path, `YAML: ${message}`, lines.linePos(pos[0]).line));
-    if (document.errors.length > 0 || document.contents === null) continue;
-    const value: unknown = document.toJS();
-    if (typeof value !== "object" || value === null || Array.isArray(value)) {
-      problems.push(ofFile(path, "holds no map: each of its keys would be a name in the template", 1));
+  const files = readDocuments(paths);
+  problems.push(...files.problems.map((problem) => ofConfig(toConfigProblem(problem))));
+  for (const { value, file: path, line } of files.documents) {
+    if (!isMap(value)) {
+      problems.push(ofFile(path, "expected a map of variable names to values", line));
       continue;
     }
     for (const [name, of] of Object.entries(value)) {
@@ -126,12 +124,6 @@ function compile({ sources, values, types }: Input): CompiledSet {
   });
 }
 
-function report(form: OutputForm, problems: readonly ReportedProblem[]): number {
-  if (form === "json") printJson({ ok: false, problems });
-  else process.stderr.write(listing(problems));
-  return 1;
-}
-
 function render(set: CompiledSet, { sources, values }: Input): string {
   let out = "";
   const sink = { text: (chunk: string) => (out += chunk), mount: () => undefined };
@@ -151,16 +143,15 @@ export const command = defineCommand({
       throw new UsageError("give either -e EXPRESSION or -f FILE", "`haptic help template` shows both");
     const problems: ReportedProblem[] = [];
     const values = valuesOf(flags.values, problems);
-    const typed = schemasIn(flags["schema-dir"]);
-    problems.push(...typed.problems);
+    const typed = loadOfflineApi(flags["schema-dir"]);
     const input: Input = {
       sources: sourcesOf(flags.expression, files, problems),
       values,
-      types: typesOf(values, typed.schemas),
+      types: flags["schema-dir"].length === 0 ? new Map() : typesOf(values, typed.schemas),
     };
-    if (problems.length > 0) return report(form, problems);
+    if (problems.length > 0) throw new InputError(problems);
     const set = compile(input);
-    if (set.problems.length > 0) return report(form, set.problems.map(ofTemplate));
+    if (set.problems.length > 0) throw new InputError(set.problems.map(ofTemplate));
     for (const { text } of set.warnings) process.stderr.write(`${text}\n`);
     if (flags.emit) {
       const units = set.emitted();
@@ -180,7 +171,7 @@ export const command = defineCommand({
       return 0;
     } catch (error) {
       if (!(error instanceof TemplateError)) throw error;
-      return report(form, [ofTemplate(error.problem)]);
+      throw new InputError([ofTemplate(error.problem)]);
     }
   },
 });

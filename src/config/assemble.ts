@@ -1,12 +1,12 @@
 /** Merges a configuration with the libraries it refers to: the effective specification that a controller runs. */
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
+import { GLOBAL_TEST } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
 /** Spec fields whose entries are named templates; an entry of a later object overrides one of the same name. */
 const TEMPLATE_FIELDS = ["templateSnippets", "maps", "files", "sslCertificates", "k8sResources"] as const;
 const LIBRARY_FIELDS = [...TEMPLATE_FIELDS, "haproxyConfig", "templatingSettings", "validationTests"] as const;
-const GLOBAL_TEST = "_global";
 
 export type TemplateField = (typeof TEMPLATE_FIELDS)[number];
 
@@ -30,7 +30,7 @@ export interface Assembled {
   readonly state: "assembled";
   /** The merged specification; of the operational fields it holds the configuration's own. */
   readonly spec: HAProxyTemplateConfigSpec;
-  /** By field path of a template, e.g. `spec.maps["host.map"].template`. */
+  /** By field path of a template or test, e.g. `spec.maps["host.map"].template`. */
   readonly origins: ReadonlyMap<string, Origin>;
   readonly overrides: readonly Override[];
   /** Contradictions between the objects. */
@@ -148,7 +148,8 @@ function mergeMembers(members: readonly Member[]): Assembled {
     spec = deepMerge(spec, member.spec) ?? {};
   }
 
-  const { validationTests: _, ...rest } = spec as JsonMap;
+  for (const [name, { object }] of tests) origins.set(fieldPath("spec", "validationTests", name), { object });
+  const { validationTests: _, ...rest } = withTestDefaults(spec as JsonMap, members.slice(0, -1));
   const named = Object.fromEntries([...tests].map(([name, { test }]) => [name, test]));
   const effective = tests.size === 0 ? rest : { ...rest, validationTests: named };
   return {
@@ -159,6 +160,18 @@ function mergeMembers(members: readonly Member[]): Assembled {
     problems,
     members: members.map((member) => `${member.object}@${member.revision}`),
   };
+}
+
+/** `testExtraContext` replaces only the configuration's own `extraContext`. The libraries' defaults stay underneath. */
+function withTestDefaults(spec: JsonMap, libraries: readonly Member[]): JsonMap {
+  const settingsOf = (of: JsonMap): JsonMap => (of["templatingSettings"] ?? {}) as JsonMap;
+  const settings = settingsOf(spec);
+  if (settings["testExtraContext"] === undefined) return spec;
+  const layers = [
+    ...libraries.map((library) => settingsOf(library.spec)["extraContext"]),
+    settings["testExtraContext"],
+  ];
+  return { ...spec, templatingSettings: { ...settings, testExtraContext: layers.reduce(deepMerge)! } };
 }
 
 /** `_global` accumulates: lists are joined, maps merged key by key, a later single value wins. */

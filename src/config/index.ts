@@ -19,7 +19,8 @@ export {
   logLevelOf,
 } from "./defaults.ts";
 export { parseDuration } from "../durations.ts";
-export { type LoadedFiles, type LoadedObject, loadFiles, parseObjects } from "./files.ts";
+export { type LoadedFiles, type LoadedObject, loadFiles, parseObjects, toConfigProblem } from "./files.ts";
+export { API_VERSION, CONFIG_KIND, GLOBAL_TEST, LIBRARY_KIND, PODS_ALIAS } from "./names.ts";
 export { loadSchemaFiles, type SchemaFiles } from "./schemas.ts";
 export {
   assertUsable,

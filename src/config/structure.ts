@@ -5,12 +5,11 @@ import { type JsonPath, parseFieldSelector, parseJsonPath, trims } from "../stor
 import type { Assembled } from "./assemble.ts";
 import { DATAPLANE_DURATIONS, dataplaneOf, LEADER_ELECTION_DEFAULTS } from "./defaults.ts";
 import { parseDuration } from "../durations.ts";
+import { PODS_ALIAS } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { MAIN_TEMPLATE, NAME_PREFIX } from "./sources.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, TemplateSnippet, WatchedResource } from "./types.ts";
 
-/** The alias under which the controller itself watches the HAProxy pods. */
-const RESERVED_ALIAS = "haproxy-pods";
 /** Longest interval that the agent accepts for pacing and for the verdict of a reload. */
 const AGENT_LIMIT_MS = 60_000;
 
@@ -25,7 +24,8 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
     (message, path, hint) => {
       const field = fieldPath("spec", ...path);
       // A rule about a template names the object that gave the template, which may be a library.
-      const owner = origins.get(fieldPath("spec", ...path.slice(0, 2), "template"))?.object ?? objectName(config);
+      const entry = fieldPath("spec", ...path.slice(0, 2));
+      const owner = (origins.get(`${entry}.template`) ?? origins.get(entry))?.object ?? objectName(config);
       problems.push({ kind, object: owner, field, message, ...(hint === undefined ? {} : { hint }) });
     };
   const refuse = add("structure");
@@ -52,6 +52,7 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
         ]);
     }
   }
+  checkTests(spec, refuse);
   checkDataplane(spec, refuse);
   checkElection(spec, refuse);
   return problems;
@@ -65,7 +66,7 @@ function checkWatch(
   warn: Report,
 ): void {
   const at = (...path: (string | number)[]): (string | number)[] => ["watchedResources", alias, ...path];
-  if (alias === RESERVED_ALIAS) refuse("the name is reserved for the HAProxy pods", at(), "choose another name");
+  if (alias === PODS_ALIAS) refuse("the name is reserved for the HAProxy pods", at(), "choose another name");
   if ((entry.apiVersion === undefined) === (entry.apiVersions === undefined)) {
     refuse("exactly one of apiVersion and apiVersions is required", at("apiVersion"));
   }
@@ -192,6 +193,29 @@ function checkSnippet(name: string, snippet: TemplateSnippet, spec: HAProxyTempl
 /** A name that is one path segment, so that no name leaves its directory. */
 function isFileName(name: string): boolean {
   return /^[A-Za-z0-9_-][A-Za-z0-9._-]*$/.test(name) && name.length <= 200;
+}
+
+function checkTests({ validationTests = {}, watchedResources = {} }: HAProxyTemplateConfigSpec, refuse: Report): void {
+  for (const [name, { requires = [], requiresFields = [] }] of Object.entries(validationTests)) {
+    for (const [index, alias] of requires.entries()) {
+      if (!Object.hasOwn(watchedResources, alias))
+        refuse(`${JSON.stringify(alias)} names no watchedResources entry`, [
+          "validationTests",
+          name,
+          "requires",
+          index,
+        ]);
+    }
+    for (const [index, field] of requiresFields.entries()) {
+      if (!Object.hasOwn(watchedResources, /^([^.]+)\../.exec(field)?.[1] ?? ""))
+        refuse(`${JSON.stringify(field)} must be a watchedResources key, a dot and a field path`, [
+          "validationTests",
+          name,
+          "requiresFields",
+          index,
+        ]);
+    }
+  }
 }
 
 function checkDataplane(spec: HAProxyTemplateConfigSpec, refuse: Report): void {

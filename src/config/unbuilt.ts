@@ -3,8 +3,8 @@ import { type ConfigProblem, fieldPath } from "./problems.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /**
- * One problem for each field that asks for something this version does not do (`notBuilt`), and warnings (`ignored`) for
- * validationTests. A field that holds its default asks for nothing. `object` names whose specification it is.
+ * One problem for each field that asks for something this version does not do (`notBuilt`).
+ * A field that holds its default asks for nothing. `object` names whose specification it is.
  */
 export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): readonly ConfigProblem[] {
   const problems: ConfigProblem[] = [];
@@ -20,18 +20,5 @@ export function notBuiltYet(spec: HAProxyTemplateConfigSpec, object: string): re
   const NOT_BUILT = "not built yet in this version";
 
   spec.validators?.forEach((_, index) => refuse(NOT_BUILT, undefined, "validators", index));
-
-  const warn = (field: string, message: string): void => {
-    problems.push({ kind: "ignored", object, field, message });
-  };
-  for (const name of Object.keys(spec.validationTests ?? {})) {
-    warn(fieldPath("spec", "validationTests", name), "validation tests are not run yet in this version");
-  }
-  if (spec.templatingSettings?.testExtraContext !== undefined) {
-    warn(
-      "spec.templatingSettings.testExtraContext",
-      "only validation tests read it, and these are not run yet in this version",
-    );
-  }
   return problems;
 }

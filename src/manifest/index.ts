@@ -2,3 +2,4 @@
 export { type Document, type Documents, type FileProblem, parseDocuments, parseYaml } from "./documents.ts";
 export { isMap, splitField } from "./fields.ts";
 export { readDocuments, readText } from "./files.ts";
+export { formatYaml } from "./format.ts";

@@ -6,3 +6,4 @@ export { resourceTypes } from "./compile/resource-types.ts";
 export type * from "./types.ts";
 
 export { type DeployedState, deployedStateFromPlan, deployedStateFromText } from "./globals/deployed-state.ts";
+export { sanitizeName } from "./globals/path-resolver.ts";

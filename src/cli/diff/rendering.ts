@@ -2,15 +2,15 @@
  * Sides of `haptic diff` that are rendered. Where both have the same configuration, the second one is rendered as a controller
  * would: its objects replace those of the first, so that reasons name the objects that changed.
  */
-import { dataplaneOf, type WatchSpec } from "../../config/index.ts";
+import { dataplaneOf, PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
 import { createRenderService, type RenderService } from "../../render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
 import type { Schemas } from "../../templating/index.ts";
 import type { Loaded } from "../input/loading.ts";
-import { PODS } from "../input/loading.ts";
-import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
+import { InputError } from "../output/errors.ts";
+import { ofTemplate } from "../output/problems.ts";
 
 /** One side: how it is called, and what it comes to for a version of HAProxy. */
 export interface Side {
@@ -23,18 +23,8 @@ export interface Side {
   published?: string;
 }
 
-/** What is wrong with a side: it has no plan. */
-export class SideProblems extends Error {
-  readonly problems: readonly ReportedProblem[];
-
-  constructor(problems: readonly ReportedProblem[]) {
-    super("a side cannot be rendered");
-    this.problems = problems;
-  }
-}
-
 export interface SideContent {
-  readonly loaded: Pick<Loaded, "config" | "spec" | "sources">;
+  readonly loaded: Pick<Loaded, "spec" | "sources">;
   readonly watches: readonly WatchSpec[];
   /** Filled. */
   readonly stores: StoreSet;
@@ -65,12 +55,8 @@ export class RenderedSide implements Side {
     this.name = name;
     this.notes = new Set(content.notes);
     this.#content = content;
-    const { config, spec, sources } = content.loaded;
-    this.#configuration = canonicalJson([
-      spec,
-      dataplaneOf(config.spec),
-      sources.map((source) => [source.name, source.text]),
-    ]);
+    const { spec, sources } = content.loaded;
+    this.#configuration = canonicalJson([spec, sources.map((source) => [source.name, source.text])]);
   }
 
   readonly plan = async (haproxy: string, former?: Side): Promise<RenderPlan | undefined> => {
@@ -80,12 +66,17 @@ export class RenderedSide implements Side {
     for (const [alias, store] of rendering.stores) this.#fill(alias, store, rendering.set);
     const snapshot = rendering.set.snapshot();
     const outcome = await rendering.service.render(
-      { snapshot, haproxyPods: snapshot.alias(PODS), capabilities: capabilitiesOf(haproxy), renderMode: "reconcile" },
+      {
+        snapshot,
+        haproxyPods: snapshot.alias(PODS_ALIAS),
+        capabilities: capabilitiesOf(haproxy),
+        renderMode: "reconcile",
+      },
       never,
     );
     for (const { source, id, problem } of outcome.isolated)
       this.notes.add(`not rendered: ${source} ${id}: ${problem.message}`);
-    if (outcome.result === undefined) throw new SideProblems(outcome.problems.map(ofTemplate));
+    if (outcome.result === undefined) throw new InputError(outcome.problems.map(ofTemplate));
     return outcome.result.plan;
   };
 
@@ -99,10 +90,10 @@ export class RenderedSide implements Side {
     const { service, problems } = createRenderService({
       spec: loaded.spec,
       sources: loaded.sources,
-      dataplane: dataplaneOf(loaded.config.spec),
+      dataplane: dataplaneOf(loaded.spec),
       ...(schemas !== undefined && { schemas }),
     });
-    if (problems.length > 0) throw new SideProblems(problems.map(ofTemplate));
+    if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
     const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]));
     return { haproxy, service, set: createStoreSet(stores), stores };
   }

@@ -1,76 +1,138 @@
-/** A configuration, its libraries and other objects of files, assembled and judged as the controller does it. */
+/** Turns the objects of input files into an effective configuration, with the checks that a cluster would apply. */
 import {
+  type Assembled,
+  CONFIG_KIND,
+  type ConfigProblem,
+  type ConfigTemplate,
   type HAProxyTemplateConfig,
+  type HAProxyTemplateConfigSpec,
   type HAProxyTemplateLibrary,
   judge,
-  type ConfigTemplate,
+  LIBRARY_KIND,
+  type LoadedFiles,
+  type LoadedObject,
   loadFiles,
   objectName,
+  type Resolution,
+  resolveConfig,
+  type SourcePosition,
   toTemplateSources,
-  type WatchSpec,
 } from "../../config/index.ts";
-import type { KubeObject } from "../../stores/index.ts";
-import { ofConfig, ofFile, type ReportedProblem } from "../output/problems.ts";
+import { InputError } from "../output/errors.ts";
+import { assertValid, ofConfig, ofFile, type ReportedProblem } from "../output/problems.ts";
+import { decodeConfigObject } from "./config-schema.ts";
+import { loadOfflineApi, type OfflineApi } from "./schemas.ts";
 
-const CONFIG = "HAProxyTemplateConfig";
-const LIBRARY = "HAProxyTemplateLibrary";
-/** Alias of HAProxy's own pods; no alias of a specification has it. */
-export const PODS = "haproxy-pods";
+export interface LoadOptions {
+  readonly schemaDirs?: readonly string[];
+  /** For objects without a namespace. Default: the configuration's, else `default`. */
+  readonly namespace?: string | undefined;
+  /** Used for references that no file satisfies. */
+  readonly clusterLibraries?: readonly HAProxyTemplateLibrary[];
+}
 
 export interface Loaded {
   readonly config: HAProxyTemplateConfig;
+  /** Merged with its libraries, before API versions are resolved. */
+  readonly merged: Assembled;
+  readonly resolution: Resolution;
+  /** The effective specification and its templates. */
+  readonly spec: HAProxyTemplateConfigSpec;
   readonly sources: readonly ConfigTemplate[];
-  readonly spec: HAProxyTemplateConfig["spec"];
-  readonly objects: readonly KubeObject[];
+  /** The configuration and its libraries. */
+  readonly members: readonly LoadedObject[];
+  /** All other objects. */
+  readonly resources: readonly LoadedObject[];
+  readonly namespace: string;
+  readonly api: OfflineApi;
   readonly warnings: readonly ReportedProblem[];
+  readonly notes: readonly string[];
 }
 
-/** `libraries` are there beside those of the files, which come first. */
-export function load(
-  paths: readonly string[],
-  resources: readonly string[] = [],
-  libraries: readonly HAProxyTemplateLibrary[] = [],
-): Loaded | readonly ReportedProblem[] {
-  const loaded = loadFiles([...paths, ...resources]);
-  if (loaded.problems.length > 0) return loaded.problems.map(ofConfig);
-  const configs = loaded.objects.filter(({ object }) => object.kind === CONFIG);
-  const [first, second] = configs;
-  if (first === undefined) return [ofFile(paths.join(", "), `holds no ${CONFIG}`)];
-  if (second !== undefined) {
-    const { file, line } = second.position;
-    return [ofFile(file, `a second ${CONFIG}: ${objectName(second.object)}`, line)];
+const isMember = ({ object }: LoadedObject): boolean => object.kind === CONFIG_KIND || object.kind === LIBRARY_KIND;
+
+/** `owner` is an object name as `objectName` prints it. */
+export function locateField(
+  members: readonly LoadedObject[],
+  owner: string | undefined,
+  field: string,
+): SourcePosition | undefined {
+  return members.findLast(({ object }) => objectName(object) === owner)?.locate(field);
+}
+
+/** Validates, defaults and namespaces the configuration and its libraries. */
+function decodeMembers(
+  members: readonly LoadedObject[],
+  namespace: string,
+): { members: LoadedObject[]; problems: ConfigProblem[] } {
+  const problems: ConfigProblem[] = [];
+  const decoded = members.map((member): LoadedObject => {
+    const { object, problems: found } = decodeConfigObject(member);
+    problems.push(...found);
+    return {
+      object: { ...object, metadata: { namespace, ...object.metadata } },
+      position: member.position,
+      templates: member.templates,
+      locate: (field) => member.locate(field),
+    };
+  });
+  assertValid(problems);
+  return { members: decoded, problems };
+}
+
+function findConfig(objects: readonly LoadedObject[]): LoadedObject | undefined {
+  const [first, second] = objects.filter(({ object }) => object.kind === CONFIG_KIND);
+  if (second === undefined) return first;
+  const message = `a second ${CONFIG_KIND}: ${objectName(second.object)} (the first is in ${first!.position.file}; pass only one)`;
+  throw new InputError([ofFile(second.position.file, message, second.position.line)]);
+}
+
+/** `name` identifies the input in messages. Throws InputError. */
+export function loadObjects(files: LoadedFiles, name: string, options: LoadOptions = {}): Loaded {
+  assertValid(files.problems);
+  const configNamespace = findConfig(files.objects)?.object.metadata.namespace ?? options.namespace ?? "default";
+  const { members, problems } = decodeMembers(files.objects.filter(isMember), configNamespace);
+  const source = findConfig(members);
+  if (source === undefined) throw new InputError([ofFile(name, `no ${CONFIG_KIND} found`)]);
+  const config = source.object as HAProxyTemplateConfig;
+  const libraries = members.filter((member) => member !== source).map(({ object }) => object as HAProxyTemplateLibrary);
+  const checked = judge(config, [...(options.clusterLibraries ?? []), ...libraries]);
+  if (!("assembled" in checked)) {
+    const { file, line } = source.locate("spec.libraryRefs");
+    throw new InputError([ofFile(file, checked.message, line)]);
   }
-  const config = first.object as HAProxyTemplateConfig;
-  const own = loaded.objects.filter(({ object }) => object.kind === LIBRARY).map(({ object }) => object);
-  const names = new Set(own.map(({ metadata }) => metadata.name));
-  const judged = judge(config, [
-    ...(own as readonly KubeObject[] as readonly HAProxyTemplateLibrary[]),
-    ...libraries.filter(({ metadata }) => !names.has(metadata.name)),
-  ]);
-  if (!("assembled" in judged)) return [ofFile(first.position.file, judged.message, first.position.line)];
-  if (judged.problems.length > 0) {
-    // Problems of the object as a whole have at least its place.
-    return judged.problems.map((problem) => ofConfig({ position: first.position, ...problem }));
+  for (const problem of [...checked.problems, ...checked.warnings]) {
+    const position = locateField(members, problem.object, problem.field);
+    problems.push({ ...problem, ...(position !== undefined && { position }) });
   }
+  assertValid(problems);
+
+  const resources = files.objects.filter((each) => !isMember(each));
+  const api = loadOfflineApi(
+    options.schemaDirs ?? [],
+    resources.map(({ object }) => object),
+  );
+  const { assembled, resolution } = resolveConfig(checked.assembled, api.catalog(checked.assembled.spec));
   return {
     config,
-    sources: toTemplateSources(judged.assembled, loaded.objects),
-    spec: judged.assembled.spec,
-    objects: loaded.objects.map(({ object }) => object).filter(({ kind }) => kind !== CONFIG && kind !== LIBRARY),
-    warnings: judged.warnings.map(ofConfig),
+    merged: checked.assembled,
+    resolution,
+    spec: assembled.spec,
+    sources: toTemplateSources(assembled, members),
+    members,
+    resources,
+    namespace: options.namespace ?? configNamespace,
+    api,
+    warnings: problems.map(ofConfig),
+    notes: [
+      ...files.notes,
+      ...api.notes,
+      ...resolution.unavailable.map((alias) => `optional resource ${alias}: no schema in --schema-dir`),
+    ],
   };
 }
 
-export function podsWatch(config: HAProxyTemplateConfig): WatchSpec {
-  return {
-    alias: PODS,
-    target: { apiVersion: "v1", resource: "pods" },
-    indexBy: ["metadata.namespace", "metadata.name"],
-    ignoreFields: ["metadata.managedFields"],
-    labelSelector: Object.entries(config.spec.podSelector?.matchLabels ?? {})
-      .map(([key, value]) => `${key}=${value}`)
-      .join(","),
-    fieldSelector: "",
-    debounceMs: 0,
-  };
+/** Reads files, directories and `-`. Throws InputError. */
+export function load(paths: readonly string[], options: LoadOptions = {}): Loaded {
+  return loadObjects(loadFiles(paths), paths.join(", "), options);
 }

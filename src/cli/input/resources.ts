@@ -1,83 +1,126 @@
-/** Objects of files in the stores of a configuration, as its watches would have filled them from a cluster. */
-import type { WatchSpec } from "../../config/index.ts";
-import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
+/** Fills stores with objects from files, as watches would fill them from a cluster. */
+import {
+  type ConfigProblem,
+  type HAProxyTemplateConfigSpec,
+  type LoadedObject,
+  objectName,
+  PODS_ALIAS,
+  type WatchSpec,
+  watchSpecs,
+} from "../../config/index.ts";
+import { createStoreSet, type KubeObject, objectId, ObjectStore, type StoreSet } from "../../stores/index.ts";
+import { assertValid, ofConfig, type ReportedProblem } from "../output/problems.ts";
+import type { Loaded } from "./loading.ts";
+import type { OfflineApi } from "./schemas.ts";
 
 export interface FilledStores {
   readonly stores: StoreSet;
-  /** What was left out and why, one line each. */
+  /** Objects that no store holds: one line per reason. */
   readonly notes: readonly string[];
 }
 
 export interface FillOptions {
   readonly watches: readonly WatchSpec[];
   readonly objects: readonly KubeObject[];
-  /** Namespace of objects that name none, where the index asks for one. */
+  /** For namespaced objects without a namespace. */
   readonly namespace: string;
+  readonly api?: OfflineApi;
 }
 
-export function fillStores({ watches, objects, namespace }: FillOptions): FilledStores {
-  const plurals = definedPlurals(objects);
-  const notes = new Map<string, number>();
-  const note = (line: string): void => void notes.set(line, (notes.get(line) ?? 0) + 1);
-  const taken = new Set<KubeObject>();
-  const stores = createStoreSet();
-  for (const watch of watches) {
-    const store = new ObjectStore(watch, watch.target.apiVersion);
-    stores.attach(watch.alias, store);
-    for (const object of objects) {
-      if (!namesKind(watch.target.resource, object, plurals)) continue;
-      const { apiVersion, resource } = watch.target;
-      if (object.apiVersion !== apiVersion) {
-        if (groupOf(object.apiVersion) !== groupOf(apiVersion)) continue;
-        taken.add(object);
-        note(
-          `${object.kind} of ${object.apiVersion}: spec.watchedResources.${watch.alias} watches ${apiVersion} ${resource}`,
-        );
-        continue;
-      }
-      taken.add(object);
-      if (!hasLabels(object, watch.labelSelector)) continue;
-      const namespaced = object.metadata.namespace !== undefined || !watch.indexBy.includes("metadata.namespace");
-      store.upsert(namespaced ? object : { ...object, metadata: { ...object.metadata, namespace } });
-    }
-    // An object may well lack what one of several aliases of its resource is indexed by: that is how one selects.
-    for (const [id, path] of store.unindexed)
-      note(`${watch.target.resource} ${id}: has no ${path}, by which spec.watchedResources.${watch.alias} is indexed`);
-  }
-  for (const object of objects) {
-    if (!taken.has(object)) note(`${object.kind} of ${object.apiVersion}: not watched by the configuration`);
-  }
-  return { stores, notes: [...notes].map(([line, times]) => (times === 1 ? line : `${line} (${times} times)`)) };
+/** The configuration's watches and the controller's own watch on the HAProxy pods. */
+export function allWatches(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[] {
+  const labelSelector = Object.entries(spec.podSelector?.matchLabels ?? {})
+    .map(([key, value]) => `${key}=${value}`)
+    .join(",");
+  const pods = {
+    apiVersion: "v1",
+    resources: "pods",
+    indexBy: ["metadata.namespace", "metadata.name"],
+    ignoreFields: ["metadata.managedFields"],
+    labelSelector,
+  };
+  return [...watchSpecs(spec), ...watchSpecs({ watchedResources: { [PODS_ALIAS]: pods } })];
 }
 
-const groupOf = (apiVersion: string): string =>
-  apiVersion.includes("/") ? apiVersion.slice(0, apiVersion.indexOf("/")) : "";
+const groupOf = (apiVersion: string): string => apiVersion.replace(/\/?[^/]*$/, "");
 
-/** Plurals that definitions among the objects give, by `group/Kind`. */
-function definedPlurals(objects: readonly KubeObject[]): ReadonlyMap<string, string> {
-  const plurals = new Map<string, string>();
-  for (const object of objects) {
-    if (object.kind !== "CustomResourceDefinition") continue;
-    const { group, names } = object["spec"] as { group?: string; names?: { kind?: string; plural?: string } };
-    if (names?.kind !== undefined && names.plural !== undefined)
-      plurals.set(`${group ?? ""}/${names.kind}`, names.plural);
-  }
-  return plurals;
-}
-
-/** Whether a plural is that of the object's kind: as its definition says, else as plurals are formed. */
-function namesKind(plural: string, object: KubeObject, plurals: ReadonlyMap<string, string>): boolean {
-  const defined = plurals.get(`${groupOf(object.apiVersion)}/${object.kind}`);
-  if (defined !== undefined) return defined === plural;
+/** Whether a watch is for the object's resource, in any version. The plural of an unknown kind is guessed. */
+function watchesKind({ target }: WatchSpec, object: KubeObject, api: OfflineApi | undefined): boolean {
   const kind = object.kind.toLowerCase();
-  return [kind, `${kind}s`, `${kind}es`, `${kind.slice(0, -1)}ies`].includes(plural);
+  const known = api?.kindOf(object)?.plural;
+  const plurals = known === undefined ? [kind, `${kind}s`, `${kind}es`, `${kind.slice(0, -1)}ies`] : [known];
+  return plurals.includes(target.resource) && groupOf(object.apiVersion) === groupOf(target.apiVersion);
 }
 
-/** `k=v[,k=v]`, as the API server would judge it. */
-function hasLabels({ metadata: { labels } }: KubeObject, selector: string): boolean {
+function matchesLabels({ metadata: { labels = {} } }: KubeObject, selector: string): boolean {
   if (selector === "") return true;
   return selector.split(",").every((part) => {
     const [key = "", value = ""] = part.split(/==?/);
-    return labels !== undefined && Object.hasOwn(labels, key.trim()) && labels[key.trim()] === value.trim();
+    return Object.hasOwn(labels, key.trim()) && labels[key.trim()] === value.trim();
   });
+}
+
+function withScope(object: KubeObject, watches: readonly WatchSpec[], options: FillOptions): KubeObject {
+  const { namespace, ...metadata } = object.metadata;
+  const namespaced =
+    options.api?.kindOf(object)?.namespaced ??
+    (namespace !== undefined || watches.some(({ indexBy }) => indexBy.includes("metadata.namespace")));
+  return { ...object, metadata: namespaced ? { ...metadata, namespace: namespace ?? options.namespace } : metadata };
+}
+
+/** Returns the reason if the store does not take the object. */
+function insert(object: KubeObject, watch: WatchSpec, store: ObjectStore): string | undefined {
+  const entry = `spec.watchedResources.${watch.alias}`;
+  if (object.apiVersion !== watch.target.apiVersion)
+    return `${entry} watches ${watch.target.apiVersion} ${watch.target.resource}`;
+  if (!matchesLabels(object, watch.labelSelector))
+    return `does not match ${watch.alias === PODS_ALIAS ? "spec.podSelector" : `${entry}.labelSelector`}`;
+  if (store.admit(object) === undefined) return `does not match ${entry}.fieldSelector`;
+  store.upsert(object);
+  const missing = store.unindexed.get(objectId(object));
+  return missing && `has no ${missing}, which ${entry}.indexBy requires`;
+}
+
+export function fillStores(options: FillOptions): FilledStores {
+  const stores = new Map(
+    options.watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]),
+  );
+  const skipped = new Map<string, { readonly first: string; count: number }>();
+  for (const input of options.objects) {
+    const watches = options.watches.filter((watch) => watchesKind(watch, input, options.api));
+    const object = withScope(input, watches, options);
+    const reasons = watches.map((watch) => insert(object, watch, stores.get(watch.alias)!));
+    if (reasons.includes(undefined) || object.kind === "CustomResourceDefinition") continue;
+    const reason = `${object.kind} of ${object.apiVersion}: ${reasons.join("; ") || "not watched by the configuration"}`;
+    if (!skipped.has(reason)) skipped.set(reason, { first: objectId(object).replace(/^\//, ""), count: 0 });
+    skipped.get(reason)!.count++;
+  }
+  const notes = [...skipped].map(
+    ([reason, { first, count }]) => `${reason} (${count === 1 ? first : `${count} objects, such as ${first}`})`,
+  );
+  return { stores: createStoreSet(stores), notes };
+}
+
+function decodeResource(loaded: LoadedObject, api: OfflineApi, problems: ConfigProblem[]): KubeObject {
+  const decoded = api.kindOf(loaded.object)?.decode(loaded.object);
+  if (decoded === undefined) return loaded.object;
+  const report = (kind: ConfigProblem["kind"], field: string, message: string): void => {
+    problems.push({ kind, object: objectName(loaded.object), field, message, position: loaded.locate(field) });
+  };
+  for (const field of decoded.unknown) report("ignored", field, "unknown field, ignored");
+  for (const { field, message } of decoded.errors) report("structure", field, message);
+  return decoded.object as KubeObject;
+}
+
+/** Type-checks and defaults the watched objects of the input, and stores them. Throws InputError. */
+export function loadStores(loaded: Loaded): FilledStores & { readonly warnings: readonly ReportedProblem[] } {
+  const { api, namespace } = loaded;
+  const watches = allWatches(loaded.spec);
+  const problems: ConfigProblem[] = [];
+  const objects = loaded.resources.map((each) =>
+    watches.some((watch) => watchesKind(watch, each.object, api)) ? decodeResource(each, api, problems) : each.object,
+  );
+  assertValid(problems);
+  const { stores, notes } = fillStores({ watches, objects, namespace, api });
+  return { stores, notes: [...loaded.notes, ...notes], warnings: [...loaded.warnings, ...problems.map(ofConfig)] };
 }

@@ -1,16 +1,48 @@
-/** `--schema-dir`: where schemas of resources are, and what is in them. */
-import { loadSchemaFiles } from "../../config/index.ts";
+/** What is known about resources without a cluster: built-in kinds, CRDs among the input files, and `--schema-dir`. */
+import {
+  type ApiCatalog,
+  candidateVersions,
+  type HAProxyTemplateConfigSpec,
+  loadSchemaFiles,
+} from "../../config/index.ts";
+import { builtinKinds, builtinOpenApi, customKinds, type KnownKind } from "../../devcluster/offline.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
-import { ofConfig, type ReportedProblem } from "../output/problems.ts";
+import { assertValid } from "../output/problems.ts";
 
-/** Schemas of resources from files; what holds none is told as a note. */
-export function schemasIn(paths: readonly string[]): {
+export interface OfflineApi {
   readonly schemas: Schemas;
-  readonly problems: readonly ReportedProblem[];
   readonly notes: readonly string[];
-} {
-  const { documents, files, problems } = loadSchemaFiles(paths);
-  const schemas = readSchemas(documents);
-  const notes = schemas.unused.map((i) => `${files[i]!}: a document without a schema of a resource`);
-  return { schemas, problems: problems.map(ofConfig), notes };
+  kindOf(object: KubeObject): KnownKind | undefined;
+  catalog(spec: HAProxyTemplateConfigSpec): ApiCatalog;
+}
+
+/** Throws InputError. */
+export function loadOfflineApi(schemaDirs: readonly string[], objects: readonly KubeObject[] = []): OfflineApi {
+  const { documents, files, problems } = loadSchemaFiles(schemaDirs);
+  assertValid(problems);
+  const custom = [...documents, ...objects.filter(({ kind }) => kind === "CustomResourceDefinition")];
+  const schemas = readSchemas([builtinOpenApi(), ...custom]);
+  const kinds = new Map(
+    [...builtinKinds, ...custom.flatMap(customKinds)].map((known) => [`${known.apiVersion} ${known.kind}`, known]),
+  );
+  return {
+    schemas,
+    notes: schemas.unused
+      .flatMap((index) => files[index - 1] ?? [])
+      .map((file) => `${file}: a document has no resource schema`),
+    kindOf: ({ apiVersion, kind }) => kinds.get(`${apiVersion} ${kind}`),
+    catalog(spec) {
+      // --schema-dir describes a whole cluster. Without it, a resource that has no schema at all is assumed to exist.
+      const assumed = Object.values(schemaDirs.length > 0 ? {} : (spec.watchedResources ?? {})).filter(
+        (entry) => !candidateVersions(entry).some((version) => schemas.serves(version, entry.resources)),
+      );
+      return {
+        serves: (version, resource) =>
+          schemas.serves(version, resource) ||
+          assumed.some((entry) => entry.resources === resource && candidateVersions(entry).includes(version)),
+        hasField: (version, resource, path) => schemas.hasField(version, resource, path),
+      };
+    },
+  };
 }

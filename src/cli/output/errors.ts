@@ -1,5 +1,21 @@
 /** Reports the error that ended a command. */
 import { HapticError } from "../../errors.ts";
+import { printJson } from "./print.ts";
+
+/** Invalid input files or templates. Each problem has its text for terminals and more members for `-o json`. */
+export class InputError extends Error {
+  readonly problems: readonly { readonly text: string }[];
+
+  constructor(problems: InputError["problems"]) {
+    super(listing(problems));
+    this.problems = problems;
+  }
+}
+
+/** One problem per line, with a blank line after multi-line problems. */
+export function listing(problems: InputError["problems"]): string {
+  return problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`).join("");
+}
 
 /** Only unexpected errors get a stack trace. System errors already name the path and the cause. */
 function formatError(error: unknown): string {
@@ -11,11 +27,16 @@ function formatError(error: unknown): string {
 
 /** With `json`, standard output also gets the error, so that it always holds one JSON object. */
 export function reportError(error: unknown, json: boolean): void {
+  if (error instanceof InputError) {
+    if (json) printJson({ ok: false, problems: error.problems });
+    else process.stderr.write(error.message);
+    return;
+  }
   const text = formatError(error);
   process.stderr.write(`haptic: ${text}\n`);
   if (!json) return;
   const { code = "UNKNOWN", message = text, hint } = error as Partial<HapticError>;
-  process.stdout.write(`${JSON.stringify({ ok: false, problems: [{ code, message, hint, text }] }, null, 2)}\n`);
+  printJson({ ok: false, problems: [{ code, message, hint, text }] });
 }
 
 /** A closed pipe (`| head`) discards the remaining output and keeps the exit code. Other write errors are fatal. */

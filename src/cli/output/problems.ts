@@ -1,6 +1,7 @@
-/** How commands for authors tell what is wrong: text for terminals, one JSON object for tools. */
+/** Converts configuration and template problems to the form that commands report. */
 import { type ConfigProblem, formatProblem } from "../../config/index.ts";
 import type { TemplateProblem } from "../../templating/index.ts";
+import { InputError } from "./errors.ts";
 
 export type OutputForm = "text" | "json";
 
@@ -66,15 +67,8 @@ export function ofFile(file: string, message: string, fileLine?: number): Report
   };
 }
 
-/** Texts for a terminal, a line between two that have several lines. */
-export function listing(problems: readonly ReportedProblem[]): string {
-  return problems.map(({ text }) => `${text}\n${text.includes("\n") ? "\n" : ""}`).join("");
-}
-
-export function say(line: string): void {
-  process.stderr.write(`${line}\n`);
-}
-
-export function printJson(value: unknown): void {
-  process.stdout.write(`${JSON.stringify(value, null, 2)}\n`);
+/** Throws an InputError unless all problems are warnings. */
+export function assertValid(problems: readonly ConfigProblem[]): void {
+  const errors = problems.filter(({ kind }) => kind !== "ignored");
+  if (errors.length > 0) throw new InputError(errors.map(ofConfig));
 }

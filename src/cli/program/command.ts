@@ -42,8 +42,8 @@ export interface Command<F extends Flags = Flags> {
   readonly epilog?: string;
   /** Exit code for errors other than usage errors. Default: 1. */
   readonly errorExitCode?: number;
-  /** Returns the exit code. */
-  run(flags: FlagValues<F>, args: readonly string[]): number | Promise<number>;
+  /** Returns the exit code. `table` holds this command and its siblings. */
+  run(flags: FlagValues<F>, args: readonly string[], table: CommandTable): number | Promise<number>;
 }
 
 /** Infers the types of the parsed flags from their declarations. */

@@ -5,8 +5,20 @@ export const commands: CommandTable = {
   run: { summary: "Run the controller", load: () => import("../run.ts") },
   agent: { summary: "Run or query the HAProxy sidecar agent", load: () => import("../agent.ts") },
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
+  validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },
   render: { summary: "Render a configuration from files", load: () => import("../render.ts") },
   diff: { summary: "Show whether a change needs a reload, and why", load: () => import("../diff.ts") },
   template: { summary: "Evaluate a template expression or file", load: () => import("../template.ts") },
+  config: {
+    summary: "Inspect the configuration in a cluster",
+    commands: {
+      view: { summary: "Print the published or the input configuration", load: () => import("../config-view.ts") },
+    },
+  },
+  schemas: {
+    summary: "Manage resource schemas for offline use",
+    commands: { pull: { summary: "Download schemas from a cluster", load: () => import("../schemas-pull.ts") } },
+  },
+  completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
   version: { summary: "Print the version", load: () => import("../version.ts") },
 };

@@ -43,7 +43,7 @@ function readFlag(program: Program, option: Option, flag: Flag): unknown {
   return value === undefined ? undefined : parse(value as string);
 }
 
-function configure(program: Program, command: Command, onExit: BuildOptions["onExit"]): void {
+function configure(program: Program, command: Command, table: CommandTable, onExit: BuildOptions["onExit"]): void {
   program.description(command.description);
   for (const { name, help, choices } of command.args ?? []) {
     const argument = new Argument(name, help);
@@ -59,7 +59,7 @@ function configure(program: Program, command: Command, onExit: BuildOptions["onE
   program.action(async () => {
     const flags = Object.fromEntries(options.map(({ name, flag, option }) => [name, readFlag(program, option, flag)]));
     try {
-      const code = await command.run(flags as FlagValues<Flags>, program.args);
+      const code = await command.run(flags as FlagValues<Flags>, program.args, table);
       onExit?.(code);
     } catch (error) {
       if (error instanceof UsageError) throw error;
@@ -92,7 +92,7 @@ async function addCommands(parent: Program, table: CommandTable, { argv, onExit 
   for (const [name, entry] of Object.entries(table)) {
     const program = throwAsUsageError(parent.command(name).summary(entry.summary));
     if (selected !== undefined && selected[0] !== name) continue;
-    if ("load" in entry) configure(program, (await entry.load()).command, onExit);
+    if ("load" in entry) configure(program, (await entry.load()).command, table, onExit);
     else await addCommands(program.description(entry.summary), entry.commands, { argv: selected?.slice(1), onExit });
   }
 }

@@ -1,10 +1,9 @@
 /** A folder of YAML and JSON files that is applied and followed: what is added, changed or removed there happens in the API. */
-import { readdir, readFile } from "node:fs/promises";
 import { watch } from "node:fs";
 import type { FSWatcher } from "node:fs";
-import { join } from "node:path";
-import { parseYaml } from "./http/body.ts";
-import { deepEqual, isFields } from "./objects.ts";
+import { relative } from "node:path";
+import { formatProblem, loadFiles } from "../../config/index.ts";
+import { deepEqual } from "./objects.ts";
 import type { Fields } from "./objects.ts";
 import type { ObjectName, ObjectsApi } from "./objects-api.ts";
 
@@ -26,29 +25,6 @@ const rank = (manifest: Manifest): number => {
   if (manifest.target.kind === "CustomResourceDefinition") return 0;
   return manifest.target.kind === "Namespace" ? 1 : 2;
 };
-
-function documentsOf(text: string, file: string): unknown[] {
-  return file.endsWith(".json") ? [JSON.parse(text) as unknown] : parseYaml(text);
-}
-
-function manifestsOf(document: unknown, file: string): Manifest[] {
-  if (document === null || document === undefined) return [];
-  if (!isFields(document)) throw new Error(`${file}: a document that is no object`);
-  if (document["kind"] === "List" && Array.isArray(document["items"])) {
-    return document["items"].flatMap((item) => manifestsOf(item, file));
-  }
-  const { apiVersion, kind, metadata } = document;
-  if (
-    typeof apiVersion !== "string" ||
-    typeof kind !== "string" ||
-    !isFields(metadata) ||
-    typeof metadata["name"] !== "string"
-  ) {
-    throw new Error(`${file}: a document without apiVersion, kind or metadata.name`);
-  }
-  const namespace = typeof metadata["namespace"] === "string" ? { namespace: metadata["namespace"] } : {};
-  return [{ target: { apiVersion, kind, name: metadata["name"], ...namespace }, body: document, file }];
-}
 
 export class ManifestsFolder {
   readonly #folder: string;
@@ -88,28 +64,26 @@ export class ManifestsFolder {
   }
 
   /** Files in the order of their names. A file that cannot be read keeps what it said before. */
-  async #read(): Promise<{ manifests: Map<string, Manifest>; complete: boolean }> {
+  #read(): { manifests: Map<string, Manifest>; complete: boolean } {
     const manifests = new Map<string, Manifest>();
-    let complete = true;
-    const entries = await readdir(this.#folder, { recursive: true });
-    for (const name of entries.filter((entry) => /\.(ya?ml|json)$/.test(entry)).toSorted()) {
-      try {
-        const documents = documentsOf(await readFile(join(this.#folder, name), "utf8"), name);
-        for (const manifest of documents.flatMap((document) => manifestsOf(document, name))) {
-          manifests.set(idOf(manifest.target), manifest);
-        }
-      } catch (error) {
-        complete = false;
-        this.#log(`manifests: ${name}: ${error instanceof Error ? error.message : String(error)}`);
-      }
+    const { objects, problems, notes } = loadFiles([this.#folder], { recursive: true });
+    for (const text of [...problems.map(formatProblem), ...notes]) this.#log(`manifests: ${text}`);
+    for (const { object, position } of objects) {
+      const {
+        apiVersion,
+        kind,
+        metadata: { name, namespace },
+      } = object;
+      const target = { apiVersion, kind, name, ...(namespace !== undefined && { namespace }) };
+      manifests.set(idOf(target), { target, body: object, file: relative(this.#folder, position.file) });
     }
-    return { manifests, complete };
+    return { manifests, complete: problems.length === 0 };
   }
 
   async #reload(): Promise<void> {
     const saved = this.#saved;
     this.#saved = new Set();
-    const { manifests, complete } = await this.#read();
+    const { manifests, complete } = this.#read();
     const next = new Map(this.#applied);
     for (const manifest of [...manifests.values()].toSorted((a, b) => rank(a) - rank(b))) {
       const id = idOf(manifest.target);

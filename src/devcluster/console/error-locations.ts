@@ -18,7 +18,7 @@ export function withPlaces(message: string, folder: string): string {
       if (began !== null) line = Number(began[1]);
       const origin = ORIGIN.exec(text);
       if (origin === null) return text;
-      objects ??= loadFiles([folder]).objects;
+      objects ??= loadFiles([folder], { recursive: true }).objects;
       const [, kind, namespace = DEFAULT_NAMESPACE, name, field = ""] = origin;
       const loaded = objects.find(
         ({ object }) =>

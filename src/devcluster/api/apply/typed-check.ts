@@ -17,7 +17,7 @@ function scalarFits(value: unknown, type: ScalarType): boolean {
     case "int32":
     case "int64":
     case "double":
-      return typeof value === "number";
+      return typeof value === "number" || typeof value === "bigint";
     case "intOrString":
     case "quantity":
       return typeof value === "number" || typeof value === "string";

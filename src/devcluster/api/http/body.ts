@@ -24,7 +24,7 @@ function parseJson(bytes: Buffer): unknown {
   }
 }
 
-export function parseYaml(text: string): unknown[] {
+function parseYaml(text: string): unknown[] {
   try {
     return parseManifests(text);
   } catch (error) {

@@ -7,7 +7,10 @@ import type { Fields } from "../objects.ts";
 import type { FieldNode, ScalarType, StructNode, TypeNode } from "./type-node.ts";
 
 /** A value that does not fit; `message` as Go's decoder words it. */
-export class DecodeError extends Error {}
+export class DecodeError extends Error {
+  /** The same error without Go's terms, for the command line. */
+  issue?: { readonly field: string; readonly message: string };
+}
 
 export interface DecodeReport {
   /** Paths of fields that the type does not have. */
@@ -35,7 +38,11 @@ const jsonKind = (value: unknown): string => {
 
 const mismatch = (value: unknown, owner: string, path: string, type: string): DecodeError => {
   const place = `${owner}${path === "" ? "" : `.${path.replaceAll(/\[\d+\]/g, "")}`}`;
-  return new DecodeError(`json: cannot unmarshal ${jsonKind(value)} into Go struct field ${place} of type ${type}`);
+  const error = new DecodeError(
+    `json: cannot unmarshal ${jsonKind(value)} into Go struct field ${place} of type ${type}`,
+  );
+  error.issue = { field: path, message: `expected ${type === "[]" ? "array" : type}, got ${jsonKind(value)}` };
+  return error;
 };
 
 const MICRO = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)$/;
@@ -68,6 +75,7 @@ function decodeScalar(value: unknown, type: ScalarType, owner: string, path: str
       break;
     case "int32":
     case "int64":
+      if (typeof value === "bigint" && type === "int64") return value;
       if (typeof value === "number") {
         if (Number.isInteger(value) && (type === "int64" || Math.abs(value) < 2 ** 31)) return value;
         throw new DecodeError(

@@ -27,6 +27,7 @@ export function compiledPattern(pattern: string): RE2JS {
 const typeName = (value: unknown): string => {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
+  if (typeof value === "bigint") return "integer";
   if (typeof value === "number") return Number.isInteger(value) ? "integer" : "number";
   return typeof value === "object" ? "object" : typeof value;
 };
@@ -56,7 +57,7 @@ class Validation {
     }
     this.#combined(value, schema, path);
     if (typeof value === "string") this.#string(value, schema, path);
-    else if (typeof value === "number") this.#number(value, schema, path);
+    else if (typeof value === "number" || typeof value === "bigint") this.#number(Number(value), schema, path);
     else if (Array.isArray(value)) this.#list(value, old, schema, path);
     this.#enum(value, schema, path);
     if (isFields(value)) this.#object(value, old, schema, path);

@@ -70,8 +70,8 @@ test("a JSON file is read like a YAML file, and told when it is none", async () 
         .flatMap(({ metadata }) => (/^[abc]$/.test(metadata.name) ? metadata.name : [])),
       ["a", "b"],
     );
-    assert.ok(said.some((line) => line.includes("array.json: a document that is no object")));
-    assert.ok(said.some((line) => line.includes("broken.json: ")));
+    assert.ok(said.some((line) => line.includes("array.json:1: the document is not a Kubernetes object")));
+    assert.ok(said.some((line) => line.includes("broken.json:")));
   } finally {
     await api.close();
     await rm(folder, { recursive: true, force: true });

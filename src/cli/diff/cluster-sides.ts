@@ -1,0 +1,88 @@
+/** Sides of `haptic diff --cluster`: configurations rendered with the cluster's resources. */
+import {
+  type Assembled,
+  candidateVersions,
+  checkStructure,
+  type HAProxyTemplateLibrary,
+  type LoadedObject,
+  objectName,
+  PODS_ALIAS,
+  resolveConfig,
+  toTemplateSources,
+  type WatchSpec,
+} from "../../config/index.ts";
+import { readResourceSchemas } from "../../controller/index.ts";
+import { KubeError } from "../../errors.ts";
+import { PLAN_ANNOTATION } from "../../publish/index.ts";
+import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
+import { type Cluster, getConfig, getPublished, mergeLibraries } from "../input/cluster.ts";
+import { allWatches } from "../input/resources.ts";
+import { assertValid } from "../output/problems.ts";
+import { RenderedSide, type Side } from "./rendering.ts";
+
+export class ClusterSides {
+  readonly #cluster: Cluster;
+  /** Each resource is listed once, so both sides see the same objects. */
+  readonly #lists = new Map<string, readonly KubeObject[]>();
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  /** The configuration as it is stored in the cluster. */
+  async live(name: string, libraries: readonly HAProxyTemplateLibrary[]): Promise<Side> {
+    const config = await getConfig(this.#cluster, name);
+    const merged = mergeLibraries(config, libraries);
+    assertValid(checkStructure(config, merged));
+    const side = await this.edited(objectName(config), merged);
+    if (config.status?.validationStatus === "Invalid")
+      side.notes.add(`${side.name} was rejected: the cluster still serves the previous configuration`);
+    try {
+      const planId = (await getPublished(this.#cluster, name))?.metadata.annotations?.[PLAN_ANNOTATION];
+      if (planId !== undefined) side.published = planId;
+    } catch (error) {
+      if (!(error instanceof KubeError && (error.status === 403 || error.status === 404))) throw error;
+    }
+    return side;
+  }
+
+  async edited(name: string, merged: Assembled, files: readonly LoadedObject[] = []): Promise<Side> {
+    const assembled = await this.#resolve(merged);
+    const { spec } = assembled;
+    const stores = createStoreSet();
+    const watches = allWatches(spec);
+    for (const watch of watches) {
+      const store = new ObjectStore(watch, watch.target.apiVersion);
+      stores.attach(watch.alias, store);
+      for (const object of await this.#list(watch)) store.upsert(object);
+    }
+    const { schemas } = await readResourceSchemas(this.#cluster.kube, spec, new AbortController().signal);
+    return new RenderedSide(name, {
+      loaded: { spec, sources: toTemplateSources(assembled, files) },
+      watches,
+      stores,
+      schemas,
+    });
+  }
+
+  async #resolve(merged: Assembled): Promise<Assembled> {
+    const served = new Set<string>();
+    for (const version of new Set(Object.values(merged.spec.watchedResources ?? {}).flatMap(candidateVersions))) {
+      for (const { resource } of await this.#cluster.kube.resources(version)) served.add(`${version} ${resource}`);
+    }
+    return resolveConfig(merged, {
+      serves: (version, resource) => served.has(`${version} ${resource}`),
+      hasField: () => undefined,
+    }).assembled;
+  }
+
+  /** The store applies `fieldSelector`: it may name fields that the API server cannot select by. */
+  async #list({ alias, target, labelSelector }: WatchSpec): Promise<readonly KubeObject[]> {
+    const { kube, namespace } = this.#cluster;
+    const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;
+    const key = JSON.stringify([scoped, labelSelector]);
+    if (!this.#lists.has(key))
+      this.#lists.set(key, (await kube.list(scoped, labelSelector === "" ? {} : { labelSelector })).items);
+    return this.#lists.get(key)!;
+  }
+}

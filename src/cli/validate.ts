@@ -1,0 +1,117 @@
+/** `haptic validate`: runs the validation tests of a configuration, without a cluster. */
+import { ConfigError, UsageError } from "../errors.ts";
+import { formatYaml, readDocuments } from "../manifest/index.ts";
+import { Profile } from "../templating/index.ts";
+import { load } from "./input/loading.ts";
+import { reportError, listing } from "./output/errors.ts";
+import { toMergedConfig } from "./output/merged-config.ts";
+import { printJson, say } from "./output/print.ts";
+import { formatProfile } from "./output/profile.ts";
+import { defineCommand, type FlagValues } from "./program/command.ts";
+import { haproxyFlag, integer, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+import { formatJunit } from "./validate/junit.ts";
+import { runTests } from "./validate/run-tests.ts";
+import { formatSummary } from "./validate/summary.ts";
+
+const flagSpecs = {
+  file: {
+    short: "f",
+    value: "path",
+    multiple: true,
+    help: "File or directory with the configuration and its libraries, or - for standard input",
+  },
+  test: { value: "name", multiple: true, help: "Run only this test; * is a wildcard" },
+  output: { ...outputFlag, choices: ["summary", "json", "yaml", "junit"], default: "summary" },
+  verbose: { help: "Also list the assertions that passed" },
+  "dump-rendered": { help: "Include the rendered output of each test" },
+  "dump-merged": { help: "Print the configuration merged with its libraries, and run no tests" },
+  "schema-dir": schemaDirFlag,
+  haproxy: haproxyFlag,
+  workers: {
+    value: "count",
+    default: "0",
+    parse: integer(0, 256),
+    help: "Parallel haproxy -c processes; 0 uses one per CPU",
+  },
+  watch: { help: "Run again whenever an input file changes" },
+  "trace-templates": { help: "Print the start and end of each template to standard error" },
+  "profile-includes": { help: "Print call counts and timings per template to standard error" },
+} as const;
+
+type Flags = FlagValues<typeof flagSpecs>;
+
+const INTERRUPTED_EXIT_CODE = 130;
+
+function printData(value: unknown, { output }: Flags): void {
+  if (output === "json") printJson(value);
+  else process.stdout.write(formatYaml(value));
+}
+
+async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
+  const loaded = load(flags.file, { schemaDirs: flags["schema-dir"] });
+  process.stderr.write(listing(loaded.warnings));
+  if (flags["dump-merged"]) {
+    printData(toMergedConfig(loaded.config, loaded.merged), flags);
+    return 0;
+  }
+  const trace = flags["trace-templates"];
+  const profile =
+    trace || flags["profile-includes"] ? new Profile(() => performance.now(), trace ? say : undefined) : undefined;
+  const result = await runTests(loaded, {
+    patterns: flags.test,
+    haproxy: flags.haproxy,
+    // A profile follows one render at a time.
+    workers: profile === undefined ? flags.workers : 1,
+    keepOutput: flags["dump-rendered"],
+    profile,
+    signal,
+  });
+  if (result.totalTests === 0)
+    throw new ConfigError(
+      "the configuration has no validation tests",
+      [],
+      "Add spec.validationTests, or check it with `haptic render --check`.",
+    );
+  const ok = result.failedTests === 0;
+  if (flags.output === "summary") process.stdout.write(formatSummary(result, flags.verbose));
+  else if (flags.output === "junit") process.stdout.write(formatJunit(result, loaded.config.metadata.name));
+  else printData({ ok, ...result }, flags);
+  if (flags["profile-includes"]) process.stderr.write(formatProfile(profile!));
+  return ok ? 0 : 1;
+}
+
+async function validateOnChange(flags: Flags, stop: AbortSignal): Promise<number> {
+  if (flags.file.length === 0 || flags.file.includes("-"))
+    throw new UsageError("--watch requires -f with files or directories");
+  const { watchFiles } = await import("./validate/watch.ts");
+  await watchFiles([...flags.file, ...flags["schema-dir"]], stop, async (signal) => {
+    try {
+      await validate(flags, signal);
+    } catch (error) {
+      if (signal.aborted) return;
+      reportError(error, flags.output === "json");
+    }
+    say("Watching for changes. Press Ctrl-C to stop.");
+  });
+  return 0;
+}
+
+export const command = defineCommand({
+  description: "Check a HAProxyTemplateConfig and its libraries, and run their validation tests.",
+  flags: flagSpecs,
+  epilog: "Exit codes: 0 no test failed; 1 a test failed, the input is invalid or it has no tests; 2 usage error.",
+  async run(flags) {
+    // Standard input blocks, so it is read while Ctrl-C still ends the process.
+    if (flags.file.includes("-") && !flags.watch) readDocuments(["-"]);
+    // From here on, a signal first removes the temporary files.
+    const stop = new AbortController();
+    void stopSignal().then(() => stop.abort());
+    try {
+      return await (flags.watch ? validateOnChange : validate)(flags, stop.signal);
+    } catch (error) {
+      if (stop.signal.aborted) return INTERRUPTED_EXIT_CODE;
+      throw error;
+    }
+  },
+});

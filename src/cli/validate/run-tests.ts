@@ -1,0 +1,80 @@
+/** Compiles a loaded configuration and runs its validation tests. */
+import { dataplaneOf, fieldPath } from "../../config/index.ts";
+import { UsageError } from "../../errors.ts";
+import { locateHaproxy } from "../../haproxy/index.ts";
+import { createRenderService } from "../../render/index.ts";
+import { nearestName, type Profile } from "../../templating/index.ts";
+import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
+import { type Loaded, locateField } from "../input/loading.ts";
+import { InputError } from "../output/errors.ts";
+import { say } from "../output/print.ts";
+import { ofTemplate } from "../output/problems.ts";
+
+export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {
+  /** The value of `--haproxy`. */
+  readonly haproxy?: string | undefined;
+  /** Test names, with `*` as a wildcard. Default: all tests. */
+  readonly patterns?: readonly string[];
+  readonly profile?: Profile | undefined;
+}
+
+function selectTests(names: readonly string[], patterns: readonly string[]): readonly string[] {
+  if (patterns.length === 0) return names;
+  const selected = patterns.flatMap((pattern) => {
+    const expression = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
+    const matches = names.filter((name) => expression.test(name));
+    if (matches.length > 0) return matches;
+    const nearest = nearestName(pattern, names);
+    throw new UsageError(`--test: no test matches "${pattern}"`, nearest && `Did you mean "${nearest}"?`);
+  });
+  return [...new Set(selected)].sort();
+}
+
+/** Replaces the progress line. Does nothing unless standard error is a terminal. */
+function showProgress(text: string): void {
+  if (process.stderr.isTTY) process.stderr.write(`\r\u001B[K${text}`);
+}
+
+/** Throws InputError when the templates do not compile. */
+export async function runTests(loaded: Loaded, options: RunOptions = {}): Promise<SuiteResult> {
+  const {
+    spec,
+    sources,
+    merged,
+    members,
+    api: { schemas },
+  } = loaded;
+  const names = selectTests(listTests(merged.spec), options.patterns ?? []);
+  const compileOptions = {
+    spec,
+    sources,
+    schemas,
+    dataplane: dataplaneOf(spec),
+    ...(options.profile && { profile: options.profile }),
+  };
+  const { problems } = createRenderService(compileOptions);
+  if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
+  const program: SuiteOptions["program"] = {
+    createService: (templatingSettings) =>
+      createRenderService({ ...compileOptions, spec: { ...spec, templatingSettings } }).service,
+  };
+  const haproxy = await locateHaproxy({ wanted: options.haproxy, environment: process.env, say });
+  let done = 0;
+  let failed = 0;
+  return runSuite({
+    signal: new AbortController().signal,
+    ...options,
+    spec,
+    schemas,
+    program,
+    haproxy,
+    names,
+    stripped: loaded.resolution.strippedTests,
+    locate: (test, field) =>
+      locateField(members, merged.origins.get(fieldPath("spec", "validationTests", test))?.object, field),
+    onResult({ passed, skipped }) {
+      if (!passed && skipped === undefined) failed++;
+      showProgress(`${++done}/${names.length} tests, ${failed} failed`);
+    },
+  }).finally(() => showProgress(""));
+}

@@ -1,0 +1,44 @@
+/** The human-readable test report. */
+import { styleText } from "node:util";
+import type { AssertionResult, SuiteResult, TestResult } from "../../validation/index.ts";
+
+const indent = (text: string, width: number): string => text.replaceAll(/^/gm, " ".repeat(width));
+const mark = (passed: boolean): string => (passed ? styleText("green", "✓") : styleText("red", "✗"));
+
+export function formatAssertion({
+  passed,
+  description,
+  target,
+  field,
+  position,
+  error,
+  excerpt,
+}: AssertionResult): string {
+  const title = target === undefined ? description : `${description} [${target}]`;
+  if (passed) return title;
+  const where = position === undefined ? field : `${position.file}:${position.line}`;
+  return `${title} (${where})\n${indent(`Error: ${error}${excerpt === undefined ? "" : `\n${excerpt}`}`, 2)}`;
+}
+
+function formatTest(test: TestResult, verbose: boolean): string[] {
+  if (test.skipped !== undefined) return [`${styleText("yellow", "⊘")} ${test.testName} skipped: ${test.skipped}`];
+  const lines = [`${mark(test.passed)} ${test.testName} (${test.duration.toFixed(3)}s)`];
+  if (test.description !== undefined && (verbose || !test.passed)) lines.push(indent(test.description.trimEnd(), 2));
+  for (const warning of test.warnings ?? []) lines.push(`  Warning: ${warning}`);
+  for (const assertion of test.assertions) {
+    if (verbose || !assertion.passed) lines.push(indent(`${mark(assertion.passed)} ${formatAssertion(assertion)}`, 2));
+  }
+  for (const [target, text] of Object.entries(test.rendered ?? {})) {
+    if (text !== "") lines.push(`==> ${test.testName}: ${target} <==`, text);
+  }
+  return lines;
+}
+
+export function formatSummary(
+  { tests, passedTests, failedTests, skippedTests, totalTests, duration }: SuiteResult,
+  verbose = false,
+): string {
+  const skipped = skippedTests === 0 ? "" : `${skippedTests} skipped, `;
+  const footer = `Tests: ${passedTests} passed, ${failedTests} failed, ${skipped}${totalTests} total (${duration.toFixed(3)}s)`;
+  return [...tests.flatMap((test) => formatTest(test, verbose)), "", footer, ""].join("\n");
+}

@@ -1,0 +1,101 @@
+/** The embedded API's types, defaults and schema checks, for commands that read objects from files. Loads no server code. */
+import { type ApiObject, type Fields, isFields } from "./api/objects.ts";
+import { rulesOf } from "./api/resources/rules/index.ts";
+import { shapes } from "./api/resources/shapes.ts";
+import { builtinType } from "./api/schema/compact-types.ts";
+import { DecodeError, decodeObject } from "./api/schema/go-codec.ts";
+import { applyDefaults, dropNulls, prune, type StructuralSchema } from "./api/schema/structural.ts";
+import { openApiOfKind } from "./api/schema/type-openapi.ts";
+import { schemaErrors } from "./api/schema/validate.ts";
+
+export type { StructuralSchema } from "./api/schema/structural.ts";
+
+export interface FieldIssue {
+  readonly field: string;
+  readonly message: string;
+}
+
+export interface Decoded {
+  /** The object as the API server would store it. */
+  readonly object: Fields;
+  /** Paths of the fields that were dropped. */
+  readonly unknown: readonly string[];
+  readonly errors: readonly FieldIssue[];
+}
+
+export interface KnownKind {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly plural: string;
+  readonly namespaced: boolean;
+  decode(object: Fields): Decoded;
+}
+
+/** One OpenAPI v3 document with all built-in kinds. */
+export function builtinOpenApi(): unknown {
+  const schemas: Fields = {};
+  for (const { group, version, kind } of shapes)
+    schemas[kind] = {
+      ...openApiOfKind(builtinType(kind), schemas),
+      "x-kubernetes-group-version-kind": [{ group, version, kind }],
+    };
+  return { components: { schemas } };
+}
+
+function decodeBuiltin(kind: string, input: Fields): Decoded {
+  const unknown: string[] = [];
+  try {
+    const object = decodeObject(input, builtinType(kind), { unknown });
+    rulesOf(kind).defaults?.(object as ApiObject, undefined);
+    return { object, unknown, errors: [] };
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    return { object: input, unknown, errors: [error.issue ?? { field: "", message: error.message }] };
+  }
+}
+
+export const builtinKinds: readonly KnownKind[] = shapes.map(({ group, version, kind, plural, cluster }) => ({
+  apiVersion: group === "" ? version : `${group}/${version}`,
+  kind,
+  plural,
+  namespaced: cluster !== true,
+  decode: (object) => decodeBuiltin(kind, object),
+}));
+
+/** Prunes and defaults a copy of a custom resource. */
+export function normalizeCustom(input: Fields, schema: StructuralSchema): Omit<Decoded, "errors"> {
+  const unknown: string[] = [];
+  const object = prune(input, schema, "", unknown, true) as Fields;
+  applyDefaults(object, schema);
+  dropNulls(object, schema);
+  return { object, unknown };
+}
+
+interface CrdSpec {
+  readonly group?: string;
+  readonly scope?: string;
+  readonly names?: { readonly kind?: string; readonly plural?: string };
+  readonly versions?: ({
+    readonly name?: string;
+    readonly schema?: { readonly openAPIV3Schema?: StructuralSchema };
+  } | null)[];
+}
+
+/** The kinds that a CustomResourceDefinition, or a list of them, defines. None for other documents. */
+export function customKinds(document: unknown): KnownKind[] {
+  if (!isFields(document)) return [];
+  if (Array.isArray(document["items"])) return document["items"].flatMap(customKinds);
+  const { group, scope, names, versions } = (document["spec"] ?? {}) as CrdSpec;
+  if (document["kind"] !== "CustomResourceDefinition" || !Array.isArray(versions)) return [];
+  return versions.map((version) => ({
+    apiVersion: `${group}/${version?.name}`,
+    kind: names?.kind ?? "",
+    plural: names?.plural ?? "",
+    namespaced: scope !== "Cluster",
+    decode(input) {
+      const schema = version?.schema?.openAPIV3Schema ?? { "x-kubernetes-preserve-unknown-fields": true };
+      const { object, unknown } = normalizeCustom(input, schema);
+      return { object, unknown, errors: schemaErrors(object, undefined, schema) };
+    },
+  }));
+}

@@ -1,0 +1,3 @@
+/** Validation tests: the tests that a configuration carries in `spec.validationTests`. */
+export { listTests, runSuite, type SuiteOptions } from "./run-suite.ts";
+export type * from "./types.ts";

@@ -1,0 +1,81 @@
+/** Runs the validation tests of a configuration. The command line and the controller's gates share this runner. */
+import { availableParallelism } from "node:os";
+import { GLOBAL_TEST, type HAProxyTemplateConfigSpec } from "../config/index.ts";
+import { capabilitiesOf } from "../haproxy/index.ts";
+import type { Schemas } from "../templating/index.ts";
+import { CheckPool } from "./check-pool.ts";
+import { createFixtureLoader } from "./fixtures.ts";
+import { runTest, type TestEnvironment } from "./run-test.ts";
+import type { SuiteResult, TestResult } from "./types.ts";
+
+export interface SuiteOptions extends Pick<TestEnvironment, "spec" | "program" | "signal" | "keepOutput" | "locate"> {
+  readonly schemas?: Schemas | undefined;
+  readonly haproxy: { readonly path: string; readonly version: string };
+  /** The tests to run. Default: all. */
+  readonly names?: readonly string[];
+  /** Tests removed by `requires` or `requiresFields`, with the reason. They are reported as skipped. */
+  readonly stripped?: Readonly<Record<string, string>>;
+  /** Parallel `haproxy -c` processes. Default, and for 0: the number of CPUs. */
+  readonly workers?: number;
+  readonly onResult?: (result: TestResult) => void;
+}
+
+export function listTests(spec: HAProxyTemplateConfigSpec): string[] {
+  return Object.keys(spec.validationTests ?? {})
+    .filter((name) => name !== GLOBAL_TEST)
+    .sort();
+}
+
+/** Returns a function that gives the elapsed seconds. */
+function startStopwatch(): () => number {
+  // oxlint-disable-next-line haptic/no-ambient-time -- durations are only reported
+  const now = (): number => performance.now();
+  const start = now();
+  return () => Math.round(now() - start) / 1000;
+}
+
+/** Rejects only when aborted or when HAProxy cannot run. */
+export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
+  const { spec, haproxy, signal, stripped = {}, names = listTests(spec) } = options;
+  const elapsed = startStopwatch();
+  const workers = options.workers || availableParallelism();
+  const checks = new CheckPool(haproxy.path, workers, signal);
+  const environment: TestEnvironment = {
+    ...options,
+    checks,
+    haproxyVersion: haproxy.version,
+    capabilities: capabilitiesOf(haproxy.version),
+    loadFixtures: createFixtureLoader(spec, options.schemas),
+  };
+  const tests: TestResult[] = [];
+  const queue = names.entries();
+  const drainQueue = async (): Promise<void> => {
+    for (const [index, testName] of queue) {
+      signal.throwIfAborted();
+      const duration = startStopwatch();
+      const test = spec.validationTests?.[testName];
+      const outcome =
+        test === undefined
+          ? { passed: false, skipped: stripped[testName] ?? "not defined", assertions: [] }
+          : await runTest(testName, test, environment);
+      tests[index] = { testName, description: test?.description, duration: duration(), ...outcome };
+      options.onResult?.(tests[index]);
+    }
+  };
+  // More tests than checkers are in flight, so that the next output is ready when a check ends. One worker means sequential.
+  const settled = await Promise.allSettled(Array.from({ length: workers === 1 ? 1 : 2 * workers }, drainQueue));
+  await checks.close();
+  for (const each of settled) if (each.status === "rejected") throw each.reason;
+
+  const passedTests = tests.filter(({ passed }) => passed).length;
+  const skippedTests = tests.filter(({ skipped }) => skipped !== undefined).length;
+  return {
+    totalTests: tests.length,
+    passedTests,
+    failedTests: tests.length - passedTests - skippedTests,
+    skippedTests,
+    haproxyChecks: checks.count,
+    duration: elapsed(),
+    tests,
+  };
+}

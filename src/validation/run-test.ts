@@ -1,0 +1,106 @@
+/** Runs one validation test. */
+import { fieldPath, type SourcePosition, type ValidationTest } from "../config/index.ts";
+import { compareVersions } from "../haproxy/index.ts";
+import { checkWithHaproxy, evaluate, type Subject, targetOf } from "./assertions.ts";
+import type { CheckPool } from "./check-pool.ts";
+import { DefinitionError } from "./definition-error.ts";
+import { type Environment, Scenario } from "./scenario.ts";
+import { RENDERING_ERROR } from "./targets.ts";
+import type { AssertionResult, Failure, TestResult } from "./types.ts";
+
+export interface TestEnvironment extends Environment {
+  readonly checks: CheckPool;
+  readonly haproxyVersion: string;
+  readonly keepOutput?: boolean;
+  /** Finds a field of a test in its source file. */
+  readonly locate?: (test: string, field: string) => SourcePosition | undefined;
+}
+
+type Outcome = Omit<TestResult, "testName" | "description" | "duration">;
+type Check = Pick<AssertionResult, "type" | "description" | "target">;
+type Recorder = (check: Check, failure: Failure | undefined, ...path: (string | number)[]) => void;
+
+const SETUP: Check = { type: "setup", description: "The test is well-formed" };
+const RENDERING: Check = { type: "rendering", description: "The templates render" };
+const DEPLOYED: Check = { type: "deployed_context", description: "The fixtures render with the deployed extraContext" };
+
+function findSkipReason({ minHAProxyVersion = "" }: ValidationTest, version: string): string | undefined {
+  if (minHAProxyVersion === "") return undefined;
+  const minimum = /^v?(\d+(?:\.\d+){0,2})$/.exec(minHAProxyVersion)?.[1];
+  if (minimum === undefined)
+    throw new DefinitionError('minHAProxyVersion must be a version, such as "3.2"', "minHAProxyVersion");
+  return compareVersions(version, minimum) < 0 ? `requires HAProxy ${minimum}, found ${version}` : undefined;
+}
+
+/** Deployed settings may reject single fixtures by design, so only a failure of the whole render counts. */
+async function checkDeployed(
+  test: ValidationTest,
+  scenario: Scenario,
+  checks: CheckPool,
+): Promise<Failure | undefined> {
+  const rendered = await scenario.render("deployed");
+  if (!rendered.hasOutput) return { error: rendered.error };
+  return test.assertions.some(({ type }) => type === "haproxy_valid") ? checkWithHaproxy(rendered, checks) : undefined;
+}
+
+async function runAssertions(
+  test: ValidationTest,
+  environment: TestEnvironment,
+  record: Recorder,
+): Promise<Partial<Outcome>> {
+  if (test.assertions.length === 0) throw new DefinitionError("the test needs at least one assertion", "assertions");
+  const { checks } = environment;
+  const scenario = new Scenario(test, environment);
+  const rendered = await scenario.render();
+  const subject: Subject = {
+    rendered,
+    checks,
+    renderAgain: () => scenario.render(),
+    context: () => scenario.describe(),
+  };
+  const expectsError = test.assertions.some((assertion) => targetOf(assertion) === RENDERING_ERROR);
+  if (rendered.error !== "" && !expectsError) record(RENDERING, { error: rendered.error });
+  for (const [index, assertion] of test.assertions.entries()) {
+    const check = {
+      type: assertion.type,
+      description: assertion.description ?? assertion.type,
+      target: targetOf(assertion),
+    };
+    if (rendered.hasOutput || check.target === RENDERING_ERROR)
+      record(check, await evaluate(assertion, subject), "assertions", index);
+    else if (expectsError)
+      record(check, { error: "there is no output to check, because rendering failed" }, "assertions", index);
+  }
+  if (rendered.error === "" && scenario.differsFromDeployed)
+    record(DEPLOYED, await checkDeployed(test, scenario, checks));
+  return {
+    ...(rendered.error !== "" && { renderError: rendered.error }),
+    ...(scenario.warnings.length > 0 && { warnings: scenario.warnings }),
+    ...(environment.keepOutput === true && {
+      rendered: Object.fromEntries([...rendered.outputs].map(([target, { text }]) => [target, text])),
+    }),
+  };
+}
+
+export async function runTest(name: string, test: ValidationTest, environment: TestEnvironment): Promise<Outcome> {
+  const assertions: AssertionResult[] = [];
+  const record: Recorder = (check, failure, ...path) => {
+    const field = fieldPath("spec", "validationTests", name, ...path);
+    assertions.push({
+      ...check,
+      passed: failure === undefined,
+      field,
+      ...(failure && { ...failure, position: environment.locate?.(name, field) }),
+    });
+  };
+  try {
+    const skipped = findSkipReason(test, environment.haproxyVersion);
+    if (skipped !== undefined) return { passed: false, skipped, assertions };
+    const details = await runAssertions(test, environment, record);
+    return { passed: assertions.every(({ passed }) => passed), assertions, ...details };
+  } catch (error) {
+    if (!(error instanceof DefinitionError)) throw error;
+    record(SETUP, { error: error.message }, ...error.path);
+    return { passed: false, assertions };
+  }
+}

@@ -1,0 +1,86 @@
+/** The inputs of one test, layered over `_global`, ready to render. */
+import {
+  dataplaneOf,
+  GLOBAL_TEST,
+  type HAProxyTemplateConfigSpec,
+  PODS_ALIAS,
+  type ValidationTest,
+} from "../config/index.ts";
+import type { RenderContext, RenderService } from "../render/index.ts";
+import { sameJson } from "../stores/index.ts";
+import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
+import type { FixtureLoader } from "./fixtures.ts";
+import { Rendered } from "./targets.ts";
+
+/** Shared by all tests of a suite. */
+export interface Environment {
+  readonly spec: HAProxyTemplateConfigSpec;
+  readonly program: { createService(options: { extraContext: ExtraContext }): RenderService };
+  readonly loadFixtures: FixtureLoader;
+  readonly capabilities: RenderContext["capabilities"];
+  readonly signal: AbortSignal;
+}
+
+export class Scenario {
+  readonly warnings: readonly string[];
+  readonly #environment: Environment;
+  readonly #layers: readonly Partial<ValidationTest>[];
+  readonly #context: RenderContext;
+  readonly #testValues: ExtraContext;
+  readonly #deployedValues: ExtraContext;
+
+  /** Throws DefinitionError. */
+  constructor(test: ValidationTest, environment: Environment) {
+    const { spec, capabilities } = environment;
+    const global: Partial<ValidationTest> = spec.validationTests?.[GLOBAL_TEST] ?? {};
+    const { extraContext = {}, testExtraContext = extraContext } = spec.templatingSettings ?? {};
+    const layered = (base: ExtraContext): ExtraContext =>
+      mergeContext(mergeContext(base, global.extraContext ?? {}), test.extraContext ?? {});
+    this.#environment = environment;
+    this.#layers = [global, test];
+    this.#testValues = layered(testExtraContext);
+    this.#deployedValues = layered(extraContext);
+    const { snapshot, warnings } = environment.loadFixtures(this.#layers);
+    const currentConfig = buildCurrentConfig(test) ?? buildCurrentConfig(global);
+    this.warnings = warnings;
+    this.#context = {
+      snapshot,
+      haproxyPods: snapshot.alias(PODS_ALIAS),
+      capabilities,
+      renderMode: "reconcile",
+      currentFiles: { ...global.currentFiles, ...test.currentFiles },
+      ...(currentConfig !== undefined && { currentConfig }),
+    } as RenderContext;
+  }
+
+  /** Whether the deployed `extraContext` gives other values than the test's. */
+  get differsFromDeployed(): boolean {
+    return !sameJson(this.#testValues, this.#deployedValues);
+  }
+
+  /** Each call starts from a fresh render state. */
+  async render(values: "test" | "deployed" = "test"): Promise<Rendered> {
+    const { spec, program, signal } = this.#environment;
+    const service = program.createService({
+      extraContext: values === "test" ? this.#testValues : this.#deployedValues,
+    });
+    return new Rendered(await service.render(this.#context, signal), Object.keys(spec.k8sResources ?? {}));
+  }
+
+  /** The render context as plain data, for `jsonpath` assertions. */
+  describe(): unknown {
+    const { spec } = this.#environment;
+    const { snapshot, haproxyPods, ...plain } = this.#context;
+    return {
+      ...this.#testValues,
+      ...plain,
+      extraContext: this.#testValues,
+      dataplane: dataplaneOf(spec),
+      templateSnippets: Object.keys(spec.templateSnippets ?? {}).sort(),
+      controller: { haproxy_pods: haproxyPods?.list() },
+      resources: Object.fromEntries(
+        Object.keys(spec.watchedResources ?? {}).map((alias) => [alias, snapshot.alias(alias)?.list()]),
+      ),
+    };
+  }
+}

@@ -1,0 +1,98 @@
+/** The outputs of one render, by the target names that assertions use. */
+import { MAIN_TEMPLATE } from "../config/index.ts";
+import { formatYaml } from "../manifest/index.ts";
+import { canonicalJson, joinBlocks } from "../plan/index.ts";
+import type { FileKind, PlanFile } from "../plan/types.ts";
+import { type RenderEffects, type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
+import { DefinitionError } from "./definition-error.ts";
+
+export const RENDERING_ERROR = "rendering_error";
+
+export interface Output {
+  readonly text: string;
+  /** May hold a key: failures do not quote it. */
+  readonly secret?: boolean;
+  /** A file's path below the base directory. */
+  readonly path?: string;
+}
+
+const PREFIXES: Readonly<Record<FileKind, string>> = {
+  config: "",
+  map: "map:",
+  cert: "cert:",
+  ca: "cert:",
+  crtlist: "crt-list:",
+  general: "file:",
+};
+const TARGET =
+  /^(haproxy\.cfg|events|(map|file|cert|crt-list|k8s):.+|status:[^/]*\/.+:(rendered|deployed|renderFailed|deployFailed))$/;
+const FORMS =
+  "haproxy.cfg, map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
+
+function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): Generator<[string, Output]> {
+  const { effects } = result as { effects?: RenderEffects };
+  const events = result.events.map(
+    ({ object: { apiVersion, kind, namespace, name }, reason, message }) =>
+      `Warning ${reason} ${apiVersion} ${kind} ${namespace}/${name}: ${message}\n`,
+  );
+  yield ["events", { text: events.sort().join("") }];
+  const resources = Map.groupBy(effects?.resources.values() ?? [], ({ template }) => template);
+  for (const template of k8sTemplates) {
+    const objects = (resources.get(template) ?? []).map(({ object }) => object);
+    yield [
+      `k8s:${template}`,
+      { text: objects.map(formatYaml).join("---\n"), secret: objects.some(({ kind }) => kind === "Secret") },
+    ];
+  }
+  // Objects of different kinds can share a name. Each gets one line.
+  const statuses = (effects?.statusPatches.values() ?? []).flatMap(({ object, variants }) =>
+    Object.entries(variants).map(([phase, status]) => ({
+      target: `status:${object.namespace}/${object.name}:${phase}`,
+      status,
+    })),
+  );
+  for (const [target, group] of Map.groupBy(statuses, (each) => each.target))
+    yield [target, { text: group.map(({ status }) => canonicalJson(status)).join("\n") }];
+}
+
+export class Rendered {
+  /** False when a root template failed. A failed incremental snippet leaves the rest of the output. */
+  readonly hasOutput: boolean;
+  readonly files: readonly PlanFile[];
+  readonly outputs = new Map<string, Output>();
+  /** All errors with their source locations; empty when there is none. */
+  readonly error: string;
+
+  constructor({ result, problems, isolated }: RenderOutcome, k8sTemplates: readonly string[]) {
+    const errors = [...problems, ...isolated.map(({ problem }) => problem)];
+    this.hasOutput = result !== undefined;
+    this.error = errors.map(({ text }) => text).join("\n");
+    this.files = [...(result?.plan.files.entries() ?? [])].map(([, file]) => file);
+    for (const { kind, path, blocks, secret } of this.files) {
+      const target = kind === "config" ? MAIN_TEMPLATE : PREFIXES[kind] + path.slice(path.indexOf("/") + 1);
+      this.outputs.set(target, { text: joinBlocks(blocks).toString("utf8"), secret, path });
+    }
+    if (result !== undefined)
+      for (const [target, output] of effectOutputs(result, k8sTemplates)) this.outputs.set(target, output);
+    // Messages only: a pattern must not match the template source that the full text quotes.
+    this.outputs.set(RENDERING_ERROR, { text: errors.map(({ message }) => message).join("\n") });
+  }
+
+  /** A file may also be named by its path, or by its name before sanitizing. Throws DefinitionError. */
+  get(target: string): Output {
+    const exact = this.outputs.get(target);
+    if (exact !== undefined) return exact;
+    if (!TARGET.test(target)) throw new DefinitionError(`unknown target "${target}"; use ${FORMS}`);
+    const prefix = target.slice(0, target.indexOf(":") + 1);
+    const name = target.slice(prefix.length);
+    const candidates = [...this.outputs].filter(([key]) => key.startsWith(prefix));
+    const found = candidates.find(
+      ([key, { path }]) =>
+        path !== undefined && (key === prefix + sanitizeName(name) || `/${name}`.endsWith(`/${path}`)),
+    );
+    if (found !== undefined) return found[1];
+    throw new DefinitionError(
+      `${target} was not rendered; available: ${candidates.map(([key]) => key).join(", ") || "none"}`,
+    );
+  }
+}

@@ -1,0 +1,48 @@
+/** Results of validation tests. `haptic validate -o json` prints them as they are. */
+import type { SourcePosition } from "../config/index.ts";
+
+export interface Failure {
+  readonly error: string;
+  /** Numbered lines of the output near the failure. Never from a file that may hold a key. */
+  readonly excerpt?: string | undefined;
+}
+
+export interface AssertionResult extends Partial<Failure> {
+  /** An assertion type, or one of the implicit checks `setup`, `rendering` and `deployed_context`. */
+  readonly type: string;
+  readonly description: string;
+  readonly passed: boolean;
+  readonly target?: string | undefined;
+  /** For example `spec.validationTests.tls.assertions[2]`. */
+  readonly field: string;
+  readonly position?: SourcePosition | undefined;
+}
+
+export interface TestResult {
+  readonly testName: string;
+  readonly description?: string | undefined;
+  /** False for a skipped test. */
+  readonly passed: boolean;
+  /** Why the test did not run. */
+  readonly skipped?: string;
+  /** Seconds. */
+  readonly duration: number;
+  readonly assertions: readonly AssertionResult[];
+  readonly renderError?: string | undefined;
+  readonly warnings?: readonly string[];
+  /** Content by target, with `keepOutput`. */
+  readonly rendered?: Readonly<Record<string, string>>;
+}
+
+export interface SuiteResult {
+  readonly totalTests: number;
+  readonly passedTests: number;
+  readonly failedTests: number;
+  readonly skippedTests: number;
+  /** Runs of `haproxy -c`. Identical outputs share one. */
+  readonly haproxyChecks: number;
+  /** Seconds. */
+  readonly duration: number;
+  /** In name order. */
+  readonly tests: readonly TestResult[];
+}
