@@ -8,7 +8,7 @@ import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
-import { kubeconfigFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { kubeconfigFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { load, loadObjects, type LoadOptions } from "./input/loading.ts";
 import { printJson, say } from "./output/print.ts";
 import { listLibraries, withCluster } from "./input/cluster.ts";
@@ -46,6 +46,7 @@ const flagSpecs = {
     multiple: true,
     help: "3.0, 3.2 or 3.4 (default: all three, or the pod's version)",
   },
+  library: libraryFlag,
   "schema-dir": schemaDirFlag,
   output: outputFlag,
   json: { help: "Same as -o json" },
@@ -63,7 +64,7 @@ interface Sides {
 async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
   const common = flags.file;
   const pod = await podOf(flags);
-  const options: LoadOptions = { schemaDirs: flags["schema-dir"] };
+  const options: LoadOptions = { bundled: flags.library, schemaDirs: flags["schema-dir"] };
   if (flags.cluster || pod !== undefined) {
     if (words.length > 0)
       throw new UsageError(

@@ -22,7 +22,7 @@ import {
 } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
 import { explained, type ExplainedFile, explainedText } from "./output/explain-lines.ts";
-import { haproxyFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { load, type Loaded } from "./input/loading.ts";
 import { printJson, say } from "./output/print.ts";
 import { ofTemplate, type OutputForm, type ReportedProblem } from "./output/problems.ts";
@@ -37,10 +37,10 @@ const flagSpecs = {
     value: "path",
     short: "f",
     multiple: true,
-    required: true,
     help: "File or directory with the configuration, libraries and resources",
   },
   resources: { value: "path", multiple: true, help: "File or directory with more resources, or - for standard input" },
+  library: libraryFlag,
   "schema-dir": schemaDirFlag,
   namespace: { value: "name", help: "Namespace for objects without one (default: the configuration's namespace)" },
   snippet: { value: "name", help: "Render only this snippet instead of haproxy.cfg" },
@@ -219,6 +219,7 @@ export const command = defineCommand({
   async run(flags) {
     const form = flags.output;
     const loaded = load([...flags.file, ...flags.resources], {
+      bundled: flags.library,
       schemaDirs: flags["schema-dir"],
       namespace: flags.namespace,
     });

@@ -143,7 +143,7 @@ export const command = defineCommand({
       throw new UsageError("give either -e EXPRESSION or -f FILE", "`haptic help template` shows both");
     const problems: ReportedProblem[] = [];
     const values = valuesOf(flags.values, problems);
-    const typed = loadOfflineApi(flags["schema-dir"]);
+    const typed = loadOfflineApi({ schemaDirs: flags["schema-dir"] });
     const input: Input = {
       sources: sourcesOf(flags.expression, files, problems),
       values,

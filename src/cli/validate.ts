@@ -8,7 +8,7 @@ import { toMergedConfig } from "./output/merged-config.ts";
 import { printJson, say } from "./output/print.ts";
 import { formatProfile } from "./output/profile.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
-import { haproxyFlag, integer, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { formatJunit } from "./validate/junit.ts";
 import { runTests } from "./validate/run-tests.ts";
@@ -26,6 +26,7 @@ const flagSpecs = {
   verbose: { help: "Also list the assertions that passed" },
   "dump-rendered": { help: "Include the rendered output of each test" },
   "dump-merged": { help: "Print the configuration merged with its libraries, and run no tests" },
+  library: libraryFlag,
   "schema-dir": schemaDirFlag,
   haproxy: haproxyFlag,
   workers: {
@@ -49,7 +50,7 @@ function printData(value: unknown, { output }: Flags): void {
 }
 
 async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
-  const loaded = load(flags.file, { schemaDirs: flags["schema-dir"] });
+  const loaded = load(flags.file, { bundled: flags.library, schemaDirs: flags["schema-dir"] });
   process.stderr.write(listing(loaded.warnings));
   if (flags["dump-merged"]) {
     printData(toMergedConfig(loaded.config, loaded.merged), flags);

@@ -2,20 +2,20 @@
 import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { isPair, LineCounter, parse, parseDocument, Scalar, visit } from "yaml";
 import { UsageError } from "../errors.ts";
 import { packagePath } from "../package-path.ts";
-import type { LoadedObject } from "./files.ts";
+import { type Document, parseDocuments, parseYaml, splitField } from "../manifest/index.ts";
+import { findTemplates, type LoadedObject, toConfigProblem } from "./files.ts";
+import { API_VERSION } from "./names.ts";
 import { deepMerge, type JsonMap } from "./merge.ts";
-import { fieldPath, type SourcePosition } from "./problems.ts";
+import { assertUsable, type SourcePosition } from "./problems.ts";
 import type { HAProxyTemplateConfig } from "./types.ts";
 
-const API_VERSION = "haproxy-haptic.org/v1alpha1";
 const FOLDER = "charts/haptic/libraries";
 /** The `--library` value that adds nothing to the default set. */
 const DEFAULT_SET = "default";
 
-const EMPTY_CONFIG: HAProxyTemplateConfig = {
+export const EMPTY_CONFIG: HAProxyTemplateConfig = {
   apiVersion: API_VERSION,
   kind: "HAProxyTemplateConfig",
   metadata: { name: "haptic", namespace: "default" },
@@ -28,15 +28,13 @@ interface ManifestEntry {
   readonly requires?: readonly string[];
 }
 
-type Templates = Map<string, { readonly text: string; readonly position: SourcePosition }>;
-
 interface Library {
   readonly folder: string;
   readonly spec: JsonMap & { readonly revision: string };
   /** A HAProxyTemplateLibrary cannot carry watches, so they go into the configuration. */
   readonly watchedResources: JsonMap;
   readonly ignoreFields: readonly string[];
-  readonly templates: Templates;
+  readonly fragments: readonly Document[];
 }
 
 export interface BundledConfig {
@@ -82,7 +80,7 @@ export function withBundledLibraries(
   ];
   return {
     config: { ...config, spec: mergeAll(layers) },
-    libraries: selected.map(({ name, folder, spec, templates }) => ({
+    libraries: selected.map(({ name, folder, spec, fragments }) => ({
       object: {
         apiVersion: API_VERSION,
         kind: "HAProxyTemplateLibrary",
@@ -90,8 +88,8 @@ export function withBundledLibraries(
         spec,
       },
       position: { file: folder, line: 1 },
-      locate: () => ({ file: folder, line: 1 }),
-      templates,
+      locate: (field) => locateInFragments(fragments, field),
+      templates: indexTemplates(fragments),
     })),
   };
 }
@@ -103,7 +101,7 @@ function mergeAll(layers: readonly object[]): JsonMap {
 /** The libraries to load, in merge order. */
 function selectLibraries(names: readonly string[]): string[] {
   const manifest = readFileSync(packagePath(`${FOLDER}/libraries.yaml`), "utf8");
-  const { libraries } = parse(manifest) as { libraries: readonly ManifestEntry[] };
+  const { libraries } = parseYaml(manifest)[0] as { libraries: readonly ManifestEntry[] };
   const known = libraries.map(({ name }) => name);
   const unknown = names.find((name) => name !== DEFAULT_SET && !known.includes(name));
   if (unknown !== undefined)
@@ -122,43 +120,55 @@ function loadLibrary(name: string): Library {
   const cached = loaded.get(name);
   if (cached !== undefined) return cached;
   const folder = packagePath(`${FOLDER}/${name}`);
-  const templates: Templates = new Map();
   const fragments = readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter((file) => /\.(yaml|lua)$/.test(file))
     .sort()
-    .map((file) => readFragment(join(folder, file), templates));
-  const { watchedResources = {}, watchedResourcesIgnoreFields = [], ...content } = mergeAll(fragments);
+    .flatMap((file) => readFragment(join(folder, file)));
+  const {
+    watchedResources = {},
+    watchedResourcesIgnoreFields = [],
+    ...content
+  } = mergeAll(fragments.map(({ value }) => value as JsonMap));
   const library = {
     folder,
     spec: { ...content, revision: hash("sha256", JSON.stringify(content)).slice(0, 16) },
     watchedResources: watchedResources as JsonMap,
     ignoreFields: watchedResourcesIgnoreFields as readonly string[],
-    templates,
+    fragments,
   };
   loaded.set(name, library);
   return library;
 }
 
-/** Returns the spec fields of one file, and adds the position of each of its templates to `templates`. */
-function readFragment(file: string, templates: Templates): JsonMap {
+/** The spec fields of one file. */
+function readFragment(file: string): Document[] {
   const source = readFileSync(file, "utf8");
   if (file.endsWith(".lua")) {
-    const field = fieldPath("spec", "templateSnippets", basename(file), "template");
-    templates.set(field, { text: source, position: { file, line: 1 } });
-    return { templateSnippets: { [basename(file)]: { template: source } } };
+    const value = { templateSnippets: { [basename(file)]: { template: source } } };
+    return [{ value, file, line: 1, locate: () => ({ line: 1, valueLine: 1 }) }];
   }
-  const lineCounter = new LineCounter();
-  const document = parseDocument(source, { lineCounter, merge: true });
-  const [error] = document.errors;
-  if (error !== undefined) throw new UsageError(`${file}: ${error.message}`);
-  visit(document, {
-    Scalar(role, { value, range, type }, ancestors) {
-      const path = ancestors.filter(isPair).map(({ key }) => String(key));
-      if (role !== "value" || path.at(-1) !== "template" || !range) return;
-      const line = lineCounter.linePos(range[0]).line + (type === Scalar.BLOCK_LITERAL ? 1 : 0);
-      templates.set(fieldPath("spec", ...path), { text: String(value), position: { file, line } });
-    },
-  });
-  const fields = Object.entries(document.toJS({ maxAliasCount: -1 }) as JsonMap);
-  return Object.fromEntries(fields.filter(([key]) => !key.startsWith("_")));
+  const { documents, problems } = parseDocuments(source, file);
+  assertUsable(problems.map(toConfigProblem));
+  return documents.map((document) => ({
+    ...document,
+    value: Object.fromEntries(Object.entries(document.value as JsonMap).filter(([key]) => !key.startsWith("_"))),
+  }));
+}
+
+function indexTemplates(fragments: readonly Document[]): LoadedObject["templates"] {
+  return new Map(
+    fragments.flatMap(({ value, file, locate }) =>
+      [...findTemplates(value)].map(
+        ([field, text]) => [`spec.${field}`, { text, position: { file, line: locate(field).valueLine } }] as const,
+      ),
+    ),
+  );
+}
+
+/** The field belongs to the file that has the longest part of its path. */
+function locateInFragments(fragments: readonly Document[], field: string): SourcePosition {
+  const path = field.replace(/^spec\./, "");
+  const depth = ({ value }: Document): number => splitField(value, path).length;
+  const { file, locate } = fragments.reduce((best, each) => (depth(each) >= depth(best) ? each : best));
+  return { file, line: locate(path).line };
 }

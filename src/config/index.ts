@@ -7,7 +7,7 @@ import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
 import { notBuiltYet } from "./unbuilt.ts";
 
 export { type Assembled, assemble, type Held, type Origin, type Override, type TemplateField } from "./assemble.ts";
-export { withBundledLibraries } from "./bundled.ts";
+export { EMPTY_CONFIG, withBundledLibraries } from "./bundled.ts";
 export {
   compressionThresholdOf,
   type Dataplane,

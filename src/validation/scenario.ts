@@ -48,9 +48,8 @@ export class Scenario {
       haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities,
       renderMode: "reconcile",
-      currentFiles: { ...global.currentFiles, ...test.currentFiles },
-      ...(currentConfig !== undefined && { currentConfig }),
-    } as RenderContext;
+      deployed: { currentConfig, currentFiles: { ...global.currentFiles, ...test.currentFiles } },
+    };
   }
 
   /** Whether the deployed `extraContext` gives other values than the test's. */
@@ -70,10 +69,12 @@ export class Scenario {
   /** The render context as plain data, for `jsonpath` assertions. */
   describe(): unknown {
     const { spec } = this.#environment;
-    const { snapshot, haproxyPods, ...plain } = this.#context;
+    const { snapshot, haproxyPods, deployed, capabilities, renderMode } = this.#context;
     return {
       ...this.#testValues,
-      ...plain,
+      ...deployed,
+      capabilities,
+      renderMode,
       extraContext: this.#testValues,
       dataplane: dataplaneOf(spec),
       templateSnippets: Object.keys(spec.templateSnippets ?? {}).sort(),

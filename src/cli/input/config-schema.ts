@@ -16,6 +16,7 @@ import { specSchemas, validateConfigSpec, validateLibrarySpec } from "./crd-vali
 
 type Finding = Pick<ConfigProblem, "kind" | "field" | "message" | "hint">;
 
+export const REQUIRED = "is required";
 const TYPE_NAMES: Readonly<Record<string, string>> = { object: "a map", array: "a list", integer: "an integer" };
 
 function describeError({ instancePath, keyword, params, message = "is invalid" }: ErrorObject): Finding {
@@ -31,7 +32,7 @@ function describeError({ instancePath, keyword, params, message = "is invalid" }
   const messages: Readonly<Record<string, string>> = {
     type: `must be ${TYPE_NAMES[type] ?? `a ${type}`}`,
     enum: `must be one of ${allowedValues.join(", ")}`,
-    required: "is required",
+    required: REQUIRED,
   };
   if (missingProperty !== undefined) keys.push(missingProperty);
   return { kind: "structure", field: fieldPath("spec", ...keys), message: messages[keyword] ?? message };

@@ -2,6 +2,7 @@
 import {
   type Assembled,
   CONFIG_KIND,
+  EMPTY_CONFIG,
   type ConfigProblem,
   type ConfigTemplate,
   type HAProxyTemplateConfig,
@@ -17,14 +18,18 @@ import {
   resolveConfig,
   type SourcePosition,
   toTemplateSources,
+  withBundledLibraries,
 } from "../../config/index.ts";
+import { UsageError } from "../../errors.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import { InputError } from "../output/errors.ts";
 import { assertValid, ofConfig, ofFile, type ReportedProblem } from "../output/problems.ts";
-import { decodeConfigObject } from "./config-schema.ts";
-import { loadOfflineApi, type OfflineApi } from "./schemas.ts";
+import { decodeConfigObject, REQUIRED } from "./config-schema.ts";
+import { loadOfflineApi, type OfflineApi, type SchemaSources } from "./schemas.ts";
 
-export interface LoadOptions {
-  readonly schemaDirs?: readonly string[];
+export interface LoadOptions extends SchemaSources {
+  /** Values of `--library`. */
+  readonly bundled?: readonly string[];
   /** For objects without a namespace. Default: the configuration's, else `default`. */
   readonly namespace?: string | undefined;
   /** Used for references that no file satisfies. */
@@ -60,6 +65,15 @@ export function locateField(
   return members.findLast(({ object }) => objectName(object) === owner)?.locate(field);
 }
 
+const inNamespace = (object: KubeObject, namespace: string): KubeObject => ({
+  ...object,
+  metadata: { namespace, ...object.metadata },
+});
+
+function withObject(source: LoadedObject, object: KubeObject): LoadedObject {
+  return { object, position: source.position, templates: source.templates, locate: (field) => source.locate(field) };
+}
+
 /** Validates, defaults and namespaces the configuration and its libraries. */
 function decodeMembers(
   members: readonly LoadedObject[],
@@ -69,12 +83,7 @@ function decodeMembers(
   const decoded = members.map((member): LoadedObject => {
     const { object, problems: found } = decodeConfigObject(member);
     problems.push(...found);
-    return {
-      object: { ...object, metadata: { namespace, ...object.metadata } },
-      position: member.position,
-      templates: member.templates,
-      locate: (field) => member.locate(field),
-    };
+    return withObject(member, inNamespace(object, namespace));
   });
   assertValid(problems);
   return { members: decoded, problems };
@@ -87,11 +96,35 @@ function findConfig(objects: readonly LoadedObject[]): LoadedObject | undefined 
   throw new InputError([ofFile(second.position.file, message, second.position.line)]);
 }
 
+/** Runs before defaulting, because defaults would override the libraries' watch settings. */
+function addBundled(
+  members: readonly LoadedObject[],
+  names: readonly string[],
+  namespace: string,
+): readonly LoadedObject[] {
+  if (names.length === 0) return members;
+  const own = findConfig(members);
+  // The libraries may supply required fields.
+  if (own !== undefined) assertValid(decodeConfigObject(own).problems.filter(({ message }) => message !== REQUIRED));
+  const { config, libraries } = withBundledLibraries(
+    names,
+    inNamespace(own?.object ?? EMPTY_CONFIG, namespace) as HAProxyTemplateConfig,
+  );
+  return [
+    ...libraries,
+    ...members.filter((member) => member !== own),
+    withObject(own ?? libraries[0]!, config as KubeObject),
+  ];
+}
+
 /** `name` identifies the input in messages. Throws InputError. */
 export function loadObjects(files: LoadedFiles, name: string, options: LoadOptions = {}): Loaded {
   assertValid(files.problems);
   const configNamespace = findConfig(files.objects)?.object.metadata.namespace ?? options.namespace ?? "default";
-  const { members, problems } = decodeMembers(files.objects.filter(isMember), configNamespace);
+  const { members, problems } = decodeMembers(
+    addBundled(files.objects.filter(isMember), options.bundled ?? [], configNamespace),
+    configNamespace,
+  );
   const source = findConfig(members);
   if (source === undefined) throw new InputError([ofFile(name, `no ${CONFIG_KIND} found`)]);
   const config = source.object as HAProxyTemplateConfig;
@@ -109,7 +142,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
 
   const resources = files.objects.filter((each) => !isMember(each));
   const api = loadOfflineApi(
-    options.schemaDirs ?? [],
+    options,
     resources.map(({ object }) => object),
   );
   const { assembled, resolution } = resolveConfig(checked.assembled, api.catalog(checked.assembled.spec));
@@ -134,5 +167,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
 
 /** Reads files, directories and `-`. Throws InputError. */
 export function load(paths: readonly string[], options: LoadOptions = {}): Loaded {
+  if (paths.length === 0 && (options.bundled ?? []).length === 0)
+    throw new UsageError("no configuration: pass -f PATH or --library NAME");
   return loadObjects(loadFiles(paths), paths.join(", "), options);
 }

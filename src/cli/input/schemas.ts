@@ -10,6 +10,12 @@ import type { KubeObject } from "../../stores/index.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
 import { assertValid } from "../output/problems.ts";
 
+export interface SchemaSources {
+  readonly schemaDirs?: readonly string[];
+  /** OpenAPI documents from a cluster. They count like a schema directory. */
+  readonly clusterSchemas?: readonly unknown[];
+}
+
 export interface OfflineApi {
   readonly schemas: Schemas;
   readonly notes: readonly string[];
@@ -18,10 +24,17 @@ export interface OfflineApi {
 }
 
 /** Throws InputError. */
-export function loadOfflineApi(schemaDirs: readonly string[], objects: readonly KubeObject[] = []): OfflineApi {
+export function loadOfflineApi(
+  { schemaDirs = [], clusterSchemas }: SchemaSources,
+  objects: readonly KubeObject[] = [],
+): OfflineApi {
   const { documents, files, problems } = loadSchemaFiles(schemaDirs);
   assertValid(problems);
-  const custom = [...documents, ...objects.filter(({ kind }) => kind === "CustomResourceDefinition")];
+  const custom = [
+    ...documents,
+    ...(clusterSchemas ?? []),
+    ...objects.filter(({ kind }) => kind === "CustomResourceDefinition"),
+  ];
   const schemas = readSchemas([builtinOpenApi(), ...custom]);
   const kinds = new Map(
     [...builtinKinds, ...custom.flatMap(customKinds)].map((known) => [`${known.apiVersion} ${known.kind}`, known]),
@@ -34,9 +47,9 @@ export function loadOfflineApi(schemaDirs: readonly string[], objects: readonly 
     kindOf: ({ apiVersion, kind }) => kinds.get(`${apiVersion} ${kind}`),
     catalog(spec) {
       // --schema-dir describes a whole cluster. Without it, a resource that has no schema at all is assumed to exist.
-      const assumed = Object.values(schemaDirs.length > 0 ? {} : (spec.watchedResources ?? {})).filter(
-        (entry) => !candidateVersions(entry).some((version) => schemas.serves(version, entry.resources)),
-      );
+      const assumed = Object.values(
+        schemaDirs.length > 0 || clusterSchemas !== undefined ? {} : (spec.watchedResources ?? {}),
+      ).filter((entry) => !candidateVersions(entry).some((version) => schemas.serves(version, entry.resources)));
       return {
         serves: (version, resource) =>
           schemas.serves(version, resource) ||

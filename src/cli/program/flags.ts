@@ -19,6 +19,12 @@ export const schemaDirFlag = {
   help: "File or directory with CRDs or OpenAPI v3 schemas, used to type-check resource fields",
 } as const;
 
+export const libraryFlag = {
+  value: "name",
+  multiple: true,
+  help: "Add the default bundled libraries and this one; `default` adds only the default set",
+} as const;
+
 export const outputFlag = {
   short: "o",
   value: "format",

@@ -1,0 +1,172 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { runTests } from "../../../src/cli/validate/run-tests.ts";
+import { config, failures, HEAD, library, loadText, run, toYaml, watch } from "./suite.ts";
+
+const printing = (template) => ({ files: { out: { template: `${template}\n` } } });
+const prints = (text, more = {}) => ({
+  ...more,
+  assertions: [{ type: "equals", target: "file:out", expected: `${text}\n` }],
+});
+const service = (name, type) => ({ metadata: { name }, spec: { type } });
+const libraryRefs = [{ name: "base", revision: "1" }];
+const valid = { assertions: [{ type: "haproxy_valid" }] };
+
+test("_global accumulates across objects, a test's fixture replaces its namesake, and tests share no state", async () => {
+  const result = await run(
+    {
+      ...printing(
+        "[{% for _, s := range resources.services.List() %}{{ s.metadata.name }}={{ s.spec.type }} {% end %}]",
+      ),
+      libraryRefs,
+      validationTests: {
+        _global: prints("never checked", { fixtures: { services: [service("b", "config")] } }),
+        first: prints("[a=own b=config c=own ]", {
+          fixtures: { services: [service("a", "own"), service("c", "own")] },
+        }),
+        second: prints("[a=library b=config ]"),
+      },
+    },
+    library("base", {
+      validationTests: { _global: { assertions: [], fixtures: { services: [service("a", "library")] } } },
+    }),
+  );
+  assert.equal([failures(result), result.totalTests], [{}, 2]);
+});
+
+test("fixtures get their kind, lose ignored fields and bypass selectors", async () => {
+  const result = await run({
+    ...printing("{{ toJSON(resources.slices.List()) }} {{ len(controller.haproxy_pods.List()) }}"),
+    watchedResources: {
+      slices: watch("discovery.k8s.io/v1", "endpointslices", {
+        ignoreFields: ["addressType"],
+        labelSelector: "a=b",
+        fieldSelector: "metadata.name=other",
+      }),
+    },
+    validationTests: {
+      a: prints(
+        '[{"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"s","namespace":"default"}}] 1',
+        {
+          fixtures: {
+            slices: [{ metadata: { name: "s" }, addressType: "IPv4" }],
+            "haproxy-pods": [{ metadata: { name: "p" } }],
+          },
+        },
+      ),
+    },
+  });
+  assert.equal(failures(result), {});
+});
+
+test("extraContext layers library defaults, testExtraContext, _global and the test", async () => {
+  const result = await run(
+    {
+      ...printing('{{ toJSON(extraContext["v"]) }}'),
+      libraryRefs,
+      templatingSettings: { extraContext: { v: { a: "deployed" } }, testExtraContext: { v: { b: 2, c: 2 } } },
+      validationTests: {
+        _global: { assertions: [], extraContext: { v: { c: 3, d: 3 } } },
+        merges: prints('{"a":1,"b":2,"c":3,"d":4}', { extraContext: { v: { d: 4 } } }),
+        replaces: prints('{"e":5}', { extraContext: { v: { __replace__: true, e: 5 } } }),
+      },
+    },
+    library("base", { templatingSettings: { extraContext: { v: { a: 1, b: 1 } } } }),
+  );
+  assert.equal(failures(result), {});
+});
+
+test("a deployed extraContext that breaks the output fails although the assertions pass", async () => {
+  const { tests } = await run({
+    haproxyConfig: { template: `${HEAD}  mode {{ extraContext["mode"] }}\n` },
+    templatingSettings: { extraContext: { mode: "bogus" }, testExtraContext: { mode: "http" } },
+    validationTests: { valid },
+  });
+  assert.equal(
+    tests[0].assertions.map(({ type, passed }) => [type, passed]),
+    [
+      ["haproxy_valid", true],
+      ["deployed_context", false],
+    ],
+  );
+});
+
+test("templates see the previous deployment", async () => {
+  const currentServers = { web: { s1: { address: "10.0.0.1", port: 80 } } };
+  const currentConfig = "backend web\n  server s1 10.0.0.1:80 check\n";
+  const expected = '{"ServerIndex":{"web":{"s1":{"Address":"10.0.0.1","Port":80}}}}';
+  const result = await run({
+    ...printing('{{ toJSON(currentConfig) }}{{ currentFiles["f"] }}'),
+    validationTests: {
+      servers: prints(expected, { currentServers }),
+      text: prints(expected, { currentConfig }),
+      files: prints("null old", { currentFiles: { f: " old" } }),
+      both: prints(expected, { currentServers, currentConfig }),
+    },
+  });
+  assert.equal(failures(result), { both: "set currentServers or currentConfig, not both" });
+});
+
+test("a rendering error fails a test unless the test asserts on it", async () => {
+  const expects = { type: "contains", target: "rendering_error", pattern: "boom" };
+  const [extraContext, fixtures] = [{ fail: true }, { services: [service("a")] }];
+  const result = await run({
+    haproxyConfig: {
+      template: `${HEAD}{% if extraContext["fail"] == true %}{{ fail("boom") }}{% end %}{{ render "each" }}`,
+    },
+    templateSnippets: {
+      each: { requires: ["services"], incremental: { source: "services" }, template: '{{ fail("boom") }}' },
+    },
+    validationTests: {
+      expected: { extraContext, assertions: [expects] },
+      expectedOfOneObject: { fixtures, assertions: [expects, ...valid.assertions] },
+      absent: { assertions: [expects] },
+      noOutput: { extraContext, assertions: [expects, { type: "not_contains", pattern: "x" }] },
+      unexpected: { extraContext, ...valid },
+      unexpectedOfOneObject: { fixtures, ...valid },
+    },
+  });
+  assert.equal(Object.keys(failures(result)), ["absent", "noOutput", "unexpected", "unexpectedOfOneObject"]);
+  assert.match(failures(result).unexpected, /boom[^]*c\.yaml:\d+/);
+});
+
+test("a malformed test fails alone", async () => {
+  const result = await run({
+    validationTests: {
+      alias: { ...valid, fixtures: { servcies: [] } },
+      empty: { assertions: [] },
+      nameless: { ...valid, fixtures: { services: [{}] } },
+      version: { ...valid, minHAProxyVersion: "latest" },
+      valid,
+    },
+  });
+  assert.equal(failures(result), {
+    alias: 'resource type "servcies" in fixtures not found in watched resources',
+    empty: "the test needs at least one assertion",
+    nameless: "the fixture needs a metadata.name",
+    version: 'minHAProxyVersion must be a version, such as "3.2"',
+  });
+});
+
+test("unmet requirements skip a test", async () => {
+  const text = toYaml(
+    config({
+      watchedResources: {
+        services: watch("v1", "services"),
+        widgets: watch("example.com/v1", "widgets", { optional: true }),
+      },
+      validationTests: {
+        field: { ...valid, requiresFields: ["services.spec.ports.absent"] },
+        met: { ...valid, minHAProxyVersion: "3.0", requiresFields: ["services.spec.ports.port"] },
+        resource: { ...valid, requires: ["widgets"] },
+        version: { ...valid, minHAProxyVersion: "3.10" },
+      },
+    }),
+  );
+  const skipped = async (options) =>
+    (await runTests(loadText(text, options))).tests.filter((each) => each.skipped).map(({ testName }) => testName);
+  assert.equal(await skipped({}), ["field", "version"]);
+  assert.equal(await skipped({ clusterSchemas: [] }), ["field", "resource", "version"]);
+});
+
+test.run();
