@@ -65,7 +65,7 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
     // A profile follows one render at a time.
     workers: profile === undefined ? flags.workers : 1,
     keepOutput: flags["dump-rendered"],
-    profile,
+    instrumentation: { ...(profile && { profile }) },
     signal,
   });
   if (result.totalTests === 0)

@@ -2,15 +2,29 @@
 import { defineScalarTag, dump, DUMP_SCHEMA, NOT_RESOLVED } from "js-yaml";
 import { resolvePlain } from "./scalars.ts";
 
-/** Writes bigints, and forces quotes around strings that only kubectl's rules take for numbers, such as `0X1F`. */
-const kubectlNumber = defineScalarTag("!number", {
+/** Also writes bigints. */
+const integers = defineScalarTag("tag:yaml.org,2002:int", {
   implicit: true,
-  resolve: (text) => (typeof resolvePlain(text) === "string" ? NOT_RESOLVED : text),
-  identify: (value) => typeof value === "bigint",
+  resolve: (text) => {
+    const value = resolvePlain(text);
+    return typeof value === "bigint" || Number.isInteger(value) ? value : NOT_RESOLVED;
+  },
+  identify: (value) => typeof value === "bigint" || Number.isSafeInteger(value),
   represent: String,
-  representTagName: () => "tag:yaml.org,2002:int",
+});
+
+/** Forces quotes around strings that only kubectl takes for numbers, or that look like a document marker. */
+const otherScalars = defineScalarTag("!ambiguous", {
+  implicit: true,
+  resolve: (text) => (resolvePlain(text) === text && !/^(---|\.\.\.)/.test(text) ? NOT_RESOLVED : text),
+  identify: () => false,
 });
 
 export function formatYaml(value: unknown): string {
-  return dump(value, { schema: DUMP_SCHEMA.withTags(kubectlNumber), lineWidth: -1, noRefs: true, skipInvalid: true });
+  return dump(value, {
+    schema: DUMP_SCHEMA.withTags(integers, otherScalars),
+    lineWidth: -1,
+    noRefs: true,
+    skipInvalid: true,
+  });
 }

@@ -24,12 +24,10 @@ const SETUP: Check = { type: "setup", description: "The test is well-formed" };
 const RENDERING: Check = { type: "rendering", description: "The templates render" };
 const DEPLOYED: Check = { type: "deployed_context", description: "The fixtures render with the deployed extraContext" };
 
-function findSkipReason({ minHAProxyVersion = "" }: ValidationTest, version: string): string | undefined {
-  if (minHAProxyVersion === "") return undefined;
-  const minimum = /^v?(\d+(?:\.\d+){0,2})$/.exec(minHAProxyVersion)?.[1];
-  if (minimum === undefined)
-    throw new DefinitionError('minHAProxyVersion must be a version, such as "3.2"', "minHAProxyVersion");
-  return compareVersions(version, minimum) < 0 ? `requires HAProxy ${minimum}, found ${version}` : undefined;
+function findSkipReason({ minHAProxyVersion = "0" }: ValidationTest, version: string): string | undefined {
+  return compareVersions(version, minHAProxyVersion) < 0
+    ? `requires HAProxy ${minHAProxyVersion}, found ${version}`
+    : undefined;
 }
 
 /** Deployed settings may reject single fixtures by design, so only a failure of the whole render counts. */

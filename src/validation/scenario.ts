@@ -6,16 +6,17 @@ import {
   PODS_ALIAS,
   type ValidationTest,
 } from "../config/index.ts";
-import type { RenderContext, RenderService } from "../render/index.ts";
+import type { RenderContext, RenderProgram } from "../render/index.ts";
 import { sameJson } from "../stores/index.ts";
 import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
 import type { FixtureLoader } from "./fixtures.ts";
+import { mockHttp } from "./http-mocks.ts";
 import { Rendered } from "./targets.ts";
 
 /** Shared by all tests of a suite. */
 export interface Environment {
   readonly spec: HAProxyTemplateConfigSpec;
-  readonly program: { createService(options: { extraContext: ExtraContext }): RenderService };
+  readonly program: RenderProgram;
   readonly loadFixtures: FixtureLoader;
   readonly capabilities: RenderContext["capabilities"];
   readonly signal: AbortSignal;
@@ -63,7 +64,15 @@ export class Scenario {
     const service = program.createService({
       extraContext: values === "test" ? this.#testValues : this.#deployedValues,
     });
-    return new Rendered(await service.render(this.#context, signal), Object.keys(spec.k8sResources ?? {}));
+    // A test cannot know the URLs that the deployed values name.
+    const external = mockHttp(
+      this.#layers.flatMap(({ httpResources = [] }) => httpResources),
+      { strict: values === "test" },
+    );
+    return new Rendered(
+      await service.render({ ...this.#context, external }, signal),
+      Object.keys(spec.k8sResources ?? {}),
+    );
   }
 
   /** The render context as plain data, for `jsonpath` assertions. */

@@ -3,7 +3,7 @@ import { MAIN_TEMPLATE } from "../config/index.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { canonicalJson, joinBlocks } from "../plan/index.ts";
 import type { FileKind, PlanFile } from "../plan/types.ts";
-import { type RenderEffects, type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
+import { type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
 import { DefinitionError } from "./definition-error.ts";
 
 export const RENDERING_ERROR = "rendering_error";
@@ -30,13 +30,13 @@ const FORMS =
   "haproxy.cfg, map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
 
 function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): Generator<[string, Output]> {
-  const { effects } = result as { effects?: RenderEffects };
+  const { effects } = result;
   const events = result.events.map(
     ({ object: { apiVersion, kind, namespace, name }, reason, message }) =>
       `Warning ${reason} ${apiVersion} ${kind} ${namespace}/${name}: ${message}\n`,
   );
   yield ["events", { text: events.sort().join("") }];
-  const resources = Map.groupBy(effects?.resources.values() ?? [], ({ template }) => template);
+  const resources = Map.groupBy(effects.resources.values(), ({ template }) => template);
   for (const template of k8sTemplates) {
     const objects = (resources.get(template) ?? []).map(({ object }) => object);
     yield [
@@ -45,7 +45,7 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
     ];
   }
   // Objects of different kinds can share a name. Each gets one line.
-  const statuses = (effects?.statusPatches.values() ?? []).flatMap(({ object, variants }) =>
+  const statuses = effects.statusPatches.values().flatMap(({ object, variants }) =>
     Object.entries(variants).map(([phase, status]) => ({
       target: `status:${object.namespace}/${object.name}:${phase}`,
       status,

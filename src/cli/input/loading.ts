@@ -36,14 +36,19 @@ export interface LoadOptions extends SchemaSources {
   readonly clusterLibraries?: readonly HAProxyTemplateLibrary[];
 }
 
-export interface Loaded {
+/** An effective configuration, ready to compile. */
+export interface Templates {
+  readonly spec: HAProxyTemplateConfigSpec;
+  readonly sources: readonly ConfigTemplate[];
+  readonly strippedSnippets: Assembled["strippedSnippets"];
+  readonly schemas: OfflineApi["schemas"];
+}
+
+export interface Loaded extends Templates {
   readonly config: HAProxyTemplateConfig;
   /** Merged with its libraries, before API versions are resolved. */
   readonly merged: Assembled;
   readonly resolution: Resolution;
-  /** The effective specification and its templates. */
-  readonly spec: HAProxyTemplateConfigSpec;
-  readonly sources: readonly ConfigTemplate[];
   /** The configuration and its libraries. */
   readonly members: readonly LoadedObject[];
   /** All other objects. */
@@ -151,6 +156,8 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     merged: checked.assembled,
     resolution,
     spec: assembled.spec,
+    strippedSnippets: assembled.strippedSnippets,
+    schemas: api.schemas,
     sources: toTemplateSources(assembled, members),
     members,
     resources,

@@ -1,21 +1,20 @@
 /** Compiles a loaded configuration and runs its validation tests. */
-import { dataplaneOf, fieldPath } from "../../config/index.ts";
+import { fieldPath } from "../../config/index.ts";
 import { UsageError } from "../../errors.ts";
 import { locateHaproxy } from "../../haproxy/index.ts";
-import { createRenderService } from "../../render/index.ts";
-import { nearestName, type Profile } from "../../templating/index.ts";
+import type { RenderServiceOptions } from "../../render/index.ts";
+import { nearestName } from "../../templating/index.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
 import { type Loaded, locateField } from "../input/loading.ts";
-import { InputError } from "../output/errors.ts";
+import { compile } from "../input/compile.ts";
 import { say } from "../output/print.ts";
-import { ofTemplate } from "../output/problems.ts";
 
 export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {
   /** The value of `--haproxy`. */
   readonly haproxy?: string | undefined;
   /** Test names, with `*` as a wildcard. Default: all tests. */
   readonly patterns?: readonly string[];
-  readonly profile?: Profile | undefined;
+  readonly instrumentation?: Pick<RenderServiceOptions, "profile">;
 }
 
 function selectTests(names: readonly string[], patterns: readonly string[]): readonly string[] {
@@ -37,27 +36,10 @@ function showProgress(text: string): void {
 
 /** Throws InputError when the templates do not compile. */
 export async function runTests(loaded: Loaded, options: RunOptions = {}): Promise<SuiteResult> {
-  const {
-    spec,
-    sources,
-    merged,
-    members,
-    api: { schemas },
-  } = loaded;
+  const { spec, merged, members, schemas } = loaded;
   const names = selectTests(listTests(merged.spec), options.patterns ?? []);
-  const compileOptions = {
-    spec,
-    sources,
-    schemas,
-    dataplane: dataplaneOf(spec),
-    ...(options.profile && { profile: options.profile }),
-  };
-  const { problems } = createRenderService(compileOptions);
-  if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
-  const program: SuiteOptions["program"] = {
-    createService: (templatingSettings) =>
-      createRenderService({ ...compileOptions, spec: { ...spec, templatingSettings } }).service,
-  };
+  const program = await compile(loaded, options.instrumentation);
+  for (const { text } of program.warnings) say(text);
   const haproxy = await locateHaproxy({ wanted: options.haproxy, environment: process.env, say });
   let done = 0;
   let failed = 0;

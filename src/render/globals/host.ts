@@ -129,6 +129,6 @@ function httpObject(current: () => Run): HostObject {
         );
       return "";
     },
-    Pending: (url: string): boolean => checkUrl(url, "http.Pending") !== "",
+    Pending: (url: string): boolean => current().external("httpPending", checkUrl(url, "http.Pending"), null) !== false,
   });
 }

@@ -163,16 +163,6 @@ test("a debounceInterval that cannot be read is a warning, not an error", () => 
   );
 });
 
-test("validation tests are warned about and do not refuse the configuration", () => {
-  const judged = judge(config({ validationTests: { routing: { assertions: [] } } }));
-  assert.ok("assembled" in judged);
-  assert.equal(judged.problems, []);
-  assert.equal(
-    judged.warnings.map(({ field }) => field),
-    ["spec.validationTests.routing"],
-  );
-});
-
 test("the defaults that the API server fills in ask for nothing that is not built", () => {
   const filled = {
     ...watch({ optional: false, store: "full", enableValidationWebhook: false }),

@@ -7,12 +7,16 @@ import { config, failures, HEAD, run, toYaml } from "./suite.ts";
 const spec = {
   haproxyConfig: {
     template: `${HEAD}{% for _, s := range resources.services.List() %}
-backend {{ s.metadata.name }}{{ recordEvent(s, "Seen", "hello") }}
+backend {{ s.metadata.name }}{{ recordEvent(s, "Seen", "hello") }}{{ statusPatch(s, map[string]any{"deployed": map[string]any{"b": 1, "a": true}}) }}
 {% end %}
 # {{ fileRegistry.Register("crt-list", "sites.list", "# none\\n") }}
 `,
   },
   maps: { "host.map": { template: "a one\nb two\n" } },
+  k8sResources: {
+    settings: { template: "{apiVersion: v1, kind: ConfigMap, metadata: {name: c, namespace: default}}" },
+    none: { template: "\n" },
+  },
   files: { "note.txt": { template: "note\n" } },
   sslCertificates: { "example.com.pem": { template: "PRIVATE-MATERIAL\n" } },
   templatingSettings: { extraContext: { ports: [80, 443] } },
@@ -54,6 +58,10 @@ const cases = [
   [{ type: "equals", target: "cert:example_com.pem", expected: "" }, "line 1 differs"],
   [{ type: "contains", target: "crt-list:sites.list", pattern: "none" }],
   [{ type: "contains", target: "events", pattern: "^Warning Seen v1 Service default/one: hello\n" }],
+  [{ type: "contains", target: "k8s:settings", pattern: "(?m)^kind: ConfigMap$" }],
+  [{ type: "equals", target: "k8s:none", expected: "" }],
+  [{ type: "equals", target: "status:default/one:deployed", expected: '{"a":true,"b":1}' }],
+  [{ type: "not_contains", target: "status:default/one:rendered", pattern: "x" }, "was not rendered"],
   [{ type: "equals", target: "rendering_error", expected: "" }],
   [{ type: "not_contains", target: "maps:host.map", pattern: "x" }, 'unknown target "maps:host.map"'],
   [{ type: "haproxy_valid", target: "haproxy.conf" }, "unknown target"],

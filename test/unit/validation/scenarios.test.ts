@@ -136,7 +136,6 @@ test("a malformed test fails alone", async () => {
       alias: { ...valid, fixtures: { servcies: [] } },
       empty: { assertions: [] },
       nameless: { ...valid, fixtures: { services: [{}] } },
-      version: { ...valid, minHAProxyVersion: "latest" },
       valid,
     },
   });
@@ -144,7 +143,6 @@ test("a malformed test fails alone", async () => {
     alias: 'resource type "servcies" in fixtures not found in watched resources',
     empty: "the test needs at least one assertion",
     nameless: "the fixture needs a metadata.name",
-    version: 'minHAProxyVersion must be a version, such as "3.2"',
   });
 });
 
@@ -167,6 +165,23 @@ test("unmet requirements skip a test", async () => {
     (await runTests(loadText(text, options))).tests.filter((each) => each.skipped).map(({ testName }) => testName);
   assert.equal(await skipped({}), ["field", "version"]);
   assert.equal(await skipped({ clusterSchemas: [] }), ["field", "resource", "version"]);
+});
+
+test("http.Fetch gets mocked content, and a URL without a mock is an error", async () => {
+  const url = "https://lists.example/a";
+  const result = await run({
+    ...printing('{{ http.Fetch(tostring(extraContext["url"])) }} {{ http.Pending(tostring(extraContext["url"])) }}'),
+    templatingSettings: { extraContext: { url: "https://deployed.example/" }, testExtraContext: { url } },
+    validationTests: {
+      _global: { assertions: [], httpResources: [{ url, content: "shared" }] },
+      inherited: prints("shared false"),
+      own: prints("own false", { httpResources: [{ url, content: "own" }] }),
+      pending: prints(" true", { httpResources: [{ url, pending: true }] }),
+      unmocked: prints("", { extraContext: { url: `${url}b` } }),
+    },
+  });
+  assert.equal(Object.keys(failures(result)), ["unmocked"]);
+  assert.match(failures(result).unmocked, `no httpResources entry for ${url}b`);
 });
 
 test.run();
