@@ -75,7 +75,9 @@ export class Evaluator {
         stage,
       );
     for (let round = 0; this.work.templates.size > 0; round++) {
+      const pending = this.work.templates.size;
       await runRoots(this.#scope, this.work, this.#executor);
+      if (this.work.templates.size < pending) round = 0;
       await this.#load(round);
     }
   }

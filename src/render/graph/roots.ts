@@ -26,6 +26,8 @@ export async function runRoots({ program, graph }: RunScope, work: Worklist, exe
       const incomplete = suspended || (usesShared && skippedSharer);
       if (usesShared || before?.usesShared === true)
         for (const other of sharers()) if (incomplete || other.order > id.order) pending.add(other);
+      // Independent roots go on, so that their misses are loaded in the same batch.
+      if (suspended && index > 0 && !usesShared && before?.usesShared !== true) continue;
       if (incomplete) return;
       pending.delete(id);
       const [old, now] = [outputOf(before), work.complete(completion).output];
