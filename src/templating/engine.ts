@@ -4,7 +4,7 @@ import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
 import { Compiler } from "./compiler.ts";
 import { natives } from "./functions/registry.ts";
-import { FailFault, LimitFault, RestartNeeded, TemplateFault } from "./runtime/faults.ts";
+import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
 import { Runtime } from "./runtime/runtime.ts";
 import { makeProblem, stepOf, type Place } from "./syntax/problems.ts";
 import type {
@@ -129,7 +129,7 @@ class Engine implements CompiledSet {
 
   /** Gives an error of a run its place: the frames of emitted code in its stack, innermost first. */
   #explain(error: unknown, key: string): unknown {
-    if (error instanceof RestartNeeded || error instanceof TemplateError) return error;
+    if (error instanceof TemplateError) return error;
     const raised = error as Error;
     const places: Place[] = [];
     for (const [, number, line, column] of String(raised?.stack).matchAll(/haptic-unit-(\d+):(\d+):(\d+)/g)) {
@@ -144,7 +144,7 @@ class Engine implements CompiledSet {
     const [place, ...callers] = places;
     const message = tooDeep
       ? raised.message.includes("string length")
-        ? "the template makes too much text"
+        ? "the template produces too much text"
         : "calls are nested too deeply"
       : raised.message;
     const limit = error instanceof LimitFault || tooDeep;

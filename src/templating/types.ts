@@ -22,7 +22,7 @@ export interface Sink {
 }
 
 /** What a suspended run asks of its driver. */
-export type Suspension = { readonly kind: "slice" } | { readonly kind: "read"; readonly request: unknown };
+export type Suspension = { readonly kind: "slice" };
 
 export interface RunEnvironment {
   /** Values of the declared globals, by name. Host objects are made with `hostObject`. */
@@ -52,7 +52,7 @@ export interface RunEnvironment {
   readonly random?: (n: number) => Uint8Array;
 }
 
-/** A template run: resume with the answer to the last read request, or with nothing after a slice. Throws TemplateError. */
+/** A template run: it yields when its time slice is used up. Throws TemplateError. */
 export type TemplateRun = Generator<Suspension, void, unknown>;
 
 export interface CompiledSet {

@@ -5,9 +5,10 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { TemplateError } from "../../src/errors.ts";
-import { createEngine, drive, sliceClock, type TemplateSource } from "../../src/templating/index.ts";
+import { createEngine, type TemplateSource } from "../../src/templating/index.ts";
 import { recordRow } from "../support/report.ts";
 import { runawayFiles, runaways } from "../support/runaways.ts";
+import { drive, sliceClock } from "../support/sliced-run.ts";
 
 const ROUNDS = 3;
 const SLICE_MS = 6;

@@ -7,16 +7,15 @@ import * as assert from "uvu/assert";
 import {
   createEngine,
   createEngineInSlices,
-  drive,
   Profile,
   Provenance,
-  sliceClock,
   type TemplateSource,
 } from "../../src/templating/index.ts";
 import { recordRow } from "../support/report.ts";
 import { renderBaseline } from "./templating/baseline.mjs";
 import { compile, engineOptions, globalsOf, makeData, templateSources } from "./templating/workload.ts";
 import { largeSet, longTemplate } from "./templating/large-set.ts";
+import { drive, sliceClock } from "../support/sliced-run.ts";
 
 const ROUTES = 10_000;
 const ROUNDS = 24;

@@ -1,8 +1,9 @@
 /** The template engine alone: compiling, a whole render in slices, one small component. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { createEngine, drive, hostObject, runSync, sliceClock } from "../../src/templating/index.ts";
+import { createEngine, hostObject, runSync } from "../../src/templating/index.ts";
 import { recordRow } from "../support/report.ts";
+import { drive, sliceClock } from "../support/sliced-run.ts";
 
 const LIB = `{% macro Name(item any) string %}{{ item.metadata.namespace }}_{{ item.metadata.name }}{% end %}
 {% macro Servers(endpoints []any) string -%}
@@ -36,7 +37,7 @@ const globals = {
   root: { items: any, slices: { type: "Store" } },
   component: { item: any, slices: { type: "Store" } },
 };
-const hostTypes = { Store: { methods: { Fetch: { signature: "func(keys ...any) []any", reads: true } } } };
+const hostTypes = { Store: { methods: { Fetch: "func(keys ...any) []any" } } };
 
 function compile(): ReturnType<typeof createEngine> {
   const set = createEngine({

@@ -1,7 +1,7 @@
 /** Runs generated and damaged programs on hostile inputs and looks whether anything but a template's own error comes out. */
 import { createHash } from "node:crypto";
 import { TemplateError } from "../../src/errors.ts";
-import { RestartNeeded } from "../../src/templating/index.ts";
+
 import { functionNames } from "../oracle/agreement.ts";
 import { compileFiles, runEngine } from "../oracle/compare.ts";
 import { frozen, HOSTILE, inputs } from "../oracle/generate/data.ts";
@@ -93,7 +93,7 @@ export function damaged(text: string, random: Random): string {
 /** Why an error is no error of the template's own; undefined when it is one. */
 function unexpected(error: unknown): string | undefined {
   if (error instanceof TemplateError && /^HAPTIC_E_TEMPLATE_(RUN|LIMIT)$/.test(error.code)) return undefined;
-  if (error instanceof RestartNeeded) return undefined;
+
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 

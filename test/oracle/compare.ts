@@ -3,15 +3,7 @@ import { generateKeyPairSync, webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
 import { TemplateError } from "../../src/errors.ts";
-import {
-  callFunction,
-  createEngine,
-  hostObject,
-  pendingRead,
-  RestartNeeded,
-  runSync,
-  type CompiledSet,
-} from "../../src/templating/index.ts";
+import { callFunction, createEngine, hostObject, runSync, type CompiledSet } from "../../src/templating/index.ts";
 import { parseTemplate } from "../../src/templating/syntax/parser.ts";
 import { frozen, GLOBALS } from "./generate/data.ts";
 import type { Program } from "./expressions.ts";
@@ -62,7 +54,7 @@ const PEMS = await pems();
 
 const KINDS: readonly (readonly [RegExp, string])[] = [
   [/divide by zero|division by zero/, "division"],
-  [/out of range|is not an integer/, "range"],
+  [/out of range|is not an integer$/, "range"],
   [/nil map/, "nil map"],
   [/watched resource/, "frozen"],
   [/interface conversion/, "assertion"],
@@ -82,9 +74,9 @@ export interface Outcome {
 
 const STORE = {
   methods: {
-    List: { signature: "func() []any", reads: true },
-    Fetch: { signature: "func(keys ...any) []any", reads: true },
-    GetSingle: { signature: "func(keys ...any) any", reads: true },
+    List: "func() []any",
+    Fetch: "func(keys ...any) []any",
+    GetSingle: "func(keys ...any) any",
   },
 };
 
@@ -118,65 +110,45 @@ export function compileFiles(files: Readonly<Record<string, string>>): CompiledS
 const podsBy = (keys: readonly unknown[]): unknown[] =>
   PODS.filter((pod) => keys.every((key, i) => key === (i === 0 ? pod.namespace : pod.name)));
 
-/** Runs a compiled set on one input. Reads may have to be answered, and slices end at odd places. */
+/** Runs a compiled set on one input. With `impatient`, slices end at odd places. */
 export function runEngine(
   set: CompiledSet,
   data: Readonly<Record<string, unknown>>,
   impatient: boolean,
   limits = { fuel: 2_000_000, outputBytes: 4_000_000 },
 ): Outcome {
-  const answers = new Set<string>();
-  const read = (what: string, value: unknown): unknown => {
-    if (!impatient || answers.has(what)) return value;
-    return pendingRead({ what, value });
-  };
   const store = hostObject("Store", {
-    List: () => read("list", PODS),
-    Fetch: (...keys: never[]) => read(`fetch ${keys.join()}`, podsBy(keys)),
-    GetSingle: (...keys: never[]) => read(`single ${keys.join()}`, podsBy(keys)[0] ?? null),
+    List: () => PODS,
+    Fetch: (...keys: never[]) => podsBy(keys),
+    GetSingle: (...keys: never[]) => podsBy(keys)[0] ?? null,
   });
-  for (let restarts = 0; ; restarts++) {
-    const made = new Map<string, unknown>();
-    const shared = hostObject("Shared", {
-      *ComputeIfAbsent(key: string, make: unknown) {
-        if (made.has(key)) return [made.get(key), false];
-        const value: unknown = yield* callFunction(make);
-        made.set(key, value);
-        return [value, true];
-      },
-      Get: (key: string) => made.get(key) ?? null,
-    });
-    let output = "";
-    let turn = 0;
-    const sink = {
-      text: (chunk: string) => {
-        output += chunk;
-      },
-      mount: () => undefined,
-    };
-    const globals = { ...data, pems: PEMS, resources: hostObject("Stores", {}, { pods: store }), shared };
-    try {
-      const run = set.start("main", { globals, sink, due: () => impatient && ++turn % 3 === 0, limits, now: INSTANT });
-      if (!impatient) runSync(run);
-      else
-        for (let step = run.next(); step.done !== true;) {
-          const value = step.value;
-          if (value.kind === "read") {
-            const { what, value: answer } = value.request as { what: string; value: unknown };
-            answers.add(what);
-            step = run.next(answer);
-          } else step = run.next();
-        }
-      return { output };
-    } catch (error) {
-      if (error instanceof RestartNeeded && restarts < 20) {
-        answers.add((error.request as { what: string }).what);
-        continue;
-      }
-      if (!(error instanceof TemplateError)) throw error;
-      const { message } = error.problem;
-      return { error: error.code === "HAPTIC_E_TEMPLATE_LIMIT" ? "limit" : kindOf(message), message };
-    }
+  const made = new Map<string, unknown>();
+  const shared = hostObject("Shared", {
+    *ComputeIfAbsent(key: string, make: unknown) {
+      if (made.has(key)) return [made.get(key), false];
+      const value: unknown = yield* callFunction(make);
+      made.set(key, value);
+      return [value, true];
+    },
+    Get: (key: string) => made.get(key) ?? null,
+  });
+  let output = "";
+  let turn = 0;
+  const sink = {
+    text: (chunk: string) => {
+      output += chunk;
+    },
+    mount: () => undefined,
+  };
+  const globals = { ...data, pems: PEMS, resources: hostObject("Stores", {}, { pods: store }), shared };
+  try {
+    const run = set.start("main", { globals, sink, due: () => impatient && ++turn % 3 === 0, limits, now: INSTANT });
+    runSync(run);
+    return { output };
+  } catch (error) {
+    if (!(error instanceof TemplateError)) throw error;
+    const { message } = error.problem;
+    return { error: error.code === "HAPTIC_E_TEMPLATE_LIMIT" ? "limit" : kindOf(message), message };
   }
 }
 

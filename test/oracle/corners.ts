@@ -141,7 +141,7 @@ function* programs(): Generator<string> {
       yield `${any(v)}{% var w any = ${w} %}{{ h < w }}`;
       for (const op of ["+", "-", "*", "/", "%"]) {
         yield `${any(v)}{% var w any = ${w} %}{{ toJSON(h ${op} w) }}`;
-        // JSON has no text for what is no number: it would hide one behind an error.
+        // JSON has no text for what is not a number: it would hide one behind an error.
         if (v === "2.5" || w === "4.0") yield `${any(v)}{% var w any = ${w} %}{{ h ${op} w }}`;
       }
     }

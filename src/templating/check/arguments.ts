@@ -93,7 +93,7 @@ export abstract class Arguments extends Rendering {
       if (results.length !== wanted)
         this.fail(
           at,
-          `assignment mismatch: ${wanted} variables but ${name} gives ${results.length} value${results.length === 1 ? "" : "s"}`,
+          `assignment mismatch: ${wanted} variables but ${name} returns ${results.length} value${results.length === 1 ? "" : "s"}`,
         );
       return { code: pair(), type: results[0]!, results };
     }

@@ -116,11 +116,7 @@ export abstract class Calls extends NativeCalls {
     const named: Code = [object.code, `, ${literal(hostName)}, ${literal(fn.name)}`];
     const target: Code = [named, ", [", commas(args), "]"];
     const plain = this.methodOf(object, fn.name, named, args, x.at);
-    const answer: Code = method.reads
-      ? { node: "read", code: plain, place: this.place(x.at) }
-      : method.suspends
-        ? { node: "delegate", code: plain }
-        : plain;
+    const answer: Code = method.suspends ? { node: "delegate", code: plain } : plain;
     // A store is a member of a global object; its name is the alias of what it gives.
     const alias = this.host.piece === undefined ? undefined : /\.(\w+)$/.exec(object.path ?? "")?.[1];
     const told: Code = alias === undefined ? answer : [`$.noted(${literal(alias)}, `, answer, ")"];
@@ -309,7 +305,7 @@ export abstract class Calls extends NativeCalls {
         return { code: [this.site(x.at), "$.panic(", value, ")"], type: VOID };
       }
       case "recover":
-        this.fail(x.at, "recover is not supported", "take the error: v, err := f()");
+        this.fail(x.at, "recover is not supported", "handle the error: v, err := f()");
       // eslint-disable-next-line no-fallthrough -- fail never returns
       case "print":
       case "println":

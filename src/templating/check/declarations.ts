@@ -12,7 +12,7 @@ export interface GlobalDeclaration {
 
 export interface Method {
   readonly type: FunctionType;
-  readonly reads: boolean;
+
   readonly suspends: boolean;
 }
 
@@ -57,7 +57,7 @@ export class Declarations {
         const type = parseType(given.signature, known, this.resource);
         if (type.kind !== "func")
           throw new TypeError(`method ${name}.${method} is declared as ${typeName(type)}, not as a function`);
-        methods.set(method, { type, reads: given.reads ?? false, suspends: given.suspends ?? false });
+        methods.set(method, { type, suspends: given.suspends ?? false });
       }
       const members = new Map<string, Type>();
       for (const [member, type] of Object.entries(declaration.members ?? {}))

@@ -118,7 +118,7 @@ export abstract class Expressions extends Composites {
           results: x.results.map((r) => this.type(r)),
         };
         if (type.results.length > 0 && !terminates(x.body))
-          this.fail(x.at, "missing return", "the function must end with return, on each way through it");
+          this.fail(x.at, "missing return", "every code path must end with return");
         return { code: this.functionLiteral(params, type, x.body, x.resultNames), type };
       }
       case "lambda": {

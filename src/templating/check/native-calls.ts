@@ -150,7 +150,7 @@ export abstract class NativeCalls extends Arguments {
       this.fail(
         x.at,
         `${name} is not available in an incremental snippet`,
-        "its output is kept, so it must not depend on the clock or on chance",
+        "its output is cached, so it cannot depend on time or randomness",
       );
     // `??` would not evaluate its right side: in place only where that shows nowhere.
     const passes =

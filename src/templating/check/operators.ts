@@ -84,7 +84,7 @@ export abstract class Operators extends UnitContext {
   protected convert(given: Value, to: Type, at: number, what: string): Code {
     const value = to.kind === "any" || to.kind === "slice" ? this.listed(given, at) : given;
     const { type, nullable } = value;
-    if (type.kind === "void") this.fail(at, "used as value, but it gives none");
+    if (type.kind === "void") this.fail(at, "expression has no value");
     if (to.kind === "any" && (type.kind === "slice" || type.kind === "map"))
       return ["(", value.code, ` ?? $.typedNil(${literal(typeKey(type))}))`];
     if (to.kind === "any" && type.kind === "host" && !this.host.declarations.isBound(type)) return value.code;
@@ -179,7 +179,7 @@ export abstract class Operators extends UnitContext {
   protected condition(value: Value, at: number): Code {
     if (isBool(value.type)) return value.code;
     if (isNil(value.type)) this.fail(at, "use of untyped nil as a condition");
-    if (value.type.kind === "void") this.fail(at, "used as value, but it gives none");
+    if (value.type.kind === "void") this.fail(at, "expression has no value");
     if (isDuration(value.type)) return this.condition(asNanoseconds(value), at);
     if (value.type.kind === "host") return ["(", value.code, " !== null)"];
     if (value.type.kind === "object") return ["($.nonZero(", value.code, ") !== null)"];
@@ -195,7 +195,7 @@ export abstract class Operators extends UnitContext {
           this.fail(
             at,
             `invalid operation: operator ${op} not defined on ${typeName(side.type)}`,
-            `use "${op === "&&" ? "and" : "or"}" for truth of any value`,
+            `use "${op === "&&" ? "and" : "or"}" to test any value for truthiness`,
           );
         }
       }
@@ -213,7 +213,7 @@ export abstract class Operators extends UnitContext {
           this.fail(
             at,
             `invalid operation: operator ! not defined on ${typeName(x.type)}`,
-            'use "not" for truth of any value',
+            'use "not" to test any value for truthiness',
           );
         return { code: ["!", this.condition(x, at)], type: BOOL };
       case "-":
@@ -263,7 +263,7 @@ export abstract class Operators extends UnitContext {
   protected arithmetic(op: string, left: Value, right: Value, at: number): Value {
     for (const side of [left, right]) {
       if (isNil(side.type)) this.fail(at, `invalid operation: operator ${op} not defined on nil`);
-      if (side.type.kind === "void") this.fail(at, "used as value, but it gives none");
+      if (side.type.kind === "void") this.fail(at, "expression has no value");
     }
     if (op === "+" && (isString(left.type) || isString(right.type))) return this.concatenate(left, right, at);
     if (isDuration(left.type) || isDuration(right.type)) {
@@ -385,7 +385,7 @@ export abstract class Operators extends UnitContext {
     if ([left, right].some(({ type }) => isDuration(type)) && !isNil(left.type) && !isNil(right.type))
       return this.comparison(op, asNanoseconds(left), asNanoseconds(right), at);
     const equality = op === "==" || op === "!=";
-    for (const side of [left, right]) if (side.type.kind === "void") this.fail(at, "used as value, but it gives none");
+    for (const side of [left, right]) if (side.type.kind === "void") this.fail(at, "expression has no value");
     const nil = isNil(left.type) || isNil(right.type);
     if (nil) {
       const other = isNil(left.type) ? right : left;
@@ -532,7 +532,7 @@ export abstract class Operators extends UnitContext {
 
   /** Default type of a value that is stored in a variable, with its code. */
   protected settled(value: Value, at: number): Value {
-    if (value.type.kind === "void") this.fail(at, "used as value, but it gives none");
+    if (value.type.kind === "void") this.fail(at, "expression has no value");
     if (isNil(value.type)) return { code: "null", type: ANY };
     if (isValueType(value.type)) return { code: ["$.copy(", value.code, ")"], type: value.type };
     if (value.type.kind !== "untyped") return value;

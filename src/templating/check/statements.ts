@@ -163,7 +163,7 @@ export class Statements extends Functions {
     this.fail(
       at,
       `syntax error: unexpected ${what} in ${file}`,
-      this.extending ? "put it into a macro that the layout calls" : "an imported file holds only declarations",
+      this.extending ? "put it into a macro that the layout calls" : "an imported file may contain only declarations",
     );
   }
 

@@ -1,5 +1,5 @@
 /**
- * Selective generators: a function suspends when it loops, reads a store, calls a function value or delegates, or calls a
+ * Selective generators: a function suspends when it loops, calls a function value or delegates, or calls a
  * function that does. Everything else stays a plain function, which V8 inlines.
  */
 import type { Place } from "../syntax/problems.ts";
@@ -85,7 +85,7 @@ function* collect(code: Code, into: Facts, all: Map<FunctionNode, Facts>): Gener
         facts.direct = true;
         open.push([node.fn, facts], [node.args, facts]);
         break;
-      case "read":
+
       case "delegate":
         facts.direct = true;
         open.push([node.code, facts]);
@@ -185,15 +185,6 @@ function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
       return [node.fn.suspends ? "(yield* " : "", node.target, "(", node.args, node.fn.suspends ? "))" : ")"];
     case "callValue":
       return ["(yield* $.callG(", node.fn, ", [", node.args, "]))"];
-    case "read":
-      // A name that pending reads have; whether it is one is asked only then.
-      return [
-        "(($r = ",
-        node.code,
-        ")?.suspension !== undefined && $.pending($r) ? ",
-        { node: "site", place: node.place },
-        "$.answered(yield $r.suspension) : $r)",
-      ];
     case "delegate":
       return ["(yield* ", node.code, ")"];
     case "function":

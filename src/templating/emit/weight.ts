@@ -39,7 +39,7 @@ export function sizeOf(code: Code): number {
       return sizeOf(node.target) + sizeOf(node.args) + (node.fn.leaf ? sizeOf(node.fn.body) : 0);
     case "callValue":
       return LONGEST_PIECE + sizeOf(node.fn) + sizeOf(node.args);
-    case "read":
+
     case "delegate":
       return LONGEST_PIECE + sizeOf(node.code);
     case "capture":

@@ -22,9 +22,7 @@ function inflated(packed: Buffer): Buffer {
   } catch (error) {
     const { code } = error as { readonly code?: string };
     return refuse(
-      code === "ERR_BUFFER_TOO_LARGE"
-        ? `the unpacked stream is larger than ${MOST_STREAM} bytes`
-        : "this is no gzip data",
+      code === "ERR_BUFFER_TOO_LARGE" ? `the unpacked stream is larger than ${MOST_STREAM} bytes` : "invalid gzip data",
     );
   }
 }
@@ -38,7 +36,7 @@ function field(header: Buffer, from: number, length: number): string {
 
 function octal(header: Buffer, from: number, length: number): number {
   const text = field(header, from, length).trim();
-  return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : refuse("a header of the archive cannot be read");
+  return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : refuse("invalid tar header");
 }
 
 /** Whether the header's checksum is right: the sum of its bytes, its own field counted as blanks. */
@@ -55,7 +53,7 @@ function paxRecords(body: Buffer): { readonly path?: string; readonly size?: num
   while (at < body.length && body[at] !== 0) {
     const blank = body.indexOf(32, at);
     const length = Number(body.toString("latin1", at, blank));
-    if (blank === -1 || !(length > blank - at + 1) || at + length > body.length) refuse("a pax header cannot be read");
+    if (blank === -1 || !(length > blank - at + 1) || at + length > body.length) refuse("invalid pax header");
     const record = textOfBytes(body.subarray(blank + 1, at + length - 1));
     const equals = record.indexOf("=");
     if (record.slice(0, equals) === "path") found.path = record.slice(equals + 1);
@@ -68,7 +66,7 @@ function paxRecords(body: Buffer): { readonly path?: string; readonly size?: num
 function safePath(name: string): string {
   const parts = name.split("/").filter((part) => part !== "." && part !== "");
   if (name.startsWith("/") || parts.includes("..") || parts.length === 0 || name.includes("\\"))
-    refuse(`the entry ${JSON.stringify(name)} would leave its folder`);
+    refuse(`the entry ${JSON.stringify(name)} has an unsafe path`);
   return parts.join("/");
 }
 
@@ -79,16 +77,16 @@ function untar(stream: Buffer): Map<string, string> {
   let next: { path?: string | undefined; size?: number | undefined } = {};
   let at = 0;
   for (;;) {
-    if (at + BLOCK > stream.length) refuse("the archive is cut off");
+    if (at + BLOCK > stream.length) refuse("the archive is truncated");
     const header = stream.subarray(at, at + BLOCK);
     if (header.every((byte) => byte === 0)) return files;
-    if (!sound(header)) refuse("this is no tar archive");
+    if (!sound(header)) refuse("invalid tar archive");
     if (++entries > MOST_ENTRIES) refuse(`the archive has more than ${MOST_ENTRIES} entries`);
     const type = String.fromCharCode(header[156]!);
     const own = octal(header, 124, 12);
     const size = "xgLK".includes(type) ? own : (next.size ?? own);
     const body = stream.subarray(at + BLOCK, at + BLOCK + size);
-    if (body.length < size) refuse("the archive is cut off");
+    if (body.length < size) refuse("the archive is truncated");
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
     if (type === "x") {
       Object.assign(next, paxRecords(body));
@@ -103,9 +101,9 @@ function untar(stream: Buffer): Map<string, string> {
     const name = next.path ?? (prefix === "" ? field(header, 0, 100) : `${prefix}/${field(header, 0, 100)}`);
     next = {};
     if (type === "5" || ((type === "0" || type === "\0") && name.endsWith("/"))) continue;
-    if (type !== "0" && type !== "\0") refuse(`the entry ${JSON.stringify(name)} is neither a file nor a folder`);
+    if (type !== "0" && type !== "\0") refuse(`the entry ${JSON.stringify(name)} is neither a file nor a directory`);
     if (size > MOST_FILE) refuse(`the file ${JSON.stringify(name)} is larger than ${MOST_FILE} bytes`);
-    if ((total += size) > MOST_TOTAL) refuse(`the files are larger than ${MOST_TOTAL} bytes together`);
+    if ((total += size) > MOST_TOTAL) refuse(`the files are larger than ${MOST_TOTAL} bytes in total`);
     files.set(safePath(name), textOfBytes(body));
   }
 }
@@ -117,13 +115,13 @@ export const archiveFunctions: readonly TemplateFunction[] = [
   define({
     name: "untar_gz",
     signature: "func(archive string) (map[string]string, error)",
-    doc: `The files of a gzip-compressed tar archive (bytes, as b64decode gives them): a map from path to content. All or nothing: an error when the data is damaged, when an entry is no file or folder, when a path is absolute or has .. in it, and beyond ${MOST_ENTRIES} entries, 8 MiB a file, 32 MiB together or 64 MiB of unpacked stream. Folders give no entry.`,
+    doc: "Extracts a gzip-compressed tar archive (raw bytes, as from b64decode) into a map from path to content. Directories are skipped. The whole call fails on corrupt data, links and special files, absolute paths, paths with .., or more than 4096 entries, 8 MiB per file, 32 MiB in total or 64 MiB of decompressed stream.",
     examples: [
       [
         `{% var files, err = untar_gz(b64decode("${EXAMPLE}")) %}{{ err }}{{ files | toJSON() }}`,
         '{"b.txt":"b","conf/a.txt":"hello\\n"}',
       ],
-      ['{% var _, err = untar_gz("x") %}{{ err }}', "untar_gz: this is no gzip data"],
+      ['{% var _, err = untar_gz("x") %}{{ err }}', "untar_gz: invalid gzip data"],
     ],
     run: (runtime: Runtime, archive: string) => {
       runtime.charge(1000 + archive.length);

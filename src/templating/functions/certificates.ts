@@ -46,11 +46,11 @@ function blocks(text: string, label: (name: string) => boolean): string[] {
  * its line, or is of a kind that HAProxy reads as something else (a certificate among the keys, parameters). "" when it would not.
  */
 function strayBlock(what: string, text: string, kinds: RegExp): string {
-  if (text.replaceAll(BLOCK, "").includes("-----")) return `the ${what} text holds a PEM block that is cut off`;
+  if (text.replaceAll(BLOCK, "").includes("-----")) return `the ${what} text contains a truncated PEM block`;
   for (const found of text.matchAll(BLOCK)) {
-    if (!kinds.test(found[1]!)) return `the ${what} text holds a PEM block of the kind ${found[1]}`;
+    if (!kinds.test(found[1]!)) return `the ${what} text contains a PEM block of type ${found[1]}`;
     if (found.index > 0 && text[found.index - 1] !== "\n")
-      return `the ${what} text holds a PEM block that does not begin its line`;
+      return `the ${what} text contains a PEM block that does not begin its line`;
   }
   return "";
 }
@@ -129,7 +129,7 @@ function judge(certificate: string, keyText: string): Judgement {
   );
   if (chain.length === 0)
     return refuse(
-      certificate.trim() === "" ? "the certificate is empty" : "the certificate text holds no PEM certificate",
+      certificate.trim() === "" ? "the certificate is empty" : "the certificate text contains no PEM certificate",
     );
   const parsed = chain.map((pem) => attempt(() => new X509Certificate(pem)));
   const broken = parsed.indexOf(undefined);
@@ -151,8 +151,8 @@ function judge(certificate: string, keyText: string): Judgement {
   if (stray !== "") return refuse(stray);
   const keys = blocks(keyText, (name) => name.endsWith("PRIVATE KEY"));
   if (keys.length === 0)
-    return refuse(keyText.trim() === "" ? "the private key is empty" : "the key text holds no PEM private key");
-  if (keys.length > 1) return refuse("the key text holds several private keys");
+    return refuse(keyText.trim() === "" ? "the private key is empty" : "the key text contains no PEM private key");
+  if (keys.length > 1) return refuse("the key text contains several private keys");
   if (/ENCRYPTED/.test(keys[0]!.slice(0, 200))) return refuse("the private key is encrypted");
   const key = attempt(() => createPrivateKey(keys[0]!));
   if (key === undefined) return refuse("the private key cannot be read");
@@ -182,12 +182,12 @@ function publicKeyInfo(pem: string): Record<string, unknown> {
     throw new TemplateFault(`public_key_info: ${why}`);
   };
   const found = [...pem.matchAll(BLOCK)];
-  if (found.some((block) => block[1]!.endsWith("PRIVATE KEY"))) refuse("the text holds a private key");
-  if (found.length === 0) refuse("the text holds no PEM block");
-  if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") refuse("the text holds more than one PEM block");
+  if (found.some((block) => block[1]!.endsWith("PRIVATE KEY"))) refuse("the text contains a private key");
+  if (found.length === 0) refuse("the text contains no PEM block");
+  if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") refuse("the text contains more than one PEM block");
   const [block] = found;
   if (block![1] !== "PUBLIC KEY" && block![1] !== "RSA PUBLIC KEY")
-    refuse(`the text holds a PEM block of the kind ${block![1]}, not PUBLIC KEY`);
+    refuse(`the text contains a PEM block of type ${block![1]}, not PUBLIC KEY`);
   const key = attempt(() => createPublicKey(block![0])) ?? refuse("the public key cannot be read");
   const type = key.asymmetricKeyType ?? "";
   const [algorithm, bits] = Object.hasOwn(ALGORITHMS, type) ? ALGORITHMS[type]! : [type, 0];
@@ -208,10 +208,10 @@ export const certificateFunctions: readonly TemplateFunction[] = [
   define({
     name: "public_key_info",
     signature: "func(pem string) (map[string]any, error)",
-    doc: "What a PEM public key (PUBLIC KEY or RSA PUBLIC KEY) is: algorithm (RSA, ECDSA, Ed25519 …), bits, curve (P-256 …, or the empty string) and pem, the key written as PUBLIC KEY. A private key, a second block, other text or a key that cannot be read is an error.",
+    doc: "Describes a PEM public key (PUBLIC KEY or RSA PUBLIC KEY): algorithm (such as RSA, ECDSA or Ed25519), bits, curve (such as P-256, or empty) and pem (re-encoded as PUBLIC KEY). A private key, extra text or an invalid key is an error.",
     examples: [
       [`{% var key = public_key_info("${EXAMPLE_KEY}") %}{{ key.algorithm }} {{ key.bits }}`, "Ed25519 256"],
-      ['{% var _, err = public_key_info("x") %}{{ err }}', "public_key_info: the text holds no PEM block"],
+      ['{% var _, err = public_key_info("x") %}{{ err }}', "public_key_info: the text contains no PEM block"],
     ],
     run: (runtime: Runtime, pem: string) => {
       runtime.charge(500 + (pem.length >> 2));
@@ -221,11 +221,11 @@ export const certificateFunctions: readonly TemplateFunction[] = [
   define({
     name: "certificate_info",
     signature: "func(certificate any, key any) map[string]any",
-    doc: "Judges a certificate (first of its chain) and its private key, both PEM texts, instead of failing. Gives a map with always these members: valid (bool: HAProxy can load the pair; an expired certificate is valid), reason (why not, or the empty string), matches (bool: the key belongs to the certificate), expired (bool: the instant of the render lies before notBefore or after notAfter; false where a render has none, as in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames (list), selfSigned (bool). Keys never appear in what it gives.",
+    doc: "Validates a PEM certificate chain and its private key without failing the render. Returns valid (HAProxy can load the pair, even if expired), reason (why it is invalid), matches (the key fits the leaf certificate), expired (outside the validity period; always false in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames and selfSigned. The result never contains the key.",
     examples: [
       [
         '{% var info = certificate_info("x", "y") %}{{ info.valid }}: {{ info.reason }}',
-        "false: the certificate text holds no PEM certificate",
+        "false: the certificate text contains no PEM certificate",
       ],
     ],
     run: (runtime: Runtime, certificate: unknown, key: unknown) => {

@@ -10,7 +10,7 @@ export const conditionFunctions: readonly TemplateFunction[] = [
     name: "condition",
     signature:
       "func(conditionType string, status string, reason string, message string, observedGeneration any, lastTransitionTime string) map[string]any",
-    doc: "A condition as Kubernetes wants it in a status. The status is True, False or Unknown, the reason one word in CamelCase; anything else fails. Where observedGeneration is nil it is left out.",
+    doc: "Builds a Kubernetes status condition. The status must be True, False or Unknown, and the reason one CamelCase word. A nil observedGeneration is omitted.",
     examples: [
       [
         '{{ condition("Accepted", "True", "Accepted", "ok", 3, "2026-11-30T07:55:00Z") | toJSON() }}',
@@ -35,7 +35,7 @@ export const conditionFunctions: readonly TemplateFunction[] = [
           "a reason is one word in CamelCase",
         );
       if (generation !== null && typeof generation !== "number" && typeof generation !== "bigint")
-        throw new TemplateFault("condition: observedGeneration is no number", "give item.metadata.generation");
+        throw new TemplateFault("condition: observedGeneration must be a number", "pass item.metadata.generation");
       return {
         type,
         status,
@@ -49,7 +49,7 @@ export const conditionFunctions: readonly TemplateFunction[] = [
   define({
     name: "transitionTime",
     signature: "func(existingConditions any, conditionType string, status string) string",
-    doc: "The lastTransitionTime for a condition: that of the existing condition of this type while its status is the same, else the instant of the render. The list is a status's conditions, or nil.",
+    doc: "Returns the lastTransitionTime of the existing condition of this type if its status is unchanged, otherwise the render time. The list may be nil.",
     examples: [
       [
         '{% var old = []any{map[string]any{"type": "Ready", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"}} %}{{ transitionTime(old, "Ready", "True") }} {{ transitionTime(old, "Ready", "False") }}',

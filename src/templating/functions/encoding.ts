@@ -22,7 +22,7 @@ function bytesGiven(v: unknown, fn: string): Buffer {
   if (!Array.isArray(v)) return bytesOfText(scalarText(v, fn));
   for (const byte of v as unknown[])
     if (typeof byte !== "number" || !Number.isInteger(byte) || byte < 0 || byte > 255)
-      throw new TemplateFault(`${fn}: the list is no []byte`, "use toJSON() or join()");
+      throw new TemplateFault(`${fn}: the list is not a []byte`, "use toJSON() or join()");
   return Buffer.from(v as number[]);
 }
 
@@ -45,7 +45,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "b64decode",
     signature: "func(text any) (string, error)",
-    doc: "Decodes standard base64 with padding; line ends are ignored. Anything else is an error. The bytes may be any. Lenient.",
+    doc: "Decodes padded standard base64, ignoring newlines. Invalid input is an error. The result may be binary.",
     examples: [
       ['{{ b64decode("aMOpbGxv") }}', "héllo"],
       ['{% var v, err = b64decode("?") %}{{ err }}', "b64decode: illegal base64 data"],
@@ -61,7 +61,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "b64encode",
     signature: "func(text any) string",
-    doc: "Standard base64 with padding of the text's bytes, or of a []byte. Lenient.",
+    doc: "Encodes a scalar or a []byte as padded standard base64.",
     examples: [['{{ b64encode("héllo") }} {{ b64encode([]byte{255, 0}) }}', "aMOpbGxv /wA="]],
     run: (r: Runtime, text: unknown) => {
       const bytes = bytesGiven(text, "b64encode");
@@ -72,7 +72,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "base64",
     signature: "func(text any) string",
-    doc: "Another name of b64encode.",
+    doc: "Alias of b64encode.",
     examples: [['{{ base64("a") }}', "YQ=="]],
     run: (r: Runtime, text: unknown) => {
       const bytes = bytesGiven(text, "base64");
@@ -83,7 +83,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "queryEscape",
     signature: "func(text string) string",
-    doc: "Escapes the text for a URL's query: a blank becomes +.",
+    doc: "Percent-encodes every byte except ASCII letters, digits, hyphens, dots and underscores, with lowercase hex digits.",
     examples: [["{{ queryEscape(\"a b&c='é'\") }}", "a%20b%26c%3d%27%c3%a9%27"]],
     run: (runtime: Runtime, s: string) => {
       runtime.charge(s.length >> 2);
@@ -103,7 +103,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "hex",
     signature: "func(text any) string",
-    doc: "Hexadecimal digits of the text's bytes, or of a []byte. Lenient.",
+    doc: "Encodes a scalar or a []byte as hexadecimal.",
     examples: [['{{ hex("AZ") }}', "415a"]],
     run: (r: Runtime, text: unknown) => {
       const bytes = bytesGiven(text, "hex");
@@ -114,35 +114,35 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "hmacSHA1",
     signature: "func(message string, key string) string",
-    doc: "HMAC of the message with SHA-1, in base64.",
+    doc: "Returns the HMAC-SHA1 of the message in base64.",
     examples: [['{{ hmacSHA1("a", "k") }}', "QOfUQcrbF7B/BQNBqiOmgg7YHIs="]],
     run: keyed("sha1"),
   }),
   define({
     name: "hmacSHA256",
     signature: "func(message string, key string) string",
-    doc: "HMAC of the message with SHA-256, in base64.",
+    doc: "Returns the HMAC-SHA256 of the message in base64.",
     examples: [['{{ hmacSHA256("a", "k") }}', "eNqRUR5nVYf1ud94vt669VYNoqu4gWLuh13N90SVHZ4="]],
     run: keyed("sha256"),
   }),
   define({
     name: "md5",
     signature: "func(text string) string",
-    doc: "MD5 digest in hexadecimal digits. Not for secrets.",
+    doc: "Returns the MD5 digest in hexadecimal. Do not use it for security.",
     examples: [['{{ md5("a") }}', "0cc175b9c0f1b6a831c399e269772661"]],
     run: hash("md5"),
   }),
   define({
     name: "sha1",
     signature: "func(text string) string",
-    doc: "SHA-1 digest in hexadecimal digits.",
+    doc: "Returns the SHA-1 digest in hexadecimal.",
     examples: [['{{ sha1("a") }}', "86f7e437faa5a7fce15d1ddcb9eaeaea377667b8"]],
     run: hash("sha1"),
   }),
   define({
     name: "sha256",
     signature: "func(text string) string",
-    doc: "SHA-256 digest in hexadecimal digits.",
+    doc: "Returns the SHA-256 digest in hexadecimal.",
     examples: [['{{ sha256("a") }}', "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb"]],
     run: hash("sha256"),
   }),
@@ -162,7 +162,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "parse_yaml",
     signature: "func(text string) (any, error)",
-    doc: "Reads one YAML document (JSON too). Duplicate keys, several documents and wrong syntax are errors.",
+    doc: "Parses one YAML or JSON document. Invalid syntax, duplicate keys and multiple documents are errors.",
     examples: [
       ['{{ parse_yaml("a: [1, two]") | toJSON() }}', '{"a":[1,"two"]}'],
       ['{% var v, err = parse_yaml("a: 1\\na: 2") %}{{ err != nil }}', "true"],
@@ -175,18 +175,18 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "marshalJSON",
     signature: "func(value any) (string, error)",
-    doc: "JSON text with sorted keys and no blanks, as toJSON; < > and & are written as \\u003c, \\u003e and \\u0026.",
+    doc: "Like toJSON, but escapes <, > and & as \\u003c, \\u003e and \\u0026.",
     examples: [['{{ marshalJSON(map[string]any{"b": "<", "a": 1}) }}', '{"a":1,"b":"\\u003c"}']],
     run: (runtime: Runtime, value: unknown) => forWeb(jsonText(runtime, value)),
   }),
   define({
     name: "marshalJSONIndent",
     signature: "func(value any, prefix string, indent string) (string, error)",
-    doc: "As marshalJSON, over several lines: each begins with prefix, then one indent a level. Both hold only blanks and tabs.",
+    doc: "Like marshalJSON, but indented. Each new line starts with prefix, followed by one indent per level. Both may contain only spaces and tabs.",
     examples: [['{{ marshalJSONIndent(map[string]any{"a": []any{1}}, "", " ") }}', '{\n "a": [\n  1\n ]\n}']],
     run: (runtime: Runtime, value: unknown, prefix: string, indent: string) => {
       if (!/^[ \t]*$/.test(prefix + indent))
-        throw new TemplateFault("marshalJSONIndent: prefix and indent may hold blanks and tabs only");
+        throw new TemplateFault("marshalJSONIndent: prefix and indent may contain only spaces and tabs");
       const text = forWeb(jsonText(runtime, value, indent === "" ? "\u0000" : indent));
       return text.replaceAll("\u0000", "").replaceAll("\n", `\n${prefix}`);
     },
@@ -194,7 +194,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "marshalYAML",
     signature: "func(value any) (string, error)",
-    doc: "YAML text with sorted keys. Functions fail.",
+    doc: "Encodes a value as YAML with four-space indentation and keys in natural order (a2 before a10). Functions cannot be encoded.",
     examples: [['{{ marshalYAML(map[string]any{"b": []any{1, "x"}, "a": nil}) }}', "a: null\nb:\n    - 1\n    - x\n"]],
     run: (runtime: Runtime, value: unknown) => {
       return writeYaml(exactJson(jsonText(runtime, value)));
@@ -204,7 +204,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     name: "unmarshalJSON",
     signature: "func(text string, target any) error",
     decodes: true,
-    doc: "Reads a JSON object into the map. The error is nil when it went well; use parse_yaml for other values, it reads JSON too.",
+    doc: "Decodes JSON into the target of a pointer (&v), or into an existing map. Struct fields are matched by tag or name, ignoring case. Returns an error for invalid input or a type mismatch.",
     examples: [
       [
         '{% var m = map[string]any{} %}{% var err = unmarshalJSON(`{"a": [1]}`, m) %}{{ toJSON(m) }}{{ err }}',
@@ -222,7 +222,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
     name: "unmarshalYAML",
     signature: "func(text string, target any) error",
     decodes: true,
-    doc: "Reads a YAML document that is a map into the map, as unmarshalJSON.",
+    doc: "Like unmarshalJSON, for one YAML document.",
     examples: [
       ['{% var m = map[string]any{} %}{% var err = unmarshalYAML("a: 1", m) %}{{ toJSON(m) }}{{ err }}', '{"a":1}'],
     ],
@@ -235,7 +235,7 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   define({
     name: "randBytes",
     signature: "func(n int) string",
-    doc: `Random bytes, n of them and at most ${MOST_RANDOM}, fit for keys; b64encode, base64 and hex make text of them. Each render of the template gives others, so keep what is published: take it from currentFiles where it is there. Not available in incremental snippets.`,
+    doc: "Returns a string of n cryptographically secure random bytes, at most 65536. Encode it with b64encode or hex. Each call returns new bytes; to keep a value, write it to a file and read it back from currentFiles. Not available in incremental snippets.",
     examples: [["{{ len(randBytes(16)) }} {{ len(b64encode(randBytes(48))) }}", "16 64"]],
     clock: true,
     run: randomString("randBytes"),

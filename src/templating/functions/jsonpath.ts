@@ -25,7 +25,7 @@ export function jsonPath(path: string, fn: string): Step[] {
       );
     if (step === null)
       throw new TemplateFault(
-        `${fn}: cannot read path ${JSON.stringify(path)} at ${JSON.stringify(rest)}`,
+        `${fn}: cannot parse path ${JSON.stringify(path)} at ${JSON.stringify(rest)}`,
         "use dotted keys, ['key'], [0] and [*]",
       );
     rest = rest.slice(bare ? step[0].length - 1 : step[0].length);
@@ -70,7 +70,7 @@ export function replaceAt(
   const [step, ...rest] = steps;
   if (steps.length === 0) return to;
   const refuse = (wanted: string): never => {
-    throw new TemplateFault(`${fn}: the path enters ${kindOf(value)} where it wants ${wanted}`);
+    throw new TemplateFault(`${fn}: expected ${wanted} on the path, got ${kindOf(value)}`);
   };
   if (step === undefined || typeof step === "number") {
     if (step === undefined && isMap(value)) {
@@ -116,7 +116,7 @@ export const jsonPathFunctions: readonly TemplateFunction[] = [
   define({
     name: "jsonpathGet",
     signature: "func(item any, path string) any",
-    doc: "Value at a JSONPath of keys, elements and [*] (which gives a list); nil when a link is missing. A path that cannot be read fails.",
+    doc: "Returns the value at a JSONPath of keys, indexes and [*] (which yields a list), or nil if it is missing. An invalid path is an error.",
     examples: [
       ['{{ map[string]any{"a": []any{map[string]any{"b.c": 5}}} | jsonpathGet("$.a[0][\'b.c\']") }}', "5"],
       [
@@ -129,7 +129,7 @@ export const jsonPathFunctions: readonly TemplateFunction[] = [
   define({
     name: "jsonpathSet",
     signature: "func(item any, path string, value any) any",
-    doc: "A copy of item with value at a JSONPath; item stays as it is. Missing maps on the way are made, [*] sets every entry, an index may be one beyond the end. Entering a value that is no map or list fails.",
+    doc: "Sets the value at a JSONPath, creating missing maps; [*] sets every element. Called on a variable, it modifies the variable and returns whether it succeeded. It returns a modified copy instead when item is read-only or a literal, when the call is piped or an argument, or when its result is returned or assigned as a map or any. For a copy, an index may be one past the end, and a path through a scalar is an error.",
     examples: [
       [
         '{{ map[string]any{"spec": map[string]any{"a": 1}} | jsonpathSet("$.spec.b.c", 2) | toJSON() }}',

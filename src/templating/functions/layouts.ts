@@ -155,7 +155,7 @@ export function parseLayout(layout: string, text: string): Omit<Civil, "weekday"
   pattern += layout.slice(at).replace(/[\\.+*?()|[\]{}^$]/g, "\\$&");
   const match = new RegExp(`^${pattern}$`, "u").exec(text);
   const wrong = (why: string): never => {
-    throw new TemplateFault(`parseTime: cannot read ${JSON.stringify(text)} as ${JSON.stringify(layout)}${why}`);
+    throw new TemplateFault(`parseTime: cannot parse ${JSON.stringify(text)} as ${JSON.stringify(layout)}${why}`);
   };
   if (match === null) return wrong("");
   const t = { year: 0, month: 1, day: 1, hour: 0, minute: 0, second: 0, nanosecond: 0, offset: 0, zone: "UTC" };

@@ -94,7 +94,7 @@ function sortBy(runtime: Runtime, items: unknown, criteria: unknown): unknown[] 
       const number = numberIn(order);
       if (number !== undefined) return Number(number);
       if (typeof order === "boolean") return order ? -1 : runtime.call(criteria, [b, a]) === true ? 1 : 0;
-      throw new TemplateFault(`sort_by: the function gives ${kindOf(order)}, not an int or a bool`);
+      throw new TemplateFault(`sort_by: the function returned ${kindOf(order)}, not an int or a bool`);
     });
   }
   const by = (Array.isArray(criteria) ? criteria : [criteria]).map((c) => criterion(scalarText(c, "sort_by")));
@@ -128,14 +128,14 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "toSlice",
     signature: "func(value any) []any",
-    doc: "The list itself; nil and anything but a list give the empty list.",
+    doc: "Returns the value if it is a list, otherwise an empty list.",
     examples: [["{{ len(toSlice(nil)) }} {{ len(toSlice([]any{1, 2})) }}", "0 2"]],
     run: (_: Runtime, v: unknown) => listOf(v),
   }),
   define({
     name: "toStringSlice",
     signature: "func(value any) []string",
-    doc: "The text of each item; composite items fail; anything but a list gives the empty list.",
+    doc: "Converts each item to a string. Nested lists and maps are errors. A value that is not a list yields an empty list.",
     examples: [['{{ toStringSlice([]any{"a", 1}) | join(",") }}', "a,1"]],
     run: (r: Runtime, v: unknown) => (
       r.charge(listOf(v).length),
@@ -145,7 +145,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "shard_slice",
     signature: "func(items any, i int, n int) []any",
-    doc: "The i-th of n contiguous parts; the first parts get one item more when it does not divide. A wrong i or n ≤ 1 gives the whole list.",
+    doc: "Returns shard i of n contiguous shards. The first shards take the remainder. Returns the whole list if i is out of range or n is at most 1.",
     examples: [
       [
         '{{ shard_slice([]any{1, 2, 3, 4, 5}, 0, 2) | join(",") }} {{ shard_slice([]any{1, 2, 3, 4, 5}, 1, 2) | join(",") }}',
@@ -165,7 +165,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "glob_match",
     signature: "func(items any, pattern string) []any",
-    doc: "Strings, or maps by their name, that match a shell pattern (* does not cross /). Another item or a bad pattern fails.",
+    doc: "Keeps the strings, or the maps by their name field, that match a shell pattern (* does not match /). Other items and invalid patterns are errors.",
     examples: [['{{ glob_match([]any{"be-a", "fe-b", "be-c"}, "be-*") | join(",") }}', "be-a,be-c"]],
     resultType: sameList,
     run: (runtime: Runtime, items: unknown, pattern: string) => {
@@ -186,7 +186,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "map_extract",
     signature: "func(items any, path string) []any",
-    doc: "The value at a dotted path of each item (nil where it is missing).",
+    doc: "Returns the value at a dotted path for each item, or nil where it is missing.",
     examples: [[`{{ map_extract(${maps}, "n") | join(",") }}`, "b,a,c"]],
     run: (r: Runtime, items: unknown, path: string) => (
       r.charge(listOf(items).length),
@@ -196,7 +196,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "map",
     signature: "func(items any, f func(any) any) []any",
-    doc: "What the function gives for each item.",
+    doc: "Applies a function to each item. For a typed list, the lambda's parameter and the result keep their types.",
     examples: [['{{ []any{1, 2} | map(x => x * 10) | join(",") }}', "10,20"]],
     resultType: (args) => ({ kind: "slice", element: callbackResult(args) }),
     run: (r: Runtime, items: unknown, f: unknown) => listOf(items).map((item) => r.call(f, [item])),
@@ -204,7 +204,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "filter",
     signature: "func(items any, f func(any) any) []any",
-    doc: "The items for which the function gives something true.",
+    doc: "Keeps the items for which the function returns a truthy value.",
     examples: [['{{ []any{1, 2, 3} | filter(x => x > 1) | join(",") }}', "2,3"]],
     resultType: sameList,
     run: (r: Runtime, items: unknown, f: unknown) => listOf(items).filter((item) => r.truthy(r.call(f, [item]))),
@@ -212,7 +212,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "reject",
     signature: "func(items any, f func(any) any) []any",
-    doc: "The items for which the function gives nothing true.",
+    doc: "Removes the items for which the function returns a truthy value.",
     examples: [['{{ []any{1, 2, 3} | reject(x => x > 1) | join(",") }}', "1"]],
     resultType: sameList,
     run: (r: Runtime, items: unknown, f: unknown) => listOf(items).filter((item) => !r.truthy(r.call(f, [item]))),
@@ -220,7 +220,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "flat_map",
     signature: "func(items any, f func(any) any) []any",
-    doc: "What the function gives for each item, with lists taken apart one level.",
+    doc: "Like map, but concatenates the lists that the function returns. Nil adds nothing.",
     examples: [['{{ []any{"a,b", "c"} | flat_map(x => split(tostring(x), ",")) | join(" ") }}', "a b c"]],
     resultType: (args) => sameList([callbackResult(args)]),
     run: (r: Runtime, items: unknown, f: unknown) =>
@@ -232,7 +232,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "unique",
     signature: "func(items any) []any",
-    doc: "Each value once, in order of first appearance.",
+    doc: "Removes duplicates, keeping the first occurrence.",
     examples: [['{{ unique([]any{"b", "a", "b"}) | join(",") }}', "b,a"]],
     resultType: sameList,
     run: (r: Runtime, items: unknown) => uniqueBy(r, items, (item) => item),
@@ -240,7 +240,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "unique_by",
     signature: "func(items any, key any) []any",
-    doc: "The first item of each key, given as a dotted path or a function.",
+    doc: "Keeps the first item for each key. The key is a dotted path or a function.",
     examples: [[`{{ unique_by(${maps}, "w") | map_extract("n") | join(",") }}`, "b,a"]],
     resultType: sameList,
     run: (r: Runtime, items: unknown, key: unknown) => uniqueBy(r, items, keyReader(r, key)),
@@ -248,7 +248,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "group_by",
     signature: "func(items any, key any) map[string]any",
-    doc: "Lists of items by the text of their key, given as a dotted path or a function.",
+    doc: "Groups items by a key converted to a string. The key is a dotted path or a function.",
     examples: [
       [
         `{% for k, group := range group_by(${maps}, "w") %}{{ k }}={{ map_extract(group, "n") | join(",") }};{% end %}`,
@@ -278,7 +278,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "selectattr",
     signature: "func(items any, attr string, test ...any) []any",
-    doc: "Items by one attribute (a literal key): with no test those whose attribute is true; with eq, ne or in and a value, by comparing text. Nil items are left out.",
+    doc: "Filters items by one attribute (a literal key). Without a test, keeps items whose attribute is not nil. The tests eq, ne and in compare as strings. Nil items are dropped.",
     examples: [
       [
         `{{ selectattr(${maps}, "on") | map_extract("n") | join(",") }} {{ selectattr(${maps}, "w", "eq", 2) | map_extract("n") | join(",") }} {{ selectattr(${maps}, "n", "in", []any{"a", "c"}) | map_extract("w") | join(",") }}`,
@@ -303,7 +303,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "sort_strings",
     signature: "func(items any) []string",
-    doc: "The texts of the items in byte order.",
+    doc: "Converts the items to strings and sorts them bytewise.",
     examples: [['{{ sort_strings([]any{"b", "B", "a"}) | join(",") }}', "B,a,b"]],
     run: (r: Runtime, items: unknown) => (
       chargeSort(r, listOf(items).length),
@@ -313,7 +313,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "sort_ints",
     signature: "func(items any) []int",
-    doc: "The numbers in order; an item that is no number fails.",
+    doc: "Converts the items with toint and sorts them in ascending order.",
     examples: [['{{ sort_ints([]any{10, 9, 1}) | join(",") }}', "1,9,10"]],
     run: (runtime: Runtime, items: unknown) => {
       chargeSort(runtime, listOf(items).length);
@@ -325,7 +325,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "sort_by",
     signature: "func(items any, criteria any) ([]any, error)",
-    doc: "Stable sort by criteria `$.path` or `path`, each with modifiers :desc and :exists, or `path | length`; or by a function of two items that gives an int (or whether the first comes first). Nil comes last.",
+    doc: "Sorts stably, with nil last. Each criterion is `$.path`, `path` or `path | length`, with optional modifiers :desc and :exists. Alternatively, pass a comparison function that returns an int, or true if its first argument sorts first.",
     examples: [
       [`{{ sort_by(${maps}, []string{"$.w:desc", "$.n"}) | map_extract("n") | join(",") }}`, "b,c,a"],
       [`{{ sort_by([]any{3, 1, 2}, func(a any, b any) int { return toint(a) - toint(b) }) | join(",") }}`, "1,2,3"],
@@ -336,7 +336,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "sort",
     signature: "func(items any, less func(any, any) bool) []any",
-    doc: "A stable sort of a list by a function that says whether its first item comes first; nil for the natural order of numbers or texts. Gives a new list: Scriggo's sorts in place, a statement `sort(x, f)` is refused here; write `x = sort(x, f)`.",
+    doc: "Sorts stably; a nil function means natural order. As a value, it returns a new list and less compares two items. As a statement, it sorts in place and less receives two indexes, as in Scriggo.",
     examples: [
       ['{{ sort([]any{3, 1, 2}, nil) | join(",") }}', "1,2,3"],
       ['{{ sort([]string{"b", "aa"}, func(a any, b any) bool { return len(a) > len(b) }) | join(",") }}', "aa,b"],
@@ -355,7 +355,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "reverse",
     signature: "func(items any) []any",
-    doc: "The items in reverse order, as a new list: Scriggo's reverses in place; write `x = reverse(x)`.",
+    doc: "As a value, returns a reversed copy. As a statement, reverses the list in place.",
     examples: [['{{ reverse([]any{1, 2, 3}) | join(",") }}', "3,2,1"]],
     resultType: sameList,
     run: (runtime: Runtime, items: unknown) => (runtime.charge(listOf(items).length), listOf(items).toReversed()),
@@ -364,7 +364,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "count_by",
     signature: "func(items any, key any) map[string]any",
-    doc: "Number of items by the text of their key.",
+    doc: "Counts items by key. The key is a dotted path or a function.",
     examples: [[`{{ count_by(${maps}, "w") | toJSON() }}`, '{"1":1,"2":2}']],
     run: (r: Runtime, items: unknown, key: unknown) => {
       const read = keyReader(r, key);
@@ -379,7 +379,7 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "index_by",
     signature: "func(items any, key any) map[string]any",
-    doc: "Items by the text of their key; the last of a key wins.",
+    doc: "Builds a map from key to item. The last item wins for a duplicate key.",
     examples: [[`{{ index_by(${maps}, "n") | dig("a", "w") }}`, "1"]],
     resultType: ([list]) => ({
       kind: "map",

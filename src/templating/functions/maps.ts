@@ -24,7 +24,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
   define({
     name: "keys",
     signature: "func(m any) []string",
-    doc: "Keys in byte order; nil and anything but a map have none.",
+    doc: "Returns the keys of a map in byte order, or an empty list for any other value.",
     examples: [['{{ keys(map[string]any{"b": 1, "a": 2}) | join(",") }}', "a,b"]],
     run: (runtime: Runtime, m: unknown) => {
       if (!isMap(m)) return [];
@@ -36,14 +36,14 @@ export const mapFunctions: readonly TemplateFunction[] = [
   define({
     name: "merge",
     signature: "func(a any, b any) map[string]any",
-    doc: "A new map with the entries of both; those of b win. Not deep.",
+    doc: "Returns a shallow merge of two maps. Entries of b take precedence.",
     examples: [['{{ merge(map[string]any{"x": 1, "y": 1}, map[string]any{"y": 2}) | toJSON() }}', '{"x":1,"y":2}']],
     run: merge,
   }),
   define({
     name: "namespace",
     signature: "func(m ...any) map[string]any",
-    doc: "The map itself, or a new one: a place for values that inner blocks change.",
+    doc: "Returns a mutable shallow copy of a map, or an empty map.",
     examples: [
       [
         '{% var ns = namespace(map[string]any{"n": 0}) %}{% for i in seq(3) %}{% ns.n = toint(ns.n) + i %}{% end %}{{ ns.n }}',
@@ -55,7 +55,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
   define({
     name: "to_str_map",
     signature: "func(m any) map[string]string",
-    doc: "A copy with the text of each value; composite values fail. Nil gives an empty map.",
+    doc: "Copies a map, converting its values to strings. Nested lists and maps are errors. Nil yields an empty map.",
     examples: [['{{ to_str_map(map[string]any{"a": 1, "b": true}) | toJSON() }}', '{"a":"1","b":"true"}']],
     run: (runtime: Runtime, m: unknown) => {
       const out: Record<string, unknown> = {};

@@ -36,7 +36,7 @@ function parseNetwork(text: string): Network {
     throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} is not an address or network`);
   const prefix = length === undefined ? bits : /^\d{1,3}$/.test(length) ? Number(length) : NaN;
   if (!(prefix >= 0 && prefix <= bits))
-    throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} has a wrong prefix length`);
+    throw new TemplateFault(`cidr_partition: ${JSON.stringify(text)} has an invalid prefix length`);
   const value =
     bits === 32 ? address.split(".").reduce((sum, part) => (sum << 8n) | BigInt(part), 0n) : parseIPv6(address);
   const host = BigInt(bits - prefix);
@@ -81,7 +81,7 @@ export const networkFunctions: readonly TemplateFunction[] = [
   define({
     name: "cidr_partition",
     signature: "func(networks any) map[string]any",
-    doc: "For lists of networks that overlap: gives for each input the blocks it consists of, so that any two blocks of all inputs are equal or disjoint. A map from blocks then answers by one look-up which of the inputs hold an address. Addresses count as networks of one; anything else fails.",
+    doc: "Splits overlapping networks into blocks that are either equal or disjoint, and returns the blocks of each input. One map lookup can then find all inputs that contain an address. Single addresses are accepted; anything else is an error.",
     examples: [
       [
         '{{ cidr_partition([]string{"10.0.0.0/30", "10.0.0.2"}) | toJSON() }}',

@@ -33,21 +33,21 @@ export const numberFunctions: readonly TemplateFunction[] = [
   define({
     name: "ceil",
     signature: "func(x any) float64",
-    doc: "The least whole number that is not below x.",
+    doc: "Rounds up to a whole number.",
     examples: [["{{ ceil(7 / 2.0) }}", "4"]],
     run: (_: Runtime, x: unknown) => Math.ceil(Number(numberOf(x, "ceil"))),
   }),
   define({
     name: "floor",
     signature: "func(x any) float64",
-    doc: "The greatest whole number that is not above x.",
+    doc: "Rounds down to a whole number.",
     examples: [["{{ floor(3.7) }}", "3"]],
     run: (_: Runtime, x: unknown) => Math.floor(Number(numberOf(x, "floor"))),
   }),
   define({
     name: "abs",
     signature: "func(x any) float64",
-    doc: "Without its sign.",
+    doc: "Returns the absolute value.",
     examples: [["{{ abs(-3) }}", "3"]],
     resultType: numeric,
     run: (_: Runtime, given: unknown) => {
@@ -59,7 +59,7 @@ export const numberFunctions: readonly TemplateFunction[] = [
   define({
     name: "min",
     signature: "func(x any, y ...any) float64",
-    doc: "The least of the numbers.",
+    doc: "Returns the smallest number.",
     examples: [["{{ min(3, 1, 2) }}", "1"]],
     resultType: numeric,
     run: (_: Runtime, ...xs: unknown[]) => xs.map((x) => numberOf(x, "min")).reduce((a, b) => (b < a ? b : a)),
@@ -67,7 +67,7 @@ export const numberFunctions: readonly TemplateFunction[] = [
   define({
     name: "max",
     signature: "func(x any, y ...any) float64",
-    doc: "The greatest of the numbers.",
+    doc: "Returns the largest number.",
     examples: [["{{ max(3, 1, 2) }}", "3"]],
     resultType: numeric,
     run: (_: Runtime, ...xs: unknown[]) => xs.map((x) => numberOf(x, "max")).reduce((a, b) => (b > a ? b : a)),
@@ -75,71 +75,71 @@ export const numberFunctions: readonly TemplateFunction[] = [
   define({
     name: "pow",
     signature: "func(x any, y any) float64",
-    doc: "The power y of x.",
+    doc: "Returns x to the power of y.",
     examples: [["{{ pow(2, 10) }}", "1024"]],
     run: (_: Runtime, x: unknown, y: unknown) => Number(numberOf(x, "pow")) ** Number(numberOf(y, "pow")),
   }),
   define({
     name: "formatInt",
     signature: "func(n int, base int) string",
-    doc: "The number in a base from 2 to 36.",
+    doc: "Formats an integer in a base from 2 to 36.",
     examples: [["{{ formatInt(255, 16) }} {{ formatInt(-5, 2) }}", "ff -101"]],
     run: (_: Runtime, n: number | bigint, base: number) => {
-      if (base < 2 || base > 36) throw new TemplateFault(`formatInt: base ${base} is not from 2 to 36`);
+      if (base < 2 || base > 36) throw new TemplateFault(`formatInt: base ${base} is not between 2 and 36`);
       return n.toString(base);
     },
   }),
   define({
     name: "formatFloat",
     signature: "func(x float64, format string, precision int) string",
-    doc: 'The number with a format: "f" (no exponent), "e" (exponent) or "g" (as short as possible), and a precision; -1 means as many digits as are needed.',
+    doc: 'Formats a float as "f" (decimal), "e" (exponent) or "g" (exponent for large and small values). Ties round to even. A precision of -1 uses as many digits as needed.',
     examples: [['{{ formatFloat(3.14159, "f", 2) }} {{ formatFloat(1500, "e", -1) }}', "3.14 1.5e+03"]],
     run: (_: Runtime, x: number, format: string, precision: number) => floatText(x, format, precision),
   }),
   define({
     name: "parseInt",
     signature: "func(text string, base int) (int, error)",
-    doc: "The number that a text in a base from 2 to 36 says; no blanks, nothing else beside a sign. An error beyond 64 bits.",
+    doc: "Parses an optionally signed integer in a base from 2 to 36. Whitespace, other characters and 64-bit overflow are errors.",
     examples: [
       ['{{ parseInt("ff", 16) }}', "255"],
-      ['{% var _, err = parseInt("x", 10) %}{{ err }}', 'parseInt: "x" is no integer of base 10'],
+      ['{% var _, err = parseInt("x", 10) %}{{ err }}', 'parseInt: "x" is not an integer in base 10'],
     ],
     run: (_: Runtime, text: string, base: number) => {
-      if (base < 2 || base > 36) throw new TemplateFault(`parseInt: base ${base} is not from 2 to 36`);
+      if (base < 2 || base > 36) throw new TemplateFault(`parseInt: base ${base} is not between 2 and 36`);
       let value = 0n;
       for (const digit of text.replace(/^[+-]/, "")) {
         const n = Number.parseInt(digit, 36);
         if (!DIGITS.test(text) || !(n < base))
-          throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is no integer of base ${base}`);
+          throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is not an integer in base ${base}`);
         value = value * BigInt(base) + BigInt(n);
         if (value > 2n ** 63n) break;
       }
       if (!DIGITS.test(text))
-        throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is no integer of base ${base}`);
+        throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is not an integer in base ${base}`);
       if (text.startsWith("-")) value = -value;
       if (BigInt.asIntN(64, value) !== value)
-        throw new TemplateFault(`parseInt: ${JSON.stringify(text)} is beyond 64 bits`);
+        throw new TemplateFault(`parseInt: ${JSON.stringify(text)} overflows 64 bits`);
       return short(value);
     },
   }),
   define({
     name: "parseFloat",
     signature: "func(text string) (float64, error)",
-    doc: "The floating-point number that a text says; anything else is an error.",
+    doc: "Parses a decimal floating-point number.",
     examples: [
       ['{{ parseFloat("2.50") }}', "2.5"],
-      ['{% var _, err = parseFloat("x") %}{{ err }}', 'parseFloat: "x" is no number'],
+      ['{% var _, err = parseFloat("x") %}{{ err }}', 'parseFloat: "x" is not a number'],
     ],
     run: (_: Runtime, text: string) => {
       if (!DECIMAL.test(text) || !Number.isFinite(Number(text)))
-        throw new TemplateFault(`parseFloat: ${JSON.stringify(text)} is no number`);
+        throw new TemplateFault(`parseFloat: ${JSON.stringify(text)} is not a number`);
       return Number(text);
     },
   }),
   define({
     name: "seq",
     signature: "func(n int) []int",
-    doc: "The numbers 0 … n-1; none when n is not positive.",
+    doc: "Returns the integers from 0 to n-1, or an empty list if n is not positive.",
     examples: [["{% for i in seq(3) %}{{ i }}{% end %}", "012"]],
     run: (runtime: Runtime, n: number) => {
       if (n <= 0) return [];

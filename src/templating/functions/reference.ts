@@ -21,26 +21,23 @@ export interface FunctionPageFamily {
 
 const HEAD = `# Template functions
 
-Made from the declarations in \`src/templating/functions/\` and \`src/render/globals/reference.ts\`; each example is run by the tests.
+Generated from \`src/templating/functions/\` and \`src/render/globals/reference.ts\`. The tests run every example; ⏎ marks a newline.
 
-- A pipe gives the value on its left as the first argument: \`x | f(y)\` is \`f(x, y)\`. The parentheses are needed.
-- \`...T\` takes any number of arguments; \`f(list...)\` gives the items of a list.
-- A function with the results \`(T, error)\` can be called as \`v, err := f(…)\`: err is then nil, or shows what went wrong. Everywhere
-  else its error ends the render at that place.
-- "Lenient" means: any scalar is taken and made text. Functions that are not lenient take what their signature says; an \`any\` is
-  checked while rendering, nil counts as the zero value.
-- Lists and maps that are given stay as they are; results are new ones.
-- ⏎ stands for a line end.
-- Where a name is for haproxy.cfg alone, the example stands in haproxy.cfg and the output is what that file says then.
+- \`x | f(y)\` is \`f(x, y)\`. The parentheses are required.
+- \`...T\` accepts any number of arguments. \`f(list...)\` passes the items of a list.
+- For a function that returns \`(T, error)\`, \`v, err := f(x)\` captures the error, \`f(x)\` stops the render, and \`x | f()\` yields the zero value.
+- String functions with an \`any\` parameter accept any scalar. An \`any\` argument is converted to the parameter's type; nil becomes the zero value.
+- Functions do not modify their arguments unless stated.
+- Examples of names that are limited to haproxy.cfg show the resulting file.
 
-Besides these there are the builtins \`len\`, \`cap\`, \`append\`, \`copy\`, \`delete\`, \`make\`, \`new\` and \`panic\`; the
-[language page](template-language.md) has them, and the statements and expressions.
+The builtins \`len\`, \`cap\`, \`append\`, \`copy\`, \`delete\`, \`make\`, \`new\` and \`panic\` work as in Go. See the
+[language reference](template-language.md) for statements and expressions.
 `;
 
 const BUILTIN_OBJECTS = `## Time, Duration and Regexp
 
-What \`now\`, \`date\`, \`parseTime\`, \`unixTime\`, \`parseDuration\` and \`regexp\` give are values with methods. They can be kept in
-variables and are shown as text; they are compared with \`Equal\`, \`Before\` and \`After\`.
+These values can be stored in variables and printed. Compare times with \`Equal\`, \`Before\` and \`After\`. A Duration is a number of
+nanoseconds and supports arithmetic and comparison operators.
 
 `;
 

@@ -119,7 +119,7 @@ export const regexFunctions: readonly TemplateFunction[] = [
   define({
     name: "regex_search",
     signature: "func(text any, pattern any) bool",
-    doc: "Whether the RE2 pattern is found anywhere in the text. Lenient. A bad pattern stops the render.",
+    doc: "Reports whether the RE2 pattern matches anywhere in the text. An invalid pattern stops the render.",
     examples: [
       ['{{ regex_search("web-01.prod", `^web-\\d+\\.`) }}', "true"],
       ['{{ regex_search("abc", "x|y") }}', "false"],
@@ -134,7 +134,7 @@ export const regexFunctions: readonly TemplateFunction[] = [
   define({
     name: "regexp",
     signature: "func(pattern string) Regexp",
-    doc: "An RE2 pattern as a value with the methods Match, Find, FindAll, FindSubmatch, FindAllSubmatch, ReplaceAll (with $1, ${name}, $$), ReplaceAllFunc and Split; n is the most results, -1 for all. A bad pattern stops the render.",
+    doc: "Compiles an RE2 pattern into a Regexp. ReplaceAll expands $1, ${name} and $$. In methods that take n, -1 means all matches. An invalid pattern stops the render.",
     examples: [
       ['{{ regexp(`(\\w+)@(\\w+)`).ReplaceAll("me@home", "$2.$1") }}', "home.me"],
       ['{% var re = regexp("a+") %}{{ re.FindAll("aa b a", -1) | join(",") }} {{ re.Match("xyz") }}', "aa,a false"],
@@ -165,14 +165,14 @@ export const regexFunctions: readonly TemplateFunction[] = [
   define({
     name: "sanitize_regex",
     signature: "func(text any) string",
-    doc: "Escapes everything that means something in a regular expression.",
+    doc: "Escapes regular expression metacharacters.",
     examples: [['{{ sanitize_regex("a.b/c*") }}', "a\\.b/c\\*"]],
     run: (_: Runtime, text: unknown) => scalarText(text, "sanitize_regex").replace(/[\\.+*?()|[\]{}^$]/g, "\\$&"),
   }),
   define({
     name: "semver_gte",
     signature: "func(version any, least any) bool",
-    doc: "Whether version is at least the given one, by major and minor number. False when version cannot be read.",
+    doc: "Reports whether version is at least the given major and minor version. Returns false if version cannot be parsed.",
     examples: [['{{ semver_gte("3.4.1", "3.3") }} {{ semver_gte("3.2", "3.10") }}', "true false"]],
     run: (_: Runtime, given: unknown, least: unknown) => {
       const wanted = version(scalarText(least, "semver_gte"));

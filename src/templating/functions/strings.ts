@@ -126,7 +126,7 @@ export function joined(runtime: Runtime, items: unknown, separator: string): str
 const indentFunction = define({
   name: "indent",
   signature: "func(text any, width ...any) string",
-  doc: "Indents lines by width blanks (default 4) or by a given string. Further arguments: first (bool, default false: the first line is left), blank (bool, default false: lines of white space are left).",
+  doc: "Indents lines by width spaces (default 4) or by a string. Two optional bools, both false by default, also indent the first line and blank lines.",
   examples: [
     ['{{ indent("a\\nb\\n\\nc", 2) }}', "a\n  b\n\n  c"],
     ['{{ indent("a\\nb", "> ", true) }}', "> a\n> b"],
@@ -152,21 +152,21 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "toLower",
     signature: "func(s string) string",
-    doc: "Lower case.",
+    doc: "Converts to lowercase.",
     examples: [['{{ toLower("ÄbC") }}', "äbc"]],
     run: (r: Runtime, s: string) => (r.charge(s.length >> 4), lower(s)),
   }),
   define({
     name: "toUpper",
     signature: "func(s string) string",
-    doc: "Upper case, character by character.",
+    doc: "Converts to uppercase, one character at a time.",
     examples: [['{{ toUpper("äbß") }}', "ÄBß"]],
     run: (r: Runtime, s: string) => (r.charge(s.length >> 4), upper(s)),
   }),
   define({
     name: "title",
     signature: "func(s any) string",
-    doc: "Title case: the first letter of each word is upper case, the rest lower case. Lenient.",
+    doc: "Capitalizes each word and lowercases the rest.",
     examples: [['{{ title("hello WORLD-wide") }}', "Hello World-Wide"]],
     run: (_: Runtime, s: unknown) =>
       lower(scalarText(s, "title")).replace(
@@ -177,35 +177,35 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "capitalize",
     signature: "func(s string) string",
-    doc: "Upper case for the first character that is a letter, digit or underscore.",
+    doc: "Uppercases the first letter, digit or underscore.",
     examples: [['{{ capitalize("abc def") }}', "Abc def"]],
     run: (_: Runtime, s: string) => capital(s),
   }),
   define({
     name: "capitalizeAll",
     signature: "func(s string) string",
-    doc: "Upper case for the first character of each word; words are parted by anything but letters, digits and underscores.",
+    doc: "Uppercases the first character of each word. Words consist of letters, digits and underscores.",
     examples: [['{{ capitalizeAll("abc def") }}', "Abc Def"]],
     run: (_: Runtime, s: string) => capitals(s),
   }),
   define({
     name: "toKebab",
     signature: "func(s string) string",
-    doc: "Words in lower case, joined by dashes.",
+    doc: "Converts to kebab-case.",
     examples: [['{{ toKebab("maxConnRate limit_x") }}', "max-conn-rate-limit-x"]],
     run: (_: Runtime, s: string) => kebab(s),
   }),
   define({
     name: "abbreviate",
     signature: "func(s string, n int) string",
-    doc: "A text of n characters or more is cut at a blank within its first n - 2 characters and ends with dots; below n = 3 nothing is left of it.",
+    doc: "Shortens a string to at most n characters, cutting at whitespace and appending three dots. The result is empty if it must be shortened and n is below 3.",
     examples: [['{{ abbreviate("one two three", 10) }}', "one two..."]],
     run: (_: Runtime, s: string, n: number) => abbreviated(s, n),
   }),
   define({
     name: "replace",
     signature: "func(s any, old any, new any) string",
-    doc: "Replaces all occurrences. Lenient.",
+    doc: "Replaces all occurrences.",
     examples: [['{{ "a.b.c" | replace(".", "_") }}', "a_b_c"]],
     run: (r: Runtime, s: unknown, from: unknown, to: unknown) =>
       replaced(r, scalarText(s, "replace"), scalarText(from, "replace"), scalarText(to, "replace")),
@@ -220,21 +220,21 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "split",
     signature: "func(s string, separator string) []string",
-    doc: "Parts between the separators; an empty separator splits into characters.",
+    doc: "Splits at each separator. An empty separator splits into characters.",
     examples: [['{{ split("a,b,c", ",") | join(" ") }}', "a b c"]],
     run: (r: Runtime, s: string, by: string) => splitText(r, s, by),
   }),
   define({
     name: "splitN",
     signature: "func(s string, separator string, n int) []string",
-    doc: "At most n parts; the last holds the rest. n < 0: all.",
+    doc: "Splits into at most n parts, the last of which holds the remainder. A negative n means no limit.",
     examples: [['{{ splitN("a,b,c", ",", 2) | join(" ") }}', "a b,c"]],
     run: (r: Runtime, s: string, by: string, n: number) => splitText(r, s, by, n),
   }),
   define({
     name: "splitAfter",
     signature: "func(s string, separator string) []string",
-    doc: "Parts with their separators.",
+    doc: "Like split, but each part keeps its separator.",
     examples: [['{{ splitAfter("a,b", ",") | join("|") }}', "a,|b"]],
     run: (r: Runtime, s: string, by: string) =>
       splitText(r, s, by).map((part, i, all) => (i < all.length - 1 ? part + by : part)),
@@ -242,7 +242,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "splitAfterN",
     signature: "func(s string, separator string, n int) []string",
-    doc: "At most n parts with their separators; the last holds the rest. n < 0: all.",
+    doc: "Like splitN, but each part keeps its separator.",
     examples: [['{{ splitAfterN("a,b,c", ",", 2) | join("|") }}', "a,|b,c"]],
     run: (r: Runtime, s: string, by: string, n: number) =>
       splitText(r, s, by, n).map((part, i, all) => (i < all.length - 1 ? part + by : part)),
@@ -250,14 +250,14 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "join",
     signature: "func(items any, separator string) string",
-    doc: "Text of the items with the separator between them; anything but a slice gives the empty string.",
+    doc: "Joins items with a separator. Nil items are empty. A value that is not a list yields an empty string.",
     examples: [['{{ []any{"a", 1, true} | join("-") }}', "a-1-true"]],
     run: (r: Runtime, items: unknown, separator: string) => joined(r, items, separator),
   }),
   define({
     name: "join_key",
     signature: "func(separator string, parts ...any) string",
-    doc: "Text of the parts with the separator between them.",
+    doc: "Joins scalar arguments with a separator.",
     examples: [['{{ join_key("_", "ns", "svc", 80) }}', "ns_svc_80"]],
     run: (r: Runtime, separator: string, ...parts: unknown[]) =>
       joined(
@@ -269,84 +269,84 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "strip",
     signature: "func(s any) string",
-    doc: "Without white space at both ends. Lenient.",
+    doc: "Removes leading and trailing whitespace.",
     examples: [['[{{ strip("  a b\\n") }}]', "[a b]"]],
     run: (_: Runtime, s: unknown) => stripped(scalarText(s, "strip")),
   }),
   define({
     name: "trimSpace",
     signature: "func(s any) string",
-    doc: "Another name of strip.",
+    doc: "Alias of strip.",
     examples: [['[{{ trimSpace(" a ") }}]', "[a]"]],
     run: (_: Runtime, s: unknown) => stripped(scalarText(s, "trimSpace")),
   }),
   define({
     name: "trim",
     signature: "func(s string, cutset string) string",
-    doc: "Without the characters of cutset at both ends.",
+    doc: "Removes the characters in cutset from both ends.",
     examples: [['{{ trim("/a/b/", "/") }}', "a/b"]],
     run: (_: Runtime, s: string, set: string) => trimSet(s, set, true, true),
   }),
   define({
     name: "trimLeft",
     signature: "func(s string, cutset string) string",
-    doc: "Without the characters of cutset at the start.",
+    doc: "Removes the characters in cutset from the start.",
     examples: [['{{ trimLeft("//a/", "/") }}', "a/"]],
     run: (_: Runtime, s: string, set: string) => trimSet(s, set, true, false),
   }),
   define({
     name: "trimRight",
     signature: "func(s string, cutset string) string",
-    doc: "Without the characters of cutset at the end.",
+    doc: "Removes the characters in cutset from the end.",
     examples: [['{{ trimRight("/a//", "/") }}', "/a"]],
     run: (_: Runtime, s: string, set: string) => trimSet(s, set, false, true),
   }),
   define({
     name: "trimPrefix",
     signature: "func(s string, prefix string) string",
-    doc: "Without the prefix, if s begins with it.",
+    doc: "Removes the prefix if present.",
     examples: [['{{ trimPrefix("www.a.b", "www.") }}', "a.b"]],
     run: (_: Runtime, s: string, p: string) => (s.startsWith(p) ? s.slice(p.length) : s),
   }),
   define({
     name: "trimSuffix",
     signature: "func(s string, suffix string) string",
-    doc: "Without the suffix, if s ends with it.",
+    doc: "Removes the suffix if present.",
     examples: [['{{ trimSuffix("a/", "/") }}', "a"]],
     run: (_: Runtime, s: string, p: string) => (s.endsWith(p) ? s.slice(0, s.length - p.length) : s),
   }),
   define({
     name: "hasPrefix",
     signature: "func(s string, prefix string) bool",
-    doc: "Whether s begins with prefix.",
+    doc: "Reports whether s starts with prefix.",
     examples: [['{{ hasPrefix("/api", "/") }}', "true"]],
     run: (_: Runtime, s: string, p: string) => s.startsWith(p),
   }),
   define({
     name: "hasSuffix",
     signature: "func(s string, suffix string) bool",
-    doc: "Whether s ends with suffix.",
+    doc: "Reports whether s ends with suffix.",
     examples: [['{{ hasSuffix("a.pem", ".pem") }}', "true"]],
     run: (_: Runtime, s: string, p: string) => s.endsWith(p),
   }),
   define({
     name: "index",
     signature: "func(s string, part string) int",
-    doc: "Byte offset of the first occurrence, or -1.",
+    doc: "Returns the byte offset of the first occurrence, or -1.",
     examples: [['{{ index("äb", "b") }} {{ index("a", "x") }}', "2 -1"]],
     run: (_: Runtime, s: string, p: string) => byteIndex(s, s.indexOf(p)),
   }),
   define({
     name: "lastIndex",
     signature: "func(s string, part string) int",
-    doc: "Byte offset of the last occurrence, or -1.",
+    doc: "Returns the byte offset of the last occurrence, or -1.",
     examples: [['{{ lastIndex("a/b/c", "/") }}', "3"]],
     run: (_: Runtime, s: string, p: string) => byteIndex(s, s.lastIndexOf(p)),
   }),
   define({
     name: "indexAny",
     signature: "func(s string, characters string) int",
-    doc: "Byte offset of the first of these characters, or -1.",
+    doc: "Returns the byte offset of the first of these characters, or -1.",
     examples: [['{{ indexAny("a=b;c", ";=") }}', "1"]],
     run: (_: Runtime, s: string, set: string) => {
       const wanted = new Set(set);
@@ -361,21 +361,21 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "runeCount",
     signature: "func(s string) int",
-    doc: "Number of characters (len counts bytes).",
+    doc: "Counts characters, whereas len counts bytes.",
     examples: [['{{ runeCount("äb") }} {{ len("äb") }}', "2 3"]],
     run: (_: Runtime, s: string) => Array.from(s).length,
   }),
   define({
     name: "isdigit",
     signature: "func(s any) bool",
-    doc: "Whether the text is not empty and has only digits. Lenient.",
+    doc: "Reports whether the value is non-empty and contains only digits.",
     examples: [['{{ isdigit("080") }} {{ isdigit("8a") }} {{ isdigit("") }}', "true false false"]],
     run: (_: Runtime, s: unknown) => /^\p{Nd}+$/u.test(scalarText(s, "isdigit")),
   }),
   define({
     name: "basename",
     signature: "func(path string) string",
-    doc: "Last element of a path, without trailing slashes.",
+    doc: "Returns the last element of a path, ignoring trailing slashes.",
     examples: [['{{ basename("/etc/maps/host.map") }} {{ basename("") }}', "host.map ."]],
     run: (_: Runtime, path: string) =>
       path === "" ? "." : path.replace(/\/+$/, "") === "" ? "/" : path.replace(/\/+$/, "").split("/").at(-1),
@@ -383,7 +383,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "strings_contains",
     signature: "func(s any, part any) bool",
-    doc: "Whether s contains part. Lenient.",
+    doc: "Reports whether s contains part.",
     examples: [['{{ strings_contains("abc", "b") }}', "true"]],
     run: (_: Runtime, s: unknown, p: unknown) =>
       scalarText(s, "strings_contains").includes(scalarText(p, "strings_contains")),
@@ -391,7 +391,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "strings_split",
     signature: "func(s any, separator any) []string",
-    doc: "As split. Lenient.",
+    doc: "Like split, for any scalars.",
     examples: [['{{ strings_split("a b", " ") | join(",") }}', "a,b"]],
     run: (r: Runtime, s: unknown, by: unknown) =>
       splitText(r, scalarText(s, "strings_split"), scalarText(by, "strings_split")),
@@ -399,7 +399,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "strings_splitn",
     signature: "func(s any, separator any, n int) []string",
-    doc: "As splitN. Lenient.",
+    doc: "Like splitN, for any scalars.",
     examples: [['{{ strings_splitn("a:b:c", ":", 2) | join(" ") }}', "a b:c"]],
     run: (r: Runtime, s: unknown, by: unknown, n: number) =>
       splitText(r, scalarText(s, "strings_splitn"), scalarText(by, "strings_splitn"), n),
@@ -407,14 +407,14 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "strings_trim",
     signature: "func(s any) string",
-    doc: "As strip.",
+    doc: "Alias of strip.",
     examples: [['[{{ strings_trim(" a ") }}]', "[a]"]],
     run: (_: Runtime, s: unknown) => stripped(scalarText(s, "strings_trim")),
   }),
   define({
     name: "strings_lower",
     signature: "func(s any) string",
-    doc: "As toLower. Lenient.",
+    doc: "Like toLower, for any scalar.",
     examples: [['{{ strings_lower("AB") }}', "ab"]],
     run: (_: Runtime, s: unknown) => lower(scalarText(s, "strings_lower")),
   }),
@@ -422,7 +422,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "on_own_lines",
     signature: "func(texts ...string) string",
-    doc: "Puts each text on lines of its own: empty lines before and after it are dropped, a line end is added, and a text of white space alone gives nothing. With render_glob each snippet's output is such a text, so that one without a line end does not run into the next.",
+    doc: "With a render_glob or render expression, adds a newline before the output if its first line is not blank, and between snippets that would share a line. It removes nothing and adds nothing at the end. With strings, it trims blank lines around each one and ends it with a newline.",
     examples: [['{{ on_own_lines("\\n\\n  a\\n b", " \\n", "c\\n\\n") }}', "  a\n b\nc\n"]],
     run: (runtime: Runtime, ...texts: string[]) => {
       let out = "";
@@ -438,7 +438,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
   define({
     name: "make_guid",
     signature: "func(parts ...any) string",
-    doc: "Parts joined with colons, for HAProxy's guid. Above 127 bytes it is cut and ends with a hash of the whole.",
+    doc: "Joins parts with colons for HAProxy's guid. A result above 127 bytes is truncated and ends with a hash.",
     examples: [['{{ make_guid("be", "default", "web") }}', "be:default:web"]],
     run: (r: Runtime, ...parts: unknown[]) => {
       const whole = joined(
@@ -458,7 +458,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
     name: "sprint",
     formats: true,
     signature: "func(values ...any) string",
-    doc: "Values written like %v; a blank between two that are no strings.",
+    doc: "Formats values with %v, adding a space between two operands if neither is a string.",
     examples: [['{{ sprint("a", 1, 2, "b") }}', "a1 2b"]],
     run: (_: Runtime, ...values: unknown[]) =>
       values
@@ -473,7 +473,7 @@ export const stringFunctions: readonly TemplateFunction[] = [
     name: "sprintf",
     formats: true,
     signature: "func(format string, values ...any) string",
-    doc: "Go's formatting: %s %v %d %q %x %X %o %b %c %t %f %e %g %T %%, with flags, width and precision.",
+    doc: "Formats like Go's fmt.Sprintf. Supports `%s %v %d %q %x %X %o %O %b %c %U %t %f %e %E %g %G %T %%`, flags, width, precision, `*` and argument indexes such as `%[2]s`.",
     examples: [['{{ sprintf("%s:%05d|%-4s|%.2f %q %x", "a", 42, "b", 1.5, "q", 255) }}', 'a:00042|b   |1.50 "q" ff']],
     run: (r: Runtime, text: string, ...values: unknown[]) => sprintf(r, text, values),
   }),

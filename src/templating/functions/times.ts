@@ -100,7 +100,7 @@ const times = new WeakMap<object, TimeValue>();
 function timeOf(time: unknown): TimeValue {
   const value = typeof time === "object" && time !== null ? times.get(time) : undefined;
   if (value === undefined)
-    throw new TemplateFault("this is no Time", "make one with date(…), parseTime(…) or unixTime(…)");
+    throw new TemplateFault("expected a Time", "create one with date(…), parseTime(…) or unixTime(…)");
   return value;
 }
 
@@ -178,7 +178,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "now",
     signature: "func() Time",
-    doc: "The instant of the render; the same for everything in one render. Not available in incremental snippets, whose output is kept. A root template is not rendered again because time passes.",
+    doc: "Returns the render time, which is constant within a render. Not available in incremental snippets. The passage of time does not trigger a render.",
     examples: [['{{ now().Format("2006-01-02") }}', "2026-11-30"]],
     clock: true,
     run: (runtime: Runtime) => makeTime(BigInt(Math.trunc(clockOf(runtime, "now"))) * 1_000_000n, UTC),
@@ -199,7 +199,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
     name: "date",
     signature:
       "func(year int, month int, day int, hour int, min int, sec int, nsec int, location string) (Time, error)",
-    doc: 'A Time from its parts, which may be out of range: month 13 is next January. The location is "UTC", "" (UTC), "Local" (UTC as well: output does not depend on the machine) or a name like "Europe/Rome"; an unknown one is an error.',
+    doc: 'Builds a Time. Out-of-range parts carry over, so month 13 is the next January. The location is an IANA name such as "Europe/Rome"; "", "Local" and "UTC" all mean UTC. An unknown location is an error.',
     examples: [
       ['{{ date(2026, 3, 1, 12, 0, 0, 0, "UTC").Format("Mon, 2 Jan 2006 15:04 MST") }}', "Sun, 1 Mar 2026 12:00 UTC"],
       ['{{ date(2026, 7, 1, 12, 0, 0, 0, "Europe/Rome").UTC() }}', "2026-07-01 10:00:00 +0000 UTC"],
@@ -213,11 +213,11 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "parseTime",
     signature: "func(layout string, value string) (Time, error)",
-    doc: 'A Time read from text. The layout shows how Mon Jan 2 15:04:05 2006 -0700 would be written; "" takes RFC 3339 and a few usual ones. Anything else is an error.',
+    doc: "Parses a time with a Go layout (reference time: Mon Jan 2 15:04:05 2006 -0700). An empty layout tries RFC 3339 and other common formats.",
     examples: [
       ['{{ parseTime("2006-01-02 15:04", "2026-11-30 07:55").Unix() }}', "1796025300"],
       ['{{ parseTime("", "2026-11-30T07:55:00+01:00").UTC().Hour() }}', "6"],
-      ['{% var _, err = parseTime("2006-01-02", "soon") %}{{ err }}', 'parseTime: cannot read "soon" as "2006-01-02"'],
+      ['{% var _, err = parseTime("2006-01-02", "soon") %}{{ err }}', 'parseTime: cannot parse "soon" as "2006-01-02"'],
     ],
     run: (_: Runtime, layout: string, value: string) => {
       const layouts = layout === "" ? USUAL : [layout];
@@ -236,14 +236,14 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "unixTime",
     signature: "func(sec int, nsec int) Time",
-    doc: "The Time that lies so many seconds and nanoseconds after 1970, in UTC.",
+    doc: "Returns the UTC time for a Unix timestamp.",
     examples: [["{{ unixTime(86400, 0) }}", "1970-01-02 00:00:00 +0000 UTC"]],
     run: (_: Runtime, sec: number, nsec: number) => makeTime(BigInt(sec) * SECOND + BigInt(nsec), UTC),
   }),
   define({
     name: "parseDuration",
     signature: "func(text string) (Duration, error)",
-    doc: "A Duration read from text: numbers with the units h, m, s, ms, us and ns. Anything else is an error.",
+    doc: "Parses a duration with the units h, m, s, ms, us and ns.",
     examples: [
       ['{{ parseDuration("1h30m").Minutes() }} {{ parseDuration("1500ms") }}', "90 1.5s"],
       ['{% var _, err = parseDuration("5 apples") %}{{ err }}', 'parseDuration: "5 apples" is not a duration'],
@@ -253,7 +253,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
       if (ns === undefined)
         throw new TemplateFault(
           `parseDuration: ${JSON.stringify(text)} is not a duration`,
-          'write it like "1h30m" or "500ms"',
+          'use a value such as "1h30m" or "500ms"',
         );
       return makeDuration(ns);
     },

@@ -13,7 +13,7 @@ import { DECIMAL } from "../runtime/coercion.ts";
 /** Text of a scalar; composites are refused so that no Go-like dump slips into a configuration. */
 export function scalarText(v: unknown, fn: string): string {
   if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v) && !HostObject.is(v))
-    throw new TemplateFault(`${fn}: cannot make text of ${kindOf(v)}`, "use toJSON() or join()");
+    throw new TemplateFault(`${fn}: expected a scalar, got ${kindOf(v)}`, "use toJSON() or join()");
   return v === null || v === undefined ? "" : show(v);
 }
 
@@ -78,7 +78,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
     name: "fallback",
     testsNil: true,
     signature: "func(value any, otherwise any) any",
-    doc: "Gives otherwise when value is nil. Empty strings, 0 and false are values and are kept.",
+    doc: "Returns otherwise if value is nil. Empty strings, 0 and false are kept.",
     examples: [['{{ nil | fallback("x") }} {{ "" | fallback("x") }}{{ 0 | fallback(5) }}', "x 0"]],
     run: (_: Runtime, value: unknown, otherwise: unknown) => value ?? otherwise,
   }),
@@ -86,14 +86,14 @@ export const valueFunctions: readonly TemplateFunction[] = [
     name: "coalesce",
     testsNil: true,
     signature: "func(value any, otherwise any) any",
-    doc: "Another name of fallback.",
+    doc: "Alias of fallback.",
     examples: [['{{ coalesce(nil, "x") }}', "x"]],
     run: (_: Runtime, value: unknown, otherwise: unknown) => value ?? otherwise,
   }),
   define({
     name: "dig",
     signature: "func(value any, keys ...any) any",
-    doc: "Follows keys into nested maps; nil as soon as a link is missing or is not a map. Slices are not entered.",
+    doc: "Looks up keys in nested maps. Returns nil if a key is missing or a value is not a map. It does not index lists.",
     examples: [
       ['{{ map[string]any{"spec": map[string]any{"port": 80}} | dig("spec", "port") }}', "80"],
       ['{{ map[string]any{} | dig("spec", "port") | fallback("none") }}', "none"],
@@ -110,7 +110,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "dig_string",
     signature: "func(value any, otherwise any, keys ...any) string",
-    doc: "Like dig, with otherwise in place of nil, as text.",
+    doc: "Like dig, but returns a string and uses otherwise for nil.",
     examples: [['{{ dig_string(map[string]any{"a": 5}, "x", "a") }} {{ dig_string(nil, "x", "a") }}', "5 x"]],
     run: (_: Runtime, value: unknown, otherwise: unknown, ...keys: unknown[]) => {
       let at = value;
@@ -122,28 +122,28 @@ export const valueFunctions: readonly TemplateFunction[] = [
     name: "isNil",
     testsNil: true,
     signature: "func(value any) bool",
-    doc: "Whether value is nil.",
+    doc: "Reports whether value is nil, including a nil list or map stored in an any.",
     examples: [['{{ isNil(nil) }} {{ isNil("") }}', "true false"]],
     run: (_: Runtime, value: unknown) => value === null,
   }),
   define({
     name: "tostring",
     signature: "func(value any) string",
-    doc: "Text of a scalar: nil is empty, numbers are written without exponent. Slices and maps fail: use toJSON or join.",
+    doc: "Converts a scalar to a string. Nil is empty and numbers have no exponent. For lists and maps, use toJSON or join.",
     examples: [["{{ tostring(1.50) }} {{ tostring(true) }} [{{ tostring(nil) }}]", "1.5 true []"]],
     run: (_: Runtime, value: unknown) => scalarText(value, "tostring"),
   }),
   define({
     name: "toint",
     signature: "func(value any) int",
-    doc: "Whole number: floats are truncated, strings are read strictly (no blanks); anything else, nil too, gives 0.",
+    doc: "Converts to an integer. Floats are truncated and strings are parsed without trimming. Anything else, including nil, yields 0.",
     examples: [['{{ toint("42") }} {{ toint(3.9) }} {{ toint("4x") }} {{ toint(nil) }}', "42 3 0 0"]],
     run: (_: Runtime, value: unknown) => integerOf(value),
   }),
   define({
     name: "tofloat",
     signature: "func(value any) float64",
-    doc: "Floating-point number: nil gives 0; a string that is no number fails.",
+    doc: "Converts to a float. Nil yields 0. A non-numeric string is an error.",
     examples: [['{{ tofloat("2.50") }} {{ tofloat(nil) }}', "2.5 0"]],
     run: (_: Runtime, value: unknown) => {
       if (value === null) return 0;
@@ -157,14 +157,14 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "toJSON",
     signature: "func(value any) string",
-    doc: "JSON text with sorted keys and no blanks. Functions and infinite numbers fail.",
+    doc: "Encodes a value as compact JSON with sorted keys. A []byte becomes base64. Functions and infinite numbers are errors.",
     examples: [['{{ toJSON(map[string]any{"b": []any{1, "x"}, "a": nil}) }}', '{"a":null,"b":[1,"x"]}']],
     run: (runtime: Runtime, value: unknown) => jsonText(runtime, value),
   }),
   define({
     name: "debug",
     signature: "func(value any, label ...any) string",
-    doc: "The value as indented JSON in comment lines, under a line with the label, for a look into a rendered file.",
+    doc: "Formats a value as indented JSON in comment lines, with an optional label.",
     examples: [['{{ debug(map[string]any{"a": 1}, "item") }}', '# DEBUG item:\n# {\n#   "a": 1\n# }\n']],
     run: (runtime: Runtime, value: unknown, ...label: unknown[]) => {
       const head = label.length === 0 ? "# DEBUG:" : `# DEBUG ${scalarText(label[0], "debug")}:`;
@@ -177,7 +177,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "fail",
     signature: "func(message string) string",
-    doc: "Stops the render with the message. In an incremental snippet only the object at hand is left out.",
+    doc: "Stops the render with the message. In an incremental snippet, it affects only the current object.",
     examples: [['{% if false %}{{ fail("port is missing") }}{% end %}ok', "ok"]],
     effect: true,
     run: (_: Runtime, message: string) => {
@@ -187,7 +187,7 @@ export const valueFunctions: readonly TemplateFunction[] = [
   define({
     name: "first_seen",
     signature: "func(parts ...any) bool",
-    doc: "Whether this combination of parts is asked for the first time in this render. Without parts always true.",
+    doc: "Returns true the first time a render sees this combination of parts, compared as strings. Without parts it is always true.",
     examples: [['{{ first_seen("a", 1) }} {{ first_seen("a", 1) }} {{ first_seen("a1") }}', "true false true"]],
     run: (runtime: Runtime, ...parts: unknown[]) => parts.length === 0 || runtime.firstSeen(parts, textOfPart),
   }),

@@ -59,15 +59,15 @@ export abstract class Budget {
   charge(units: number): void {
     this.fuel -= units;
     this.#charged += units;
-    if ((this.#total -= units) < 0) throw new LimitFault("the template does too much work (fuel limit reached)");
+    if ((this.#total -= units) < 0) throw new LimitFault("the template exceeded its work budget (fuel limit reached)");
     if ((this.#stretch += units) > MAX_STRETCH)
-      throw new LimitFault("too much work without a pause: one call does more than fits into a slice");
+      throw new LimitFault("too much work without a pause: a single function call exceeded its work budget");
   }
 
   /** Charges text before it is made. */
   chargeText(length: number): void {
-    if (length > MAX_TEXT) throw new LimitFault(`the template makes a text of more than ${MAX_TEXT >> 20} MiB`);
-    if ((this.#room -= length) < 0) throw new LimitFault("the template makes too much text (output limit reached)");
+    if (length > MAX_TEXT) throw new LimitFault(`the template builds a string of more than ${MAX_TEXT >> 20} MiB`);
+    if ((this.#room -= length) < 0) throw new LimitFault("the template produces too much text (output limit reached)");
   }
 
   enter(): void {
@@ -115,6 +115,6 @@ export abstract class Budget {
     this.#looks = 0;
     const heap = getHeapStatistics();
     if (heap.used_heap_size > heap.heap_size_limit * MAX_HEAP)
-      throw new LimitFault("the template keeps too much in memory");
+      throw new LimitFault("the template exceeded the memory limit");
   }
 }

@@ -127,7 +127,7 @@ export abstract class Collections extends Operations {
 
   set(target: unknown, key: unknown, value: unknown): void {
     if (target === null || (isTypedNil(target) && isMap(target)))
-      throw new TemplateFault("assignment to entry in nil map", "make one first: map[string]any{}");
+      throw new TemplateFault("assignment to entry in nil map", "initialize it first: map[string]any{}");
     if (Array.isArray(target)) {
       this.at(target, key);
       this.#writable(partOf(target).base);
@@ -157,8 +157,9 @@ export abstract class Collections extends Operations {
       this.#growing = map;
       this.#grown = 0;
     }
-    if (++this.#grown > MAX_MAP) throw new LimitFault(`a map gets more than ${MAX_MAP} entries`);
-    if (++this.#entries > MAX_ENTRIES) throw new LimitFault(`the template makes more than ${MAX_ENTRIES} map entries`);
+    if (++this.#grown > MAX_MAP) throw new LimitFault(`a map has more than ${MAX_MAP} entries`);
+    if (++this.#entries > MAX_ENTRIES)
+      throw new LimitFault(`the template creates more than ${MAX_ENTRIES} map entries`);
   }
 
   #writable(target: object): void {
@@ -258,7 +259,7 @@ export abstract class Collections extends Operations {
   }
 
   bounded(length: number): void {
-    if (length > MAX_LIST) throw new LimitFault(`a list gets more than ${MAX_LIST} elements`);
+    if (length > MAX_LIST) throw new LimitFault(`a list has more than ${MAX_LIST} elements`);
   }
 
   /** An append to a list that nothing else holds, and that is no view. */

@@ -57,7 +57,7 @@ const nanoseconds = new WeakMap<object, bigint>();
 export function nanosecondsOf(duration: unknown): bigint {
   if (duration === null) return 0n;
   const ns = typeof duration === "object" && duration !== null ? nanoseconds.get(duration) : undefined;
-  if (ns === undefined) throw new TemplateFault("this is no Duration", 'make one with parseDuration("1h")');
+  if (ns === undefined) throw new TemplateFault("expected a Duration", 'create one with parseDuration("1h")');
   return ns;
 }
 

@@ -31,17 +31,3 @@ export class LimitFault extends Error {
     this.name = "LimitFault";
   }
 }
-
-/**
- * Thrown by a run when a store read inside a function value needs an answer first: natives run their callbacks to the
- * end, so such a read cannot wait. The driver gets the answer into the store and starts the run again from clean state.
- */
-export class RestartNeeded extends Error {
-  readonly request: unknown;
-
-  constructor(request: unknown) {
-    super("a read inside a function value must be answered before the run starts again");
-    this.name = "RestartNeeded";
-    this.request = request;
-  }
-}

@@ -4,8 +4,7 @@
 export interface MethodDeclaration {
   /** `func(keys ...any) []any`. With `(T, error)` the implementation returns T or throws a TemplateFault. */
   readonly signature: string;
-  /** It may answer with `pendingRead(request)`: the run then asks its driver and goes on with the answer. */
-  readonly reads?: boolean;
+
   /** Its implementation is a generator function of Suspensions (for instance one that calls a template's function). */
   readonly suspends?: boolean;
 }

@@ -1,4 +1,4 @@
-/** Values a template may hold but not look into: host objects, function values, pending reads, errors. */
+/** Values a template may hold but not look into: host objects, function values, errors. */
 import type { Suspension } from "../types.ts";
 import { TemplateFault } from "./faults.ts";
 
@@ -59,7 +59,7 @@ export class HostObject extends Opaque {
 
 /**
  * Makes a host object. `type` is a name of the engine's `hostTypes`; methods get the template's arguments as declared
- * there and give plain JSON values (never undefined inside), `pendingRead(request)` where declared `reads`, or are
+ * there and give plain JSON values (never undefined inside), or are
  * generator functions where declared `suspends`. A method declared `(T, error)` gives T or throws a TemplateFault; with
  * other pairs it gives an array of two.
  */
@@ -69,28 +69,6 @@ export function hostObject(
   members: Readonly<Record<string, unknown>> = {},
 ): HostObject {
   return new HostObject(type, new Map(Object.entries(methods)), new Map(Object.entries(members)));
-}
-
-/** An answer that is not there yet: the run suspends with it and goes on with what the driver answers. */
-export class PendingRead {
-  readonly suspension: Suspension;
-
-  constructor(request: unknown) {
-    this.suspension = { kind: "read", request };
-  }
-}
-
-/** Sent into a run in place of an answer: the read fails where it stands in the template. */
-export class FailedRead {
-  readonly message: string;
-
-  constructor(message: string) {
-    this.message = message;
-  }
-}
-
-export function pendingRead(request: unknown): PendingRead {
-  return new PendingRead(request);
 }
 
 type Plain = (...args: unknown[]) => unknown;

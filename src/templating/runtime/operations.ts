@@ -204,7 +204,7 @@ export abstract class Operations extends Budget {
   asBool(v: unknown): boolean {
     if (typeof v === "boolean") return v;
     if (v === null) return false;
-    return this.#wrong(v, "bool", "compare it, or use not not");
+    return this.#wrong(v, "bool", "use a comparison, such as x != nil");
   }
 
   asSlice(v: unknown): unknown {

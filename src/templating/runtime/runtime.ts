@@ -2,17 +2,9 @@
 import { randomBytes } from "node:crypto";
 import type { RunEnvironment, Sink, Suspension } from "../types.ts";
 import { Collections } from "./collections.ts";
-import { FailFault, RestartNeeded, TemplateFault } from "./faults.ts";
+import { FailFault, TemplateFault } from "./faults.ts";
 import { ownMember } from "./guards.ts";
-import {
-  callFunction,
-  ErrorValue,
-  FailedRead,
-  FunctionValue,
-  HostObject,
-  PendingRead,
-  type HostMethod,
-} from "./host.ts";
+import { callFunction, ErrorValue, FunctionValue, HostObject, type HostMethod } from "./host.ts";
 import { CALL_COST } from "./limits.ts";
 import { Seen } from "./seen.ts";
 import * as text from "./text.ts";
@@ -127,7 +119,10 @@ export class Runtime extends Collections {
     const found = this.#source.named(path, directory, kind, glob);
     if (found !== undefined) return found;
     if (glob) throw new TemplateFault(`syntax error in pattern ${JSON.stringify(path)}`);
-    throw new TemplateFault(`render path ${JSON.stringify(path)} does not exist`, "give another text with default");
+    throw new TemplateFault(
+      `render path ${JSON.stringify(path)} does not exist`,
+      "check the name, or add a fallback with default",
+    );
   }
 
   #mountable(name: string, kind: string): string {
@@ -253,15 +248,6 @@ export class Runtime extends Collections {
     }
   }
 
-  pending(v: unknown): v is PendingRead {
-    return v instanceof PendingRead;
-  }
-
-  answered(v: unknown): unknown {
-    if (v instanceof FailedRead) throw new TemplateFault(v.message);
-    return v === undefined ? null : v;
-  }
-
   fn(run: (...args: unknown[]) => unknown, suspends: boolean): FunctionValue {
     return new FunctionValue(run, suspends);
   }
@@ -279,9 +265,7 @@ export class Runtime extends Collections {
     if (suspends) {
       const steps = result as Steps<unknown>;
       let step = steps.next();
-      for (; step.done !== true; step = steps.next()) {
-        if (step.value.kind === "read") throw new RestartNeeded(step.value.request);
-      }
+      while (step.done !== true) step = steps.next();
       result = step.value;
     }
     this.uninterrupted--;
@@ -300,7 +284,8 @@ export class Runtime extends Collections {
   }
 
   several(v: unknown, count: number): unknown[] {
-    if (!Array.isArray(v) || v.length !== count) throw new TemplateFault(`the function does not give ${count} values`);
+    if (!Array.isArray(v) || v.length !== count)
+      throw new TemplateFault(`the function does not return ${count} values`);
     return v;
   }
 

@@ -153,7 +153,7 @@ export class ExpressionParser {
       return type;
     }
     if (this.is("chan") || this.is("<-"))
-      throw new SyntaxFault(at, "channels are not supported", "templates run one statement after the other");
+      throw new SyntaxFault(at, "channels are not supported", "templates run sequentially");
     let { text } =
       this.token?.kind === "name"
         ? this.expectName()

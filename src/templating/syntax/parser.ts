@@ -256,7 +256,7 @@ class TemplateParser {
         new SyntaxFault(
           tag.tokens[0]!.at,
           `syntax error: unexpected ${word} in ${what}`,
-          `{% end %} of the ${what} is missing, or ${word} stands out of place`,
+          `{% end %} of the ${what} is missing, or ${word} is misplaced`,
         ),
       );
       this.position++;
@@ -342,7 +342,7 @@ class TemplateParser {
         new SyntaxFault(
           stray.at,
           "syntax error: unexpected text before the first case",
-          "only blanks may stand between switch and case",
+          "only whitespace is allowed between switch and case",
         ),
       );
     const cases: Case[] = [];

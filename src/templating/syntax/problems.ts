@@ -93,7 +93,7 @@ export function makeProblem(
   if (origin !== undefined) {
     const where = [origin.object, origin.field, file === undefined ? "" : `(${file.file}:${file.line})`];
     lines.push(`  in ${where.filter((word) => word !== "").join(" ")}`);
-    if (origin.overrode !== undefined) lines.push(`  this text overrides the one of ${origin.overrode}`);
+    if (origin.overrode !== undefined) lines.push(`  this template overrides the one in ${origin.overrode}`);
   }
   if (hint !== undefined) lines.push(`  hint: ${hint}`);
   return {

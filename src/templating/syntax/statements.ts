@@ -127,7 +127,7 @@ export class StatementParser extends ExpressionParser {
           this.position++;
           return { kind: "expression", x: this.expression(), at };
         case "using":
-          throw new SyntaxFault(at, "syntax error: using stands after a statement and a semicolon", USING_HINT);
+          throw new SyntaxFault(at, "syntax error: using must follow a statement and a semicolon", USING_HINT);
         case "show":
           return this.show();
         case "return":
@@ -184,7 +184,7 @@ export class StatementParser extends ExpressionParser {
       return { kind: "switch", label, ...header, cases, at };
     }
     if (label === undefined || this.done || this.is(";") || this.is("}"))
-      throw this.unexpected("a statement", "a label stands before a statement, mostly a for or a switch");
+      throw this.unexpected("a statement", "a label must precede a statement, usually for or switch");
     return this.statement();
   }
 
@@ -464,7 +464,7 @@ export class StatementParser extends ExpressionParser {
       throw new SyntaxFault(
         at,
         "invalid macro result type",
-        "a macro gives a string; use a function literal for other values",
+        "a macro returns a string; use a function literal for other values",
       );
     }
     return type.name;

@@ -142,7 +142,11 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
       const end = endOfQuoted(source, i, "'", "rune literal");
       const value = unquote(source, i + 1, end, "'");
       if ([...value].length !== 1)
-        throw new SyntaxFault(i, "syntax error: a rune literal holds exactly one character", 'use "…" for strings');
+        throw new SyntaxFault(
+          i,
+          "syntax error: a rune literal must contain exactly one character",
+          'use "…" for strings',
+        );
       push("rune", value, end + 1);
       continue;
     }

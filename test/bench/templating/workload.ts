@@ -106,9 +106,9 @@ export function engineOptions(sources: readonly TemplateSource[]): EngineOptions
       Stores: { members: { routes: "Store", services: "Store", slices: "Store" } },
       Store: {
         methods: {
-          List: { signature: "func() []any", reads: true },
-          Fetch: { signature: "func(keys ...any) []any", reads: true },
-          GetSingle: { signature: "func(keys ...any) any", reads: true },
+          List: "func() []any",
+          Fetch: "func(keys ...any) []any",
+          GetSingle: "func(keys ...any) any",
         },
       },
     },

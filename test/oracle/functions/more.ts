@@ -11,8 +11,7 @@ import {
   INT,
   isNumber,
   settle,
-  show,
-  Slice,
+  type Slice,
   STRING,
   Table,
   type Type,
@@ -95,8 +94,6 @@ function duration(text: string): Host {
     ]),
   );
 }
-
-/** YAML of the plain values that generated programs hand to it. */
 
 const html = (text: string): string =>
   text

@@ -4,7 +4,7 @@ import { Failure, fromJson, Func, Host, keyText, settle, show, Slice, Stop, Tabl
 /** Text of a scalar; slices and maps fail. */
 export function scalar(v: Value): string {
   if (v instanceof Slice || v instanceof Table || v instanceof Func || v instanceof Host)
-    throw new Stop("native", "cannot make text of a composite");
+    throw new Stop("native", "expected a scalar, got a composite");
   return show(settle(v));
 }
 
@@ -51,6 +51,7 @@ export function json(given: Value, pad = "", margin = ""): string {
   if (typeof v === "string") return JSON.stringify(v);
   if (typeof v === "number" && !Number.isFinite(v)) return failing("toJSON: infinite");
   if (v instanceof Func || v instanceof Host) return failing("toJSON: function");
+  if (typeof v === "number") return JSON.stringify(v);
   if (!(v instanceof Slice) && !(v instanceof Table)) return show(v);
   const inner = margin + pad;
   const parts =

@@ -193,7 +193,15 @@ function formatted(c: string, v: Value, flags: string, precision: number | undef
     const s = [...bytes(v)].map((b) => b.toString(16).padStart(2, "0")).join("");
     return c === "X" ? s.toUpperCase() : s;
   }
-  if (c === "f" && isNumber(v)) return signed(Number(v).toFixed(precision ?? 6));
+  if (c === "f" && isNumber(v)) {
+    const options = {
+      useGrouping: false,
+      roundingMode: "halfEven",
+      minimumFractionDigits: precision ?? 6,
+      maximumFractionDigits: precision ?? 6,
+    };
+    return signed(new Intl.NumberFormat("en", options).format(Number(v).toPrecision(21)));
+  }
   return `%!${c}(${kind(v)}=${verb(v)})`;
 }
 

@@ -71,7 +71,7 @@ const compileCases: readonly (readonly [template: string, ...problems: string[]]
   ],
   ["{% x := 1 %}{{ x(2) }}", "1:17: cannot call a value of type int"],
   ["{% a, b := 1 %}", "1:12: assignment mismatch: 2 variables but 1 value"],
-  ['{% a, b := toLower("x") %}', "1:19: assignment mismatch: 2 variables but toLower gives 1 value"],
+  ['{% a, b := toLower("x") %}', "1:19: assignment mismatch: 2 variables but toLower returns 1 value"],
   ['{% len("a") %}{% toLower("a") %}', "1:7: len(…) evaluated but not used", "1:25: toLower(…) evaluated but not used"],
   ["{% 1 + 1 %}", "1:6: expression evaluated but not used"],
   // types
@@ -128,7 +128,7 @@ test("a compile problem shows line, caret, hint, the way to the place, and where
   });
   assert.is(
     own.problems[0]!.text,
-    "main:2:4: undefined: x\n  {{ x }}\n     ^\n  in HAProxyTemplateLibrary default/base spec.templateSnippets.a.template (base.yaml:11)\n  this text overrides the one of HAProxyTemplateLibrary default/old\n  hint: declare it with var before this place, or check its name",
+    "main:2:4: undefined: x\n  {{ x }}\n     ^\n  in HAProxyTemplateLibrary default/base spec.templateSnippets.a.template (base.yaml:11)\n  this template overrides the one in HAProxyTemplateLibrary default/old\n  hint: check the spelling, or declare it first with var",
   );
 });
 
@@ -185,7 +185,7 @@ const runCases: readonly (readonly [template: string, problem: string, data?: Re
   ["{% var truth bool = d %}", "1:21: cannot use a value of type int as bool", { d: 5 }],
   ["{{ toLower(d) }}", "1:12: cannot use a value of type []any as string", { d: [] }],
   ['{{ fail("no port") }}', "1:8: no port"],
-  ["{{ tostring(d) }}", "1:12: tostring: cannot make text of map[string]any", { d: {} }],
+  ["{{ tostring(d) }}", "1:12: tostring: expected a scalar, got map[string]any", { d: {} }],
   ["{{ d == d }}", "1:6: comparing uncomparable type []any", { d: [] }],
   ["{{ d < 1 }}", "1:6: cannot order string and int", { d: "x" }],
   ["{{ d() }}", "1:5: cannot call a value that is not a function", { d: "x" }],
@@ -266,9 +266,9 @@ test("endless recursion and endless loops end at a limit", () => {
     "{% macro A() %}a{% end %}{{ A() }}\n{% macro M(n int) %}{% if n > 0 %}{{ M(n-1) }}{{ M(n-1) }}{% end %}{% end %}{{ M(100) }}",
     { environment: { limits: { fuel: 10_000 } } },
   );
-  assert.match(message, /^main:2:(39|51): the template does too much work/, "it is the call that goes too far");
+  assert.match(message, /^main:2:(39|51): the template exceeded its work budget/, "it is the call that goes too far");
   const loop = failure("{% for %}{% end %}", { environment: { limits: { fuel: 10_000 } } });
-  assert.match(loop.message, /^main:1:4: the template does too much work/);
+  assert.match(loop.message, /^main:1:4: the template exceeded its work budget/);
   const callback = failure('{{ map(seq(1000), x => seq(1000)) | join("") }}', {
     environment: { limits: { fuel: 10_000 } },
   });

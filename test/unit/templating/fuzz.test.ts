@@ -5,7 +5,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
 import { TemplateError } from "../../../src/errors.ts";
-import { families, RestartNeeded } from "../../../src/templating/index.ts";
+import { families } from "../../../src/templating/index.ts";
 import { compile, run } from "./engine.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 
@@ -64,7 +64,7 @@ test("whatever an author writes is compiled, refused with a place, or fails with
         run(set, setup);
         ran++;
       } catch (error) {
-        if (!(error instanceof TemplateError) && !(error instanceof RestartNeeded)) throw error;
+        if (!(error instanceof TemplateError)) throw error;
       }
     }),
     { numRuns: isFullTier ? 10_000 : 1000, seed: Number(process.env["FUZZ_SEED"] ?? testSeed(1)) },

@@ -89,7 +89,7 @@ test("runs of one set do not see each other", () => {
 
 test("fail cannot be caught, errors of functions can", () => {
   const sort = "{% v, err := sort_by([]any{1, 2}, func(a any, b any) any { return F }) %}{{ err }}";
-  assert.match(output(engine({ main: sort.replace("F", '"x"') }), "main"), /^sort_by: the function gives string/);
+  assert.match(output(engine({ main: sort.replace("F", '"x"') }), "main"), /^sort_by: the function returned string/);
   assert.throws(() => output(engine({ main: sort.replace("F", 'fail("no")') }), "main"), /no$/);
 });
 

@@ -83,7 +83,7 @@ cases([
 
 test("itea is a name of its statement only", () => {
   assert.equal(problems("{% show itea; using %}{% end %}{{ itea }}"), ["1:35: undefined: itea"]);
-  assert.equal(problems("{%% using %%}"), ["1:5: syntax error: using stands after a statement and a semicolon"]);
+  assert.equal(problems("{%% using %%}"), ["1:5: syntax error: using must follow a statement and a semicolon"]);
 });
 
 // Types.

@@ -18,7 +18,7 @@ function explained(files: Readonly<Record<string, string>>): { readonly lines: s
       globals: { root: { resources: { type: "Stores" } }, component: {} },
       hostTypes: {
         Stores: { members: { routes: "Store" } },
-        Store: { methods: { List: { signature: "func() []any", reads: true } } },
+        Store: { methods: { List: "func() []any" } },
       },
       provenance,
     });

@@ -3,7 +3,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { TemplateError } from "../../../src/errors.ts";
-import { drive, sliceClock } from "../../../src/templating/index.ts";
+import { drive, sliceClock } from "../../support/sliced-run.ts";
 import { runawayFiles, runaways } from "../../support/runaways.ts";
 import { compile, render } from "./engine.ts";
 

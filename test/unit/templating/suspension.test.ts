@@ -3,12 +3,10 @@ import * as assert from "uvu/assert";
 import {
   callFunction,
   createEngine,
-  drive,
   hostObject,
-  pendingRead,
-  RestartNeeded,
+  isWatchdogTimeout,
   runSync,
-  sliceClock,
+  watched,
   type HostTypeDeclaration,
   type RunEnvironment,
   type Suspension,
@@ -16,7 +14,7 @@ import {
 } from "../../../src/templating/index.ts";
 
 const hostTypes: Readonly<Record<string, HostTypeDeclaration>> = {
-  Store: { methods: { Get: { signature: "func(key string) any", reads: true }, Size: "func() int" } },
+  Store: { methods: { Get: "func(key string) any", Size: "func() int" } },
   Stores: { members: { things: "Store" }, unknownHint: "watchedResources has things" },
   Shared: {
     methods: {
@@ -26,10 +24,10 @@ const hostTypes: Readonly<Record<string, HostTypeDeclaration>> = {
   },
 };
 
-/** A store whose reads all miss first. */
+/** A store that records its reads. */
 function store(): { things: ReturnType<typeof hostObject>; asked: string[] } {
   const asked: string[] = [];
-  const things = hostObject("Store", { Get: (key: string) => (asked.push(key), pendingRead(key)), Size: () => 3 });
+  const things = hostObject("Store", { Get: (key: string) => (asked.push(key), `[${key}]`), Size: () => 3 });
   return { things, asked };
 }
 
@@ -106,7 +104,7 @@ test("a loop inside a macro inside an include inside a function can be suspended
   assert.is(out(), ".".repeat(800));
 });
 
-test("reads that miss are answered by the driver, in order, wherever they stand", () => {
+test("store reads happen in template order, including in macros and snippets", () => {
   const files = {
     lib: "{% macro M(k string) %}{{ resources.things.Get(k) }}{% end %}",
     snip: '{{ resources.things.Get("c") | tostring() }}',
@@ -116,7 +114,7 @@ test("reads that miss are answered by the driver, in order, wherever they stand"
     {},
     files,
   );
-  runSync(run, (request) => `[${String(request)}]`);
+  runSync(run);
   assert.is(out(), "[a][b][c][d]3");
   assert.equal(asked, ["a", "b", "c", "d"]);
 });
@@ -125,20 +123,9 @@ test("a suspendable host method lets the function it is given read and loop", ()
   const text =
     '{% var v, fresh = shared.ComputeIfAbsent("k", func() any {\n  var l []any\n  for i in seq(100) { l = append(l, resources.things.Get("x")) }\n  return l\n}) %}{{ len(v) }}{{ fresh }}{% var w, again = shared.ComputeIfAbsent("k", func() any { return nil }) %}{{ len(w) }}{{ again }}';
   const { run, out, asked } = start(text);
-  runSync(run, () => 1);
+  runSync(run);
   assert.is(out(), "100true100false");
   assert.is(asked.length, 100);
-});
-
-test("a read inside a callback of a native asks for a restart", () => {
-  const { run } = start('{{ map([]any{1}, x => resources.things.Get("q")) | join("") }}');
-  try {
-    runSync(run);
-    assert.unreachable();
-  } catch (error) {
-    assert.instance(error, RestartNeeded);
-    assert.is((error as RestartNeeded).request, "q");
-  }
 });
 
 test("output comes in chunks of about 16 KiB, in the order of the text", () => {
@@ -194,95 +181,17 @@ test("a set knows what an entry point can mount", () => {
   assert.is(out, "i");
 });
 
-test("the driver runs in slices on its clock, lets others run, and can be aborted", async () => {
-  let time = 0;
-  const now = (): number => (time += 1);
-  const clock = sliceClock(3, now);
-  const { run, out } = start("{% for i in seq(8000) %}.{% end %}", { due: clock.due });
-  let pauses = 0;
-  await drive(run, {
-    clock,
-    yieldTo: async () => {
-      pauses++;
-    },
-  });
-  assert.ok(pauses > 3, String(pauses));
-  assert.is(out().length, 8000);
-
-  const controller = new AbortController();
-  const endless = start("{% for %}{% end %}", { due: () => true });
-  try {
-    await drive(endless.run, {
-      clock,
-      signal: controller.signal,
-      yieldTo: async () => {
-        controller.abort(new Error("superseded"));
-      },
-    });
-    assert.unreachable();
-  } catch (error) {
-    assert.is((error as Error).message, "superseded");
-  }
-});
-
-test("the driver answers reads asynchronously, and a failed answer is an error at the read", async () => {
-  const clock = sliceClock(8, () => 0);
-  const good = start('{{ resources.things.Get("a") }}', { due: clock.due });
-  await drive(good.run, { clock, yieldTo: async () => undefined, answer: async (request) => `<${String(request)}>` });
-  assert.is(good.out(), "<a>");
-  const bad = start('x\n{{ resources.things.Get("a") }}', { due: clock.due });
-  try {
-    await drive(bad.run, {
-      clock,
-      yieldTo: async () => undefined,
-      answer: async () => {
-        throw new Error("no connection");
-      },
-    });
-    assert.unreachable();
-  } catch (error) {
-    assert.is((error as Error).message, "main:2:24: no connection");
-  }
-});
-
-test("a slice that does not come back is stopped by the watchdog", async () => {
-  const clock = sliceClock(8, () => 0);
-  const stuck = start('{{ note("x") }}', { due: clock.due });
-  const set = createEngine({
-    sources: [{ name: "main", text: '{{ note("x") }}' }],
-    entries: [{ template: "main", kind: "root" }],
-    incremental: () => false,
-    globals: { root: { note: { type: "func(text string) string" } }, component: {} },
-    hostTypes: {},
-  });
-  const endless = (): string => {
+test("the watchdog stops a host function that never returns", () => {
+  const note = () => {
     for (;;);
   };
-  const run = set.start("main", {
-    globals: { note: endless },
-    sink: { text: () => undefined, mount: () => undefined },
-    due: clock.due,
-  });
-  const options = { clock, yieldTo: async () => undefined, watchdogMs: 300, template: "main" };
-  await drive(stuck.run, options);
-  assert.is(stuck.out(), "X");
-  try {
-    await drive(run, options);
-    assert.unreachable();
-  } catch (error) {
-    assert.is((error as Error).message, "main:1:1: stopped after 300 ms without a pause");
-  }
+  const { run } = start('{{ note("x") }}', { globals: { note } });
+  assert.throws(() => watched(100, () => run.next()), isWatchdogTimeout);
 });
 
-test("an error of the template passes the watchdog with its place", async () => {
-  const clock = sliceClock(8, () => 0);
-  const { run } = start('\n{{ fail("no") }}', { due: clock.due });
-  try {
-    await drive(run, { clock, yieldTo: async () => undefined, watchdogMs: 1000 });
-    assert.unreachable();
-  } catch (error) {
-    assert.is((error as Error).message, "main:2:8: no");
-  }
+test("a template error keeps its location under the watchdog", () => {
+  const { run } = start('\n{{ fail("no") }}');
+  assert.throws(() => watched(60_000, () => run.next()), /main:2:8: no/);
 });
 
 test("host functions are called with checked arguments", () => {

@@ -95,7 +95,7 @@ const encrypted = generateKeyPairSync("ec", {
 }).privateKey;
 const cases: readonly (readonly [name: string, crt: string, key: string, reason: string])[] = [
   ["an empty certificate", "", good.key, "the certificate is empty"],
-  ["text without PEM", "hello", good.key, "the certificate text holds no PEM certificate"],
+  ["text without PEM", "hello", good.key, "the certificate text contains no PEM certificate"],
   [
     "a damaged certificate",
     good.crt.replace(/\n[A-Za-z0-9+/]{20}/, "\nAAAAAAAAAAAAAAAAAAAA"),
@@ -109,25 +109,25 @@ const cases: readonly (readonly [name: string, crt: string, key: string, reason:
     "certificate 2 of 2 cannot be read",
   ],
   ["an empty key", good.crt, " \n", "the private key is empty"],
-  ["no key", good.crt, "hello", "the key text holds no PEM private key"],
+  ["no key", good.crt, "hello", "the key text contains no PEM private key"],
   [
     "a certificate among the keys",
     good.crt,
     good.key + good.crt,
-    "the key text holds a PEM block of the kind CERTIFICATE",
+    "the key text contains a PEM block of type CERTIFICATE",
   ],
-  ["several keys", good.crt, good.key + other.key, "the key text holds several private keys"],
+  ["several keys", good.crt, good.key + other.key, "the key text contains several private keys"],
   [
     "a block that is cut off",
     `${good.crt}-----BEGIN CERTIFICATE-----\nMII`,
     good.key,
-    "the certificate text holds a PEM block that is cut off",
+    "the certificate text contains a truncated PEM block",
   ],
   [
     "a block in the middle of a line",
     `x ${good.crt}`,
     good.key,
-    "the certificate text holds a PEM block that does not begin its line",
+    "the certificate text contains a PEM block that does not begin its line",
   ],
   [
     "a damaged key",

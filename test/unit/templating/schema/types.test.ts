@@ -200,7 +200,7 @@ const refusals: readonly (readonly [template: string, problem: string])[] = [
   [each("{{ w }}"), "cannot show value of type resources.widgets.T; use toJSON() or show its members"],
   [
     each("{% w.spec.size = 5 %}"),
-    "cannot assign to a member of resources.widgets.Spec; watched objects stay as they are; copy with merge()",
+    "cannot assign to a member of resources.widgets.Spec; watched objects are read-only; copy with merge()",
   ],
   [
     each("{{ toUpper(w.spec.size) }}"),
