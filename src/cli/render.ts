@@ -236,7 +236,9 @@ export const command = defineCommand({
       sources,
       dataplane: dataplaneOf(config.spec),
     };
-    const { service, problems } = createRenderService({ ...options, ...(profile !== undefined && { profile }) });
+    const created = createRenderService({ ...options, ...(profile !== undefined && { profile }) });
+    const { service, problems } = created;
+    for (const { text } of created.warnings) process.stderr.write(`${text}\n`);
     if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
     const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();

@@ -114,13 +114,15 @@ export async function startController(options: ControllerOptions): Promise<Contr
         const assembled = options.relativeBaseDir === true ? withRelativeBaseDir(original) : original;
         const { spec } = assembled;
         const { schemas, typings } = await readResourceSchemas(options.kube, spec, signal);
-        const { service, problems } = await compileProgram({
+        const { service, problems, warnings } = await compileProgram({
           spec,
           schemas,
           strippedSnippets: assembled.strippedSnippets,
           sources: toTemplateSources(assembled),
           dataplane: dataplaneOf(spec),
         });
+        for (const { template, line, message, hint } of warnings)
+          log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");
         return { service: problems.length === 0 ? service : undefined, problems, typings };
       },
       check: (files, signal) => checker.check(files, signal),

@@ -118,7 +118,8 @@ async function mapDifference(
     const held = await getEntry(session, holding.nameOf(path), key);
     if (held === value) continue;
     const how = held === undefined ? "is absent" : value === undefined ? "is still there" : "has another value";
-    return { object: "map", text: `map ${path}: ${shortened(key)} ${how}` };
+    // The key is left out: this text is logged, and the keys of a sensitive map are secrets.
+    return { object: "map", text: `map ${path}: an entry ${how}` };
   }
   if (maps.size === 0) return undefined;
   const lines = (await session.command("show map")).text.split("\n");
@@ -169,10 +170,6 @@ async function listDifference(
   }
   return undefined;
 }
-
-const LONGEST_KEY = 120;
-
-const shortened = (key: string): string => (key.length > LONGEST_KEY ? `${key.slice(0, LONGEST_KEY)}…` : key);
 
 /** SHA-1 of each certificate as HAProxy shows it. */
 function fingerprints(pem: Buffer): string[] {

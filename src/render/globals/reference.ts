@@ -22,7 +22,7 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "resources.ALIAS.List",
     where: "both",
-    doc: "All objects of a watched resource, by the order of its index. The bare ALIAS stands for the same list, where no other name hides it. With a schema the objects have types (see the language page); without one they are any. They cannot be changed.",
+    doc: "Returns all objects of a watched resource in index order. The bare ALIAS is the same list unless shadowed. Objects are read-only, and typed if the resource has a schema.",
     examples: [
       ["{% for _, r := range resources.routes.List() %}{{ r.metadata.name }} {% end %}", "api web \n"],
       ["{{ len(routes) }}", "2\n"],
@@ -31,31 +31,31 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "resources.ALIAS.Fetch",
     where: "both",
-    doc: "The objects whose index key (indexBy) begins with the given keys. Nil for a key fails.",
+    doc: "Returns the objects whose index key (indexBy) starts with the given keys. A nil key is an error.",
     examples: [['{{ len(resources.routes.Fetch("default")) }} {{ len(resources.routes.Fetch("other")) }}', "2 0\n"]],
   },
   {
     name: "resources.ALIAS.GetSingle",
     where: "both",
-    doc: "The one object with this key, or nil. Several are an error.",
+    doc: "Returns the object with this key, or nil. Multiple matches are an error.",
     examples: [[`${ROUTE}{{ route.spec.host }}`, "web.example\n"]],
   },
   {
     name: "resources.ALIAS.APIVersion",
     where: "both",
-    doc: "The version that is watched: group/version.",
+    doc: "Returns the watched group/version.",
     examples: [["{{ resources.routes.APIVersion() }}", "example.org/v1\n"]],
   },
   {
     name: "resource",
     where: "both",
-    doc: "The store of a watched resource whose alias is only known while rendering, with List, Fetch, GetSingle and APIVersion. An unknown alias fails.",
+    doc: "Returns the untyped store for a computed alias. It has the methods above and can also be used as a list. An unknown alias is an error.",
     examples: [['{% for alias in []string{"routes"} %}{{ len(resource(alias).List()) }}{% end %}', "2\n"]],
   },
   {
     name: "controller.haproxy_pods",
     where: "both",
-    doc: "The HAProxy pods, with the same methods; the index is namespace, name.",
+    doc: "The store of HAProxy pods, indexed by namespace and name.",
     examples: [["{{ len(controller.haproxy_pods.List()) }}", "0\n"]],
   },
   {
@@ -84,13 +84,13 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "props",
     where: "component",
-    doc: "Properties that the snippet was bound with; empty without bindings.",
+    doc: "The properties from the snippet's binding; empty without bindings.",
     examples: [["{{ len(props) }}\n", "0\n0\n"]],
   },
   {
     name: "renderSubject",
     where: "component",
-    doc: "What is rendered: mode (reconcile or admission), source, namespace, name.",
+    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace and name.",
     examples: [["{{ renderSubject.namespace }}/{{ renderSubject.name }}\n", "default/api\ndefault/web\n"]],
   },
 ];
@@ -99,7 +99,7 @@ const SETTINGS: readonly Provided[] = [
   {
     name: "capabilities",
     where: "both",
-    doc: "What the oldest HAProxy of the fleet can do; false for an unknown key. Before pods are found it is the controller's own HAProxy.",
+    doc: "Feature flags of the oldest HAProxy version among the pods, or of the controller's own binary before pods are discovered. Unknown keys are false.",
     examples: [["{{ capabilities.supports_crt_list }} {{ capabilities.supports_magic }}", "true false\n"]],
   },
   {
@@ -123,31 +123,31 @@ const SETTINGS: readonly Provided[] = [
   {
     name: "runtimeEnvironment",
     where: "both",
-    doc: "GOMAXPROCS: into how many parts work is worth splitting; 1.",
+    doc: "Contains GOMAXPROCS, which is always 1.",
     examples: [["{{ runtimeEnvironment.GOMAXPROCS }}", "1\n"]],
   },
   {
     name: "renderMode",
     where: "both",
-    doc: "reconcile, or admission where a change is only judged.",
+    doc: "Either reconcile, or admission while a proposed change is validated.",
     examples: [["{{ renderMode }}", "reconcile\n"]],
   },
   {
     name: "admissionSubject",
     where: "root",
-    doc: "What an admission judges: namespace, name, stores (a map of aliases) and, where one alias alone is concerned, store.",
+    doc: "The object under admission: namespace, name, stores (a map of aliases) and, if only one alias matches, store. Empty outside admission.",
     examples: [["{{ len(admissionSubject) }}", "0\n"]],
   },
   {
     name: "currentConfig",
     where: "root",
-    doc: "The deployed configuration's ServerIndex[backend][server] with Address and Port; nil before the first deployment: ask with isNil.",
+    doc: "The deployed servers as ServerIndex[backend][server], each with Address and Port. Nil before the first deployment.",
     examples: [["{{ isNil(currentConfig) }}", "true\n"]],
   },
   {
     name: "currentFiles",
     where: "root",
-    doc: "Contents of the last accepted maps, general files and crt-lists by file name, without secrets; a template can carry a generated value on with it.",
+    doc: "The deployed maps, general files and crt-lists by base name, excluding secret files. Use it to keep a generated value across renders.",
     examples: [['{{ currentFiles["host.map"] | strip() }}', "\n"]],
   },
 ];
@@ -156,7 +156,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "pathResolver.GetPath",
     where: "both",
-    doc: "The path of a file as HAProxy sees it; the kind is map, file, cert or crt-list. An empty name gives the folder. In names of certificates and crt-lists other characters than letters, digits, _ and - become _.",
+    doc: "Returns a file's path as HAProxy sees it. The kinds are those of fileRegistry.Register. An empty name returns the directory. In certificate and crt-list names, characters other than letters, digits, _ and - become _.",
     examples: [
       [
         '{{ pathResolver.GetPath("host.map", "map") }} {{ pathResolver.GetPath("example.com.pem", "cert") }}',
@@ -167,19 +167,19 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "pathResolver.GetBaseDir",
     where: "both",
-    doc: "The folder that paths are relative to, for default-path origin.",
+    doc: "Returns the directory that paths are relative to, for default-path origin.",
     examples: [["{{ pathResolver.GetBaseDir() }}", "/etc/haproxy\n"]],
   },
   {
     name: "fileRegistry.Register",
     where: "both",
-    doc: "Adds a file and gives its path. The kind is file, cert, map, crt-list or ca-file; a file may say with reloadOnPush whether its change reloads (default true). The same file twice is one; other content under one path is an error. Incremental snippets need the effect registerFile; between them, the first in winner order wins.",
+    doc: "Adds a file and returns its path. The kind is file, cert, map, crt-list, ca-file, sensitive-file or secret; the last two are general files that are published only as Secrets. For general files, reloadOnPush (default true) controls whether a change reloads HAProxy. Registering different content for one path is an error. Incremental snippets need the effect registerFile; among them, the first in winner order wins.",
     examples: [['{{ fileRegistry.Register("file", "note.txt", "hello") }}', "general/note.txt\n"]],
   },
   {
     name: "planRegistry.Profile",
     where: "both",
-    doc: "Declares what backends share and gives the name of their defaults section: mode, balance, hashType, defaultServer, body, and with backend the settings of that backend, which come from maps where HAProxy can read them there, so that they change without a reload. Directives that kill HAProxy in a defaults section are refused.",
+    doc: "Declares a shared defaults section and returns its name. Keys: mode, balance, hashType, defaultServer (a string or a list of {name, args}), and profile or body (a string or a list of lines). With backend and settings, per-backend values go into maps where possible, so they change without a reload. The section inherits from haptic-base if that precedes ProfileGroup. Directives that crash HAProxy in a defaults section are rejected.",
     examples: [
       [
         '{% profile := planRegistry.Profile(map[string]any{"mode": "http", "balance": "leastconn"}) %}{{ planRegistry.ProfileGroup() }}backend web from {{ profile }}',
@@ -195,7 +195,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.ProfileGroup",
     where: "root",
-    doc: "The place in haproxy.cfg where the profiles stand; exactly once.",
+    doc: "Marks where the profiles are inserted. Print it exactly once.",
     examples: [
       [
         'global\n{{ planRegistry.ProfileGroup() }}{% planRegistry.Profile(map[string]any{"mode": "tcp"}) %}frontend f',
@@ -207,7 +207,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Backend",
     where: "both",
-    doc: "Declares a backend with its servers and gives what stands for its text: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape, shapeReason. A server has name, address, port, weight, disabled, guid, comment, extra. Unknown keys fail.",
+    doc: "Declares a backend and returns a placeholder for its text. Keys: name, guid, mode, balance, hashType, profile, defaultServer, body, servers, comments, shape and shapeReason. Server keys: name, address, port (omit it for a Unix socket), template (the count of a server-template), weight, disabled, guid, comment and extra. body and comments are strings or lists of lines; defaultServer and extra are strings or lists of {name, args}. Unknown keys are errors.",
     examples: [
       [
         '{{ planRegistry.Backend(map[string]any{"name": "web"}, "backend web\\n    mode http\\n    server a 192.0.2.1:80\\n") }}',
@@ -230,7 +230,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Section",
     where: "root",
-    doc: "Declares a section's text by kind (profile or backend) and name, and gives what stands for it.",
+    doc: "Declares a section of kind profile or backend and returns a placeholder for its text.",
     examples: [
       [
         '{{ planRegistry.Section("profile", "base", "defaults base\\n    mode http\\n") }}',
@@ -242,13 +242,13 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.Fragment",
     where: "root",
-    doc: "Text that is no section of its own.",
+    doc: "Returns the text unchanged, for content that is not a section.",
     examples: [['{{ planRegistry.Fragment("note", "# by hand\\n") }}', "# by hand\n"]],
   },
   {
     name: "planRegistry.MapMeta",
     where: "root",
-    doc: "Says whether the order of a map's entries matters.",
+    doc: "Declares whether the order of a map's entries matters.",
     examples: [['{{ planRegistry.MapMeta("maps/host.map", false) }}done', "done\n"]],
   },
   {
@@ -266,7 +266,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.CrtListMeta",
     where: "root",
-    doc: "Says whether the first entry of a crt-list is its default certificate. It is none where the bind line has strict-sni; such a list may begin with anything, and be empty, without a reload.",
+    doc: "Declares whether the first entry of a crt-list is the default certificate. Pass false for a strict-sni bind, so that changing or removing the first entry needs no reload.",
     examples: [['{{ planRegistry.CrtListMeta("general/certificates.list", false) }}done', "done\n"]],
   },
 ];
@@ -275,13 +275,13 @@ const EFFECTS: readonly Provided[] = [
   {
     name: "recordEvent",
     where: "both",
-    doc: "A Warning Event on the object; it writes nothing. The reason is one word in CamelCase. Equal calls count once; the Event is given again as long as it is true.",
+    doc: "Records a Warning Event on the object and prints nothing. The reason must be one CamelCase word. Identical calls are merged, and the Event is repeated while the template keeps recording it.",
     examples: [[`${ROUTE}{% recordEvent(route, "NoService", "there is no service") %}done`, "done\n"]],
   },
   {
     name: "statusPatch",
     where: "both",
-    doc: "What shall stand below the object's status, by outcome: a map with some of rendered, deployed, renderFailed and deployFailed. The optional third argument selects the list entries that HAPTIC owns. Calls for one object merge by top-level status field; the later call wins, and roots come last.",
+    doc: "Sets the object's status by outcome. The variants are rendered, deployed, renderFailed and deployFailed. The optional third argument selects the list entries that HAPTIC owns. Calls for one object merge by top-level status field; the later call wins, and roots come last.",
     examples: [
       [`${ROUTE}{% statusPatch(route, map[string]any{"deployed": map[string]any{"ready": true}}) %}done`, "done\n"],
     ],
@@ -310,7 +310,7 @@ const SHARING: readonly Provided[] = [
   {
     name: "shared.ComputeIfAbsent",
     where: "both",
-    doc: "The value under a key, made by the function where it is not there; the second result says whether it was made now. Nil is a value too. The roots of one render share values; an incremental snippet has its own.",
+    doc: "Returns the value for a key, calling the function if there is none yet, and whether it was called. Nil is stored too. Root templates share values within a render; each incremental instance has its own.",
     examples: [
       ['{% var v, made = shared.ComputeIfAbsent("k", func() any { return 5 }) %}{{ v }} {{ made }}', "5 true\n"],
     ],
@@ -318,7 +318,7 @@ const SHARING: readonly Provided[] = [
   {
     name: "shared.Get",
     where: "both",
-    doc: "The value under a key, or nil.",
+    doc: "Returns the value for a key, or nil.",
     examples: [['{{ isNil(shared.Get("nothing")) }}', "true\n"]],
   },
   {
@@ -330,7 +330,7 @@ const SHARING: readonly Provided[] = [
   {
     name: "shared.PublishRanked",
     where: "component",
-    doc: "As Publish, where of several values of a key the one with the smallest rank counts.",
+    doc: "Like Publish, but the value with the smallest rank wins.",
     examples: [['{% shared.PublishRanked("hosts", item.spec.host, "10", 1) %}ok\n', "ok\nok\n"]],
   },
   {
@@ -407,17 +407,17 @@ const SHARING: readonly Provided[] = [
   {
     name: "first_seen",
     where: "both",
-    doc: "Whether this combination of parts is asked for the first time in this render. Without parts always true.",
+    doc: "Returns true the first time a render sees this combination of parts, compared as strings. Without parts it is always true.",
     examples: [['{{ first_seen("a", 1) }} {{ first_seen("a", 1) }}', "true false\n"]],
   },
 ];
 
 const FAMILIES: readonly (readonly [title: string, entries: readonly Provided[]])[] = [
-  ["Objects of the cluster", OBJECTS],
-  ["Settings and circumstances", SETTINGS],
+  ["Cluster objects", OBJECTS],
+  ["Settings and render context", SETTINGS],
   ["Files and the plan", OUTPUTS],
-  ["Events, statuses and contents of URLs", EFFECTS],
-  ["Values shared in a render", SHARING],
+  ["Events, status and HTTP content", EFFECTS],
+  ["Shared values", SHARING],
 ];
 
 const types = hostTypes(new Map([["ALIAS", undefined]]));

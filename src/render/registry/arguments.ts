@@ -104,7 +104,7 @@ export function profileRecord(value: unknown): ProfileRecord {
 function plainObject(value: unknown, what: string): Plain {
   if (value instanceof Map) return Object.fromEntries(value as Map<string, unknown>);
   if (typeof value !== "object" || value === null || Array.isArray(value))
-    throw new TemplateFault(`${what} wants a map`);
+    throw new TemplateFault(`${what} requires a map`);
   return value as Plain;
 }
 
@@ -117,7 +117,10 @@ function list(value: unknown, what: string): readonly unknown[] {
 function refuseUnknown(record: Plain, known: ReadonlySet<string>, where: string): void {
   for (const key of Object.keys(record)) {
     if (!known.has(key))
-      throw new TemplateFault(`${where}: key ${JSON.stringify(key)} is unknown`, `known are ${[...known].join(", ")}`);
+      throw new TemplateFault(
+        `${where}: key ${JSON.stringify(key)} is unknown`,
+        `valid keys: ${[...known].join(", ")}`,
+      );
   }
 }
 
@@ -127,7 +130,7 @@ function required(record: Plain, key: string, where: string): string {
   if (key === "name" && !/^[A-Za-z0-9_.:-]+$/.test(value)) {
     throw new TemplateFault(
       `${where} has the name ${JSON.stringify(value)}`,
-      "names hold letters, digits, dots, colons, dashes and underscores",
+      "names may contain letters, digits, dots, colons, dashes and underscores",
     );
   }
   return value;

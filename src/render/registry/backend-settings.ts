@@ -65,7 +65,7 @@ function milliseconds(text: string, name: string): string {
   if (value < 1 || value > MAX_MS)
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has the value ${JSON.stringify(text)}`,
-      "it is a time such as 500ms, 30s or 1h, up to 24d",
+      "use a duration such as 500ms, 30s or 1h, up to 24d",
     );
   return String(value);
 }
@@ -99,7 +99,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
   if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64)
     throw new TemplateFault(
       `setting ${JSON.stringify(name)} has a name that cannot be used`,
-      "names are lower-case words with blanks or dashes between them, such as timeout server",
+      "names are lower-case words separated by spaces or dashes, such as timeout server",
     );
   const rule = own ?? knownRule(name, context);
   const key = name.replaceAll(" ", "-");
@@ -118,7 +118,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
 function settingsOf(value: unknown): readonly (readonly [string, unknown])[] {
   if (value === undefined || value === null) return [];
   if (value instanceof Map) return byName([...(value as Map<string, unknown>)]);
-  if (typeof value !== "object" || Array.isArray(value)) throw new TemplateFault("a profile's settings are no map");
+  if (typeof value !== "object" || Array.isArray(value)) throw new TemplateFault("a profile's settings must be a map");
   return byName(Object.entries(value));
 }
 
@@ -135,13 +135,13 @@ function readSetting(name: string, given: unknown): { readonly value: string; re
     record === undefined ? undefined : [...record.keys()].find((key) => key !== "value" && key !== "rules");
   if (record === undefined || unknown !== undefined)
     throw new TemplateFault(
-      `setting ${JSON.stringify(name)} ${unknown === undefined ? "is no text" : `has the key ${JSON.stringify(unknown)}`}`,
-      "a setting is a text, or a map with value and rules",
+      `setting ${JSON.stringify(name)} ${unknown === undefined ? "is not a string" : `has the key ${JSON.stringify(unknown)}`}`,
+      "use a string, or a map with value and rules",
     );
   const [value, rules] = [record.get("value") ?? "", record.get("rules") ?? ""];
   if (typeof value !== "string" || typeof rules !== "string" || rules.trim() === "" || !rules.includes("$value"))
     throw new TemplateFault(
-      `setting ${JSON.stringify(name)}: value and rules are texts, and rules hold $value`,
+      `setting ${JSON.stringify(name)}: value and rules must be strings, and rules must contain $value`,
       'for example {"value": "DENY", "rules": "http-response set-header X-Frame-Options %[$value]"}',
     );
   return { value: value.trim(), rules };

@@ -250,7 +250,7 @@ check34("what HAProxy does not hold although it took the operations is found, an
   });
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
   // Log, state and the next answer name the entry; its values are nobody's affair.
-  const reason = "the worker was read back: map maps/host.map: two.example has another value";
+  const reason = "the worker was read back: map maps/host.map: an entry has another value";
   const state = await pod.client.state();
   const own = state.own_reload;
   assert.equal([own?.reason, own?.ok, own?.plan_id], [reason, true, controller.planId]);
@@ -262,7 +262,7 @@ check34("what HAProxy does not hold although it took the operations is found, an
   hosts["four.example"] = "one";
   assert.is((await controller.change(files(), [entry("four.example")])).own_reload, undefined, "once is enough");
   const log = readFileSync(join(root, "contract-127.107.16.1.log"), "utf8");
-  assert.match(log, '"difference":"map maps/host.map: two.example has another value"');
+  assert.match(log, '"difference":"map maps/host.map: an entry has another value"');
   assert.not.match(log, "nobody");
 });
 
@@ -272,7 +272,7 @@ check34("while a reload that nobody asked for is owed, the state and a set that 
   hosts["two.example"] = "one";
   assert.is((await controller.change(files(), [entry("two.example")])).mode, "runtime");
   await until("it was read back", async () => (await pod.client.state()).reload_owed !== undefined);
-  const reason = "the worker was read back: map maps/host.map: two.example has another value";
+  const reason = "the worker was read back: map maps/host.map: an entry has another value";
   assert.is((await pod.client.state()).reload_owed, reason);
   const next = await controller.change(files("# another text\n"), []);
   assert.equal([next.mode, next.reload_owed], ["scheduled", reason]);

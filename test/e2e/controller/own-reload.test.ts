@@ -38,7 +38,7 @@ check("a reload that nobody asked for is published with what differed, counted, 
     // One object: a host's three may come by two applies, and only the reasons of the last one are published.
     setEndpoints(stage.api, "web", [], 9080);
     await until("the next change is in force", async () => !(await serves("web.example")), 30_000);
-    const reason = /the worker was read back: map maps\/path-prefix.map: shop.example\/ has another value/;
+    const reason = /the worker was read back: map maps\/path-prefix.map: an entry has another value/;
     const told = (): readonly string[] =>
       (stage.api.objects.list("haproxy-haptic.org/v1alpha1", "HAProxyCfg") as unknown as Cfg[]).flatMap(
         ({ status }) => status?.deployedToPods?.flatMap(({ reasons = [] }) => reasons) ?? [],

@@ -14,11 +14,11 @@ const POD = { id: "p", namespace: "n", name: "pod", address: "127.0.0.1:1", vers
 const reload = (at: string, ok = true): OwnReload => ({
   at,
   plan_id: "plan",
-  reason: "the worker was read back: map maps/host.map: a.example is absent",
+  reason: "the worker was read back: map maps/host.map: an entry is absent",
   ok,
 });
 const TOLD =
-  /^the agent makes the worker what it is to be: the worker was read back: map maps\/host.map: a.example is absent; to avoid it: /;
+  /^the agent makes the worker what it is to be: the worker was read back: map maps\/host.map: an entry is absent; to avoid it: /;
 
 interface Site {
   readonly sessions: PodSessions;
