@@ -48,6 +48,8 @@ export interface RunEnvironment {
    * output. Default 0.
    */
   readonly instant?: number;
+  /** Called when the output is valid only until the clock reaches the next multiple of `ms`. */
+  readonly onTimeBucket?: (ms: number) => void;
   /** Random bytes for randBytes; default those of the system. */
   readonly random?: (n: number) => Uint8Array;
 }

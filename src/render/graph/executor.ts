@@ -104,6 +104,7 @@ export class Executor {
       sink,
       due: slices.due,
       renderIncremental: (snippet: string): string => run.snippetText(snippet),
+      onTimeBucket: (ms: number): void => void run.context("timeBucket", String(ms)),
       limits: { fuel: id.kind === "root" ? ROOT_FUEL : INSTANCE_FUEL },
       // A component's output is cached, so it sees the clock only through functions meant for that.
       ...(id.kind === "root" ? { now: inputs.instant } : { instant: inputs.instant }),

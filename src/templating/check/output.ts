@@ -110,30 +110,26 @@ export abstract class Output extends Assignments {
       return this.piece(call("renderNamed"), x.at);
     }
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
-    if (x.inheritContext) {
-      const codes: Code[] = [];
-      for (const name of names) codes.push(yield* this.inline(name, x));
-      return codes;
+    const codes: Code[] = [];
+    for (const name of names)
+      codes.push(this.inheritsContext(name, x) ? yield* this.inline(name, x) : this.showSnippet(name, x));
+    return codes;
+  }
+
+  private showSnippet(name: string, x: RenderExpression): Code {
+    if (this.host.isIncremental(name)) {
+      this.refuseMountInComponent(x);
+      this.mounts.add(name);
+      const { kind } = this.frame;
+      if (kind === "main") return ["o = $.flush(o);\n", this.site(x.at), `$.mount(${literal(name)});\n`];
+      return this.piece([this.site(x.at), `$.incremental(${literal(name)})`], x.at);
     }
-    return names.map((name): Code => {
-      if (this.host.isIncremental(name)) {
-        this.refuseMountInComponent(x);
-        this.mounts.add(name);
-        const { kind } = this.frame;
-        if (kind === "main") return ["o = $.flush(o);\n", this.site(x.at), `$.mount(${literal(name)});\n`];
-        return this.piece([this.site(x.at), `$.incremental(${literal(name)})`], x.at);
-      }
-      const key = this.host.requireUnit(name, this.place(x.at));
-      if (key === undefined) return "";
-      this.includes.add(key);
-      if (this.frame.kind === "main")
-        return [
-          "o = $.flush(o);\n",
-          { node: "delegate", code: [this.site(x.at), `$.include(${literal(key)})`] },
-          ";\n",
-        ];
-      return this.piece({ node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] }, x.at);
-    });
+    const key = this.host.requireUnit(name, this.place(x.at));
+    if (key === undefined) return "";
+    this.includes.add(key);
+    if (this.frame.kind === "main")
+      return ["o = $.flush(o);\n", { node: "delegate", code: [this.site(x.at), `$.include(${literal(key)})`] }, ";\n"];
+    return this.piece({ node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] }, x.at);
   }
 
   /** `inherit_context`: the snippet is compiled in the scope of the call; its own names stay inside. */

@@ -120,7 +120,7 @@ export abstract class Rendering extends Expressions {
       return [["...", { node: "delegate", code: [this.site(x.at), "$.renderEach(", this.named(x, path), ")"] }]];
     const names = this.rendered(x, path) ?? this.missingTemplate("render", path, x.pathAt);
     return names.map((name): Code => {
-      if (x.inheritContext) return this.inlineText(name, x);
+      if (this.inheritsContext(name, x)) return this.inlineText(name, x);
       if (this.host.isIncremental(name)) {
         this.refuseMountInComponent(x);
         this.mounts.add(name);
@@ -131,6 +131,11 @@ export abstract class Rendering extends Expressions {
       this.includes.add(key);
       return { node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] };
     });
+  }
+
+  /** A root mounts an incremental snippet even with `inherit_context`: its instances run on their own. */
+  protected inheritsContext(name: string, x: RenderExpression): boolean {
+    return x.inheritContext && !(this.kind === "root" && this.host.isIncremental(name));
   }
 
   protected refuseMountInComponent(x: RenderExpression): void {

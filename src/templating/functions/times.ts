@@ -178,7 +178,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "now",
     signature: "func() Time",
-    doc: "Returns the render time, which is constant within a render. Not available in incremental snippets. The passage of time does not trigger a render.",
+    doc: "Returns the render time, which is constant within a render. Not available in incremental snippets. The template runs again in the first render after the result changes; time alone does not trigger a render.",
     examples: [['{{ now().Format("2006-01-02") }}', "2026-11-30"]],
     clock: true,
     run: (runtime: Runtime) => makeTime(BigInt(Math.trunc(clockOf(runtime, "now"))) * 1_000_000n, UTC),
@@ -186,11 +186,12 @@ export const timeFunctions: readonly TemplateFunction[] = [
   define({
     name: "cycleTimeBucket",
     signature: "func(seconds int, layout string) string",
-    doc: "Rounds the render time down to a multiple of seconds and formats it in UTC. Not available in incremental snippets. The passage of time does not trigger a render.",
+    doc: "Rounds the render time down to a multiple of seconds and formats it in UTC. Not available in incremental snippets. The template runs again in the first render after the result changes; time alone does not trigger a render.",
     examples: [['{{ cycleTimeBucket(1200, "15:04") }}', "07:40"]],
     clock: true,
     run: (runtime: Runtime, seconds: number | bigint, layout: string) => {
       if (seconds <= 0) throw new TemplateFault("cycleTimeBucket: seconds must be positive");
+      runtime.dependOnTimeBucket(Number(seconds) * 1000);
       const now = BigInt(Math.trunc(clockOf(runtime, "cycleTimeBucket") / 1000));
       return formatLayout(layout, civil((now - (now % BigInt(seconds))) * SECOND, UTC));
     },

@@ -303,6 +303,10 @@ export class Runtime extends Collections {
     return this.#environment.instant ?? this.#environment.now ?? 0;
   }
 
+  dependOnTimeBucket(ms: number): void {
+    this.#environment.onTimeBucket?.(ms);
+  }
+
   random(n: number): Uint8Array {
     return this.#environment.random?.(n) ?? randomBytes(n);
   }

@@ -75,6 +75,15 @@ test("a root's derivation is visible to its later reads and to later roots", asy
   assert.is(text(await planOf(service, on), "general/later"), "1\n");
 });
 
+test("inherit_context still renders a component once per object", async () => {
+  const entries = {
+    "haproxy.cfg": '{% x := 1 %}{{ render_glob "c-*" inherit_context }}',
+    "c-a": ["{{ item.spec.host }} ", {}],
+    "c-b": "{{ x }}",
+  };
+  assert.equal(await outputs(entries), ["h0 h1 1"]);
+});
+
 test("a projection follows its object", async () => {
   const entries = {
     "haproxy.cfg": `${ALL}{% for r in incremental_values("g", "c") %}{{ r.kind }}{% end %}`,

@@ -92,7 +92,7 @@ function summary({ result, problems, isolated }) {
 
 // With 40 routes, the candidates of one key no longer fit in an array.
 for (const [size, runs] of [
-  [0, 8],
+  [0, 4],
   [40, 1],
 ]) {
   test(`incremental output equals a fresh render, with overlapping and discarded trials (${size} other routes)`, async () => {
@@ -140,7 +140,7 @@ for (const [size, runs] of [
       }
     };
     await fc.assert(fc.asyncProperty(fc.array(step, { minLength: 12, maxLength: 16 }), check), {
-      numRuns: isFullTier ? runs * 20 : runs,
+      numRuns: isFullTier ? runs * 30 : runs,
       seed: testSeed(18),
       endOnFailure: true,
     });

@@ -1,5 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { dryRun } from "../../../../src/render/index.ts";
 import { deepFreeze } from "../../../../src/stores/index.ts";
 import { context, never, render, route, slice, text } from "../fixture.ts";
 import { cluster, LIBRARY, serviceOf } from "./configuration.ts";
@@ -87,6 +88,28 @@ test("a root depends on the deployed files that it reads, and its writes to extr
   assert.is(text((await deploy({ a: "1" })).plan, "haproxy.cfg"), "hello1\n");
   assert.is((await deploy({ a: "1", b: "2" })).stats.executed, 0);
   assert.is(text((await deploy({ a: "3" })).plan, "haproxy.cfg"), "hello3\n");
+});
+
+test("a root reruns when its time bucket ends", async () => {
+  let now = 0;
+  const { next } = await warm(0, { "haproxy.cfg": '{{ cycleTimeBucket(60, "15:04") }}' }, { wallClock: () => now });
+  now = 59_999;
+  assert.is((await next()).cacheState, "replay");
+  now = 60_000;
+  assert.is(text((await next()).plan, "haproxy.cfg"), "00:01\n");
+});
+
+test("a dry run reports the failed step and commits nothing", async () => {
+  const { on, service, next } = await warm(1, { "haproxy.cfg": "{{ routes[0].spec.host }}" });
+  const check = async (plan) => ({ passed: text(plan, "haproxy.cfg") === "good\n", message: "rejected" });
+  const failure = async (object) => {
+    const snapshot = on.set.snapshot().overlay([{ alias: "routes", id: "ns/r0", object }]);
+    return (await dryRun(service, context(on, { snapshot }), check, never)).failure?.reason;
+  };
+  assert.is(await failure(undefined), "RenderFailed");
+  assert.is(await failure(route("ns", "r0", "bad", "s")), "HAProxyValidationFailed");
+  assert.is(await failure(route("ns", "r0", "good", "s")), undefined);
+  assert.is((await next()).cacheState, "replay");
 });
 
 const ids = (keys) => keys.map(({ id }) => id);

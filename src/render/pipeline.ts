@@ -1,0 +1,44 @@
+/** The compile, render and check steps that the controller and the commands share. */
+import { type Assembled, dataplaneOf } from "../config/index.ts";
+import type { RenderPlan } from "../plan/types.ts";
+import type { CompileOptions } from "./compile/spec.ts";
+import { compileProgram, type CreatedRenderService, type RenderServiceOptions } from "./service.ts";
+import type { RenderContext, RenderTransaction, TransactionSource } from "./types.ts";
+
+/** Validates a plan, usually with `haproxy -c`. Rejects when the check could not run. */
+export type CheckPlan = (
+  plan: RenderPlan,
+  signal: AbortSignal,
+) => Promise<{ readonly passed: boolean; readonly message: string }>;
+
+export interface DryRun {
+  /** Not committed. */
+  readonly transaction: RenderTransaction;
+  /** Failed component instances are not a failure; see `transaction.outcome.isolated`. */
+  readonly failure?: { readonly reason: "RenderFailed" | "HAProxyValidationFailed"; readonly message: string };
+}
+
+/** Compiles a merged and resolved configuration. `sources` comes from `toTemplateSources`. */
+export function compileConfiguration(
+  { spec, strippedSnippets, sources, schemas }: Pick<Assembled, "spec"> & Omit<CompileOptions, "spec" | "dataplane">,
+  options: Partial<RenderServiceOptions> = {},
+): Promise<CreatedRenderService> {
+  return compileProgram({ spec, strippedSnippets, sources, schemas, dataplane: dataplaneOf(spec), ...options });
+}
+
+/** Renders in a transaction and, if `check` is given, checks the plan. */
+export async function dryRun(
+  base: TransactionSource,
+  context: RenderContext,
+  check: CheckPlan | undefined,
+  signal: AbortSignal,
+): Promise<DryRun> {
+  const transaction = await base.begin(context, signal);
+  const { result, problems } = transaction.outcome;
+  if (result === undefined)
+    return { transaction, failure: { reason: "RenderFailed", message: problems.map(({ text }) => text).join("\n") } };
+  const verdict = await check?.(result.plan, signal);
+  signal.throwIfAborted();
+  if (verdict?.passed !== false) return { transaction };
+  return { transaction, failure: { reason: "HAProxyValidationFailed", message: verdict.message } };
+}
