@@ -9,7 +9,7 @@ rmSync(dist, { recursive: true, force: true });
 
 const result = await build({
   absWorkingDir: root,
-  entryPoints: { main: "src/main.ts" },
+  entryPoints: { main: "src/main.ts", "test-process": "src/validation/gate/test-process.ts" },
   outdir: "dist",
   outExtension: { ".js": ".mjs" },
   bundle: true,

@@ -6,7 +6,8 @@ export type ConfigLoaderEmitted =
   | { readonly type: "CONFIG.INVALID"; readonly generation: number; readonly message: string }
   | { readonly type: "CONFIG.MISSING" };
 
-export type RefusalReason = "ConfigInvalid" | "HAProxyValidationFailed";
+/** Failing validation tests give `LoadGateFailed` before any configuration is active, and `TestsFailed` afterwards. */
+export type RefusalReason = "ConfigInvalid" | "HAProxyValidationFailed" | "TestsFailed" | "LoadGateFailed";
 
 export type ControllerEmitted =
   | {

@@ -1,6 +1,5 @@
 /** The controller: `startController` connects the charts to Kubernetes, HAProxy and the agents, and serves the debug page's variables. */
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
-import { dataplaneOf, toTemplateSources } from "../config/index.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.ts";
 import { systemClock } from "../kube/index.ts";
@@ -8,15 +7,13 @@ import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
 import { LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
 import type { LogLevel, MetricsServer, ActiveFault } from "../observe/index.ts";
-import { compileProgram } from "../render/index.ts";
 import { connectAgents } from "./agents/connection.ts";
 import { followCredentials } from "./agents/credentials.ts";
 import type { Bus } from "./runtime/bus.ts";
 import { createController } from "./compose.ts";
 import type { ControllerCore } from "./compose.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
-import { withRelativeBaseDir } from "./config/relative-base-dir.ts";
-import { readResourceSchemas } from "./config/resource-schemas.ts";
+import { createCompiler } from "./config/compiler.ts";
 
 export interface ControllerOptions {
   readonly kube: KubeClient;
@@ -110,21 +107,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       log,
       ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
       connect,
-      compile: async (original, signal) => {
-        const assembled = options.relativeBaseDir === true ? withRelativeBaseDir(original) : original;
-        const { spec } = assembled;
-        const { schemas, typings } = await readResourceSchemas(options.kube, spec, signal);
-        const { service, problems, warnings } = await compileProgram({
-          spec,
-          schemas,
-          strippedSnippets: assembled.strippedSnippets,
-          sources: toTemplateSources(assembled),
-          dataplane: dataplaneOf(spec),
-        });
-        for (const { template, line, message, hint } of warnings)
-          log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");
-        return { service: problems.length === 0 ? service : undefined, problems, typings };
-      },
+      compile: createCompiler(options, { path: options.haproxyBinary, version }),
       check: (files, signal) => checker.check(files, signal),
       haproxyVersion: version,
       ...(options.version !== undefined && { version: options.version }),

@@ -6,6 +6,13 @@ import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom
 import type { BusEvent } from "../../machines/controller/events.ts";
 import type { ApplyNote, RenderTrace } from "./tracing/render-traces.ts";
 
+const VALIDATOR_LABELS = {
+  ConfigInvalid: "template",
+  HAProxyValidationFailed: "haproxy",
+  TestsFailed: "validationtests",
+  LoadGateFailed: "validationtests",
+} as const;
+
 /** What is read when the metrics are asked for. */
 export interface MetricSources {
   readonly bus: () => {
@@ -326,9 +333,7 @@ export class ControllerMetrics {
         return;
       case "ITERATION.REFUSED":
         counters.configValidations.inc({ result: "refused" });
-        return counters.configRejected.inc({
-          validator: event.reason === "HAProxyValidationFailed" ? "haproxy" : "template",
-        });
+        return counters.configRejected.inc({ validator: VALIDATOR_LABELS[event.reason] });
       case "CONFIG.INVALID":
         counters.configValidations.inc({ result: "refused" });
         return counters.configRejected.inc({ validator: "basic" });

@@ -1,3 +1,4 @@
 /** Validation tests: the tests that a configuration carries in `spec.validationTests`. */
 export { listTests, runSuite, type SuiteOptions } from "./run-suite.ts";
 export type * from "./types.ts";
+export { TestGate } from "./gate/test-gate.ts";

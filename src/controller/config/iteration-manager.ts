@@ -38,7 +38,8 @@ export class IterationManager {
     }
     this.#dropTried();
     this.#tried = iteration === undefined ? undefined : { iteration, accepted: reply.kind === "accepted" };
-    return reply;
+    const failedAtStartup = this.#serving === undefined && reply.kind === "refused" && reply.reason === "TestsFailed";
+    return failedAtStartup ? { ...reply, reason: "LoadGateFailed" } : reply;
   }
 
   /** Makes the accepted one the serving one, and lets the former go. */

@@ -23,6 +23,8 @@ export interface CompiledConfig {
   readonly problems: readonly TemplateProblem[];
   /** What templates know of each watched resource; absent = not looked for. */
   readonly typings?: readonly ResourceTyping[];
+  /** Runs the validation tests. Resolves with a description of the failures, if any. */
+  readonly runTests?: () => Promise<string | undefined>;
 }
 
 /** Compiles every template; never throws for what a template's author may write. Rejects when aborted. */

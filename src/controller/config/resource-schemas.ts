@@ -15,6 +15,8 @@ export interface ResourceTyping {
 
 export interface ResourceSchemas {
   readonly schemas: Schemas;
+  /** The OpenAPI documents behind `schemas`, in a stable order. */
+  readonly documents: readonly unknown[];
   /** In the order of the aliases' names. */
   readonly typings: readonly ResourceTyping[];
 }
@@ -30,7 +32,7 @@ export async function readResourceSchemas(
   const answers = versions.length === 0 ? new Map() : await kube.openApi([...new Set(versions)].sort(), signal);
   const missing = new Map<string, string>();
   const documents: unknown[] = [];
-  for (const [apiVersion, answer] of answers) {
+  for (const [apiVersion, answer] of [...answers].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if ("missing" in answer) missing.set(apiVersion, answer.missing);
     else documents.push(answer.document);
   }
@@ -45,5 +47,5 @@ export async function readResourceSchemas(
       : (missing.get(apiVersion) ?? `the OpenAPI document of ${apiVersion} describes no fields of ${resources}`);
     return { alias, resource, typed: false, why };
   });
-  return { schemas, typings };
+  return { schemas, documents, typings };
 }

@@ -24,7 +24,7 @@ const describe = (problems: readonly TemplateProblem[]): string =>
   problems.length === 0 ? "the templates are invalid" : problems.map((problem) => problem.text).join("\n");
 
 /**
- * Resolves API versions, compiles, syncs the watches, renders and runs `haproxy -c`. Throws, with all watches released, when a step
+ * Resolves API versions, compiles, runs the tests, syncs the watches, renders and runs `haproxy -c`. Throws, with all watches released, when a step
  * could not run: the signal was aborted, a required resource is not served, or HAProxy did not start.
  */
 export async function validateConfig(
@@ -34,7 +34,7 @@ export async function validateConfig(
 ): Promise<Validation> {
   const object = `HAProxyTemplateConfig ${deps.namespace}/${deps.configName}`;
   const config = { ...loaded, ...(await deps.resolver.resolve(loaded.assembled, object, signal)) };
-  const { service, problems, typings } = await deps.compile(config.assembled, signal);
+  const { service, problems, typings, runTests } = await deps.compile(config.assembled, signal);
   if (typings !== undefined) deps.onTypings(typings);
   if (service === undefined) {
     return { reply: rejected("ConfigInvalid", describe(problems), false), iteration: undefined };
@@ -42,6 +42,12 @@ export async function validateConfig(
   const watches = deps.pool.acquire(buildWatchRequests(config.assembled.spec, deps.namespace));
   const iteration = new Iteration(config, service, watches, deps);
   try {
+    // The watches sync while the tests run.
+    const failure = await runTests?.();
+    if (failure !== undefined) {
+      iteration.release();
+      return { reply: rejected("TestsFailed", failure, false), iteration: undefined };
+    }
     await waitForSync(watches, object, signal);
     return { reply: await renderAndCheck(iteration, deps, signal), iteration };
   } catch (error) {

@@ -2,7 +2,7 @@
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
 
-type Reason = "ValidationSucceeded" | "ConfigInvalid" | "HAProxyValidationFailed";
+type Reason = "ValidationSucceeded" | "ConfigInvalid" | "HAProxyValidationFailed" | "LoadGateFailed";
 
 export interface Verdict {
   readonly status: "True" | "False";
@@ -43,7 +43,7 @@ export function noteEvent(book: ConditionState, event: BusEvent): ConditionState
     case "CONFIG.HELD":
       return failed(event.generation, "ConfigInvalid", `Holding the last-good configuration: ${event.message}`);
     case "ITERATION.REFUSED":
-      return failed(event.generation, event.reason, event.message);
+      return failed(event.generation, event.reason === "TestsFailed" ? "ConfigInvalid" : event.reason, event.message);
     case "ITERATION.ACCEPTED":
       return { generation: event.generation, config: PASSED, render: "", refusal: "" };
     case "RENDER.FAILED":

@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: beside
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, relative, resolve } from "node:path";
 import { test as base } from "uvu";
@@ -30,6 +30,16 @@ function run(cwd: string, program: string, ...args: string[]): string {
   return stdout.trim().split("\n").at(-1)!;
 }
 
+/** Adds a validation test to the installed example, so that `dev` has to start the bundled test process. */
+function addValidationTest(project: string) {
+  const file = join(project, "node_modules/haptic/examples/ingress/config.yaml");
+  appendFileSync(file, "  validationTests: {valid: {assertions: [{type: haproxy_valid}]}}\n");
+  assert.match(
+    run(project, "node_modules/.bin/haptic", "validate", "-f", file, `--haproxy=${testHaproxy("3.4")}`),
+    "1 passed",
+  );
+}
+
 function installAndServe(source: string) {
   const project = mkdtempSync(join(scratch, "project-"));
   writeFileSync(join(project, "package.json"), "{}");
@@ -37,6 +47,7 @@ function installAndServe(source: string) {
   for (const file of ["docs/README.md", "charts/haptic/Chart.yaml", "dist/live/index.html"]) {
     assert.ok(existsSync(join(project, "node_modules/haptic", file)), `the package lacks ${file}`);
   }
+  addValidationTest(project);
   const result = JSON.parse(
     run(project, "node_modules/.bin/haptic", "dev", "--once", `--haproxy=${testHaproxy("3.4")}`),
   );

@@ -1,0 +1,42 @@
+/** Compiles configurations against the cluster's schemas, and prepares their validation tests. */
+import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
+import { compileProgram } from "../../render/index.ts";
+import { type SuiteOptions, TestGate } from "../../validation/index.ts";
+import type { ControllerPorts } from "../ports.ts";
+import type { CompileConfig } from "./iteration.ts";
+import { readResourceSchemas } from "./resource-schemas.ts";
+import { withRelativeBaseDir } from "./relative-base-dir.ts";
+
+interface CompilerOptions extends Pick<ControllerPorts, "kube" | "log"> {
+  readonly relativeBaseDir?: boolean;
+}
+
+export function createCompiler(
+  { kube, log, relativeBaseDir }: CompilerOptions,
+  haproxy: SuiteOptions["haproxy"],
+): CompileConfig {
+  const gate = new TestGate(({ tests: _, ...totals }) =>
+    log.info({ event: "validation.completed", ...totals }, "Validation tests completed"),
+  );
+  return async (original, signal) => {
+    const assembled = relativeBaseDir === true ? withRelativeBaseDir(original) : original;
+    const { spec, strippedSnippets } = assembled;
+    const { schemas, typings, documents } = await readResourceSchemas(kube, spec, signal);
+    const { service, problems, warnings } = await compileProgram({
+      spec,
+      schemas,
+      strippedSnippets,
+      sources: toTemplateSources(assembled),
+      dataplane: dataplaneOf(spec),
+    });
+    for (const { template, line, message, hint } of warnings)
+      log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");
+    return {
+      service: problems.length === 0 ? service : undefined,
+      problems,
+      typings,
+      // Tests see the configured paths, as under `haptic validate`.
+      runTests: () => gate.check({ assembled: original, documents, haproxy }, signal),
+    };
+  };
+}

@@ -1,0 +1,83 @@
+/** Runs validation tests for the controller in a child process, which shares neither its event loop nor its heap. */
+import { fork } from "node:child_process";
+import { hash } from "node:crypto";
+import { addAbortListener } from "node:events";
+import { ControllerError } from "../../errors.ts";
+import { packagePath } from "../../package-path.ts";
+import { listTests } from "../run-suite.ts";
+import type { SuiteResult } from "../types.ts";
+import type { GateRequest, GateResponse } from "./messages.ts";
+
+const ENTRY = import.meta.filename.endsWith(".ts") ? "src/validation/gate/test-process.ts" : "dist/test-process.mjs";
+const MAX_REPORTED_FAILURES = 20;
+
+/** Settles once the process has exited. */
+function runInProcess(request: GateRequest, signal: AbortSignal): Promise<SuiteResult> {
+  signal.throwIfAborted();
+  return new Promise((resolve, reject) => {
+    const execArgv = process.execArgv.filter((flag) => /^--(disallow-|disable-|max-|v8-)/.test(flag));
+    const child = fork(packagePath(ENTRY), {
+      execArgv,
+      serialization: "advanced",
+      stdio: ["ignore", "ignore", "inherit", "ipc"],
+    });
+    // Unlike a kill, closing the channel lets the process remove its temporary files.
+    const disconnect = (): void => {
+      if (child.connected) child.disconnect();
+    };
+    const listener = addAbortListener(signal, disconnect);
+    let response: GateResponse | undefined;
+    const finish = (cause: string): void => {
+      listener[Symbol.dispose]();
+      if (response !== undefined && "result" in response) resolve(response.result);
+      else reject(signal.reason ?? new ControllerError(`validation tests could not run: ${response?.error ?? cause}`));
+    };
+    child.once("message", (message: GateResponse) => {
+      response = message;
+      disconnect();
+    });
+    child.on("error", (error) => finish(error.message));
+    child.once("exit", (code, killedBy) => finish(`the test process exited with ${code ?? killedBy}`));
+    child.send(request);
+  });
+}
+
+/** The message goes into the status, Events and logs, so it leaves out the excerpts of rendered output. */
+function describeFailures({ tests, failedTests, totalTests }: SuiteResult): string | undefined {
+  if (failedTests === 0) return undefined;
+  const lines = tests
+    .flatMap(({ assertions }) => assertions.filter(({ passed }) => !passed))
+    .map(({ field, description, error }) => `${field}: ${description}: ${error}`);
+  return [
+    `${failedTests} of ${totalTests} validation tests failed; run haptic validate for details`,
+    ...lines.slice(0, MAX_REPORTED_FAILURES),
+  ].join("\n");
+}
+
+export class TestGate {
+  readonly #onResult: (result: SuiteResult) => void;
+  /** A configuration is validated again when watched objects change. Its tests do not depend on them. */
+  #last: { readonly key: string; readonly failure: string | undefined } | undefined;
+  #idle: Promise<unknown> = Promise.resolve();
+
+  constructor(onResult: (result: SuiteResult) => void) {
+    this.#onResult = onResult;
+  }
+
+  /** Resolves with a description of the failures, if any. Rejects when aborted or when the tests could not run. */
+  async check(request: GateRequest, signal: AbortSignal): Promise<string | undefined> {
+    if (listTests(request.assembled.spec).length === 0) return undefined;
+    const key = hash("sha256", JSON.stringify(request));
+    if (this.#last?.key === key) return this.#last.failure;
+    // A burst of edits must not pile up processes: the aborted one exits first.
+    const running = this.#idle.then(() => runInProcess(request, signal));
+    this.#idle = running.then(
+      () => undefined,
+      () => undefined,
+    );
+    const result = await running;
+    this.#onResult(result);
+    this.#last = { key, failure: describeFailures(result) };
+    return this.#last.failure;
+  }
+}

@@ -1,0 +1,36 @@
+/** Entry point of the process that runs one suite for the controller. It exits when the IPC channel closes. */
+import { availableParallelism } from "node:os";
+import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
+import { compileProgram } from "../../render/index.ts";
+import { readSchemas } from "../../templating/index.ts";
+import { runSuite } from "../run-suite.ts";
+import type { GateRequest, GateResponse } from "./messages.ts";
+
+/** Each `haproxy -c` counts against the controller's memory limit, however many CPUs the node has. */
+const MAX_WORKERS = 2;
+
+const stop = new AbortController();
+
+async function run({ assembled, documents, haproxy }: GateRequest): Promise<GateResponse> {
+  try {
+    const { spec, strippedSnippets } = assembled;
+    const schemas = readSchemas(documents);
+    const program = await compileProgram({
+      spec,
+      schemas,
+      strippedSnippets,
+      sources: toTemplateSources(assembled),
+      dataplane: dataplaneOf(spec),
+    });
+    const workers = Math.min(MAX_WORKERS, availableParallelism());
+    return { result: await runSuite({ spec, schemas, program, haproxy, workers, signal: stop.signal }) };
+  } catch (error) {
+    return { error: String(error) };
+  }
+}
+
+process.once("disconnect", () => stop.abort());
+process.once("message", async (request: GateRequest) => {
+  // A failed send means that the controller no longer wants the result.
+  process.send!(await run(request), () => undefined);
+});

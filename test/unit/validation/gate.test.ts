@@ -1,0 +1,57 @@
+import { subscribe } from "node:diagnostics_channel";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { assemble } from "../../../src/config/index.ts";
+import { TestGate } from "../../../src/validation/index.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { config } from "./suite.ts";
+
+const children = [];
+subscribe("child_process", (message) => children.push(message.process));
+test.before.each(() => void (children.length = 0));
+
+const { signal } = new AbortController();
+const request = (validationTests) => ({
+  assembled: assemble(config({ validationTests })),
+  documents: [],
+  haproxy: { path: testHaproxy("3.4"), version: "3.4" },
+});
+const passing = request({ a: { assertions: [{ type: "haproxy_valid" }] } });
+const started = () => new Promise((resolve) => setImmediate(resolve));
+
+test("a configuration without tests starts no process", async () => {
+  assert.is(await new TestGate(() => {}).check(request({ _global: { assertions: [] } }), signal), undefined);
+  assert.is(children.length, 0);
+});
+
+test("a failure names the assertion without quoting output, and an unchanged suite runs once", async () => {
+  const gate = new TestGate(() => {});
+  const failing = request({ a: { assertions: [{ type: "not_contains", pattern: "bind" }] } });
+  const message = await gate.check(failing, signal);
+  assert.match(
+    message,
+    /^1 of 1 .*\nspec\.validationTests\.a\.assertions\[0\]: not_contains: unexpected match for \/bind\/$/,
+  );
+  assert.is(await gate.check(structuredClone(failing), signal), message);
+  assert.is(children.length, 1);
+});
+
+test("an aborted or killed run gives no verdict, and the next run does", async () => {
+  const gate = new TestGate(() => {});
+  const abort = new AbortController();
+  const aborted = gate.check(passing, abort.signal).catch(String);
+  await started();
+  abort.abort();
+  assert.match(await aborted, "AbortError");
+  const killed = gate.check(passing, signal).catch(String);
+  await started();
+  children[1].kill("SIGKILL");
+  assert.match(await killed, "validation tests could not run");
+  assert.is(await gate.check(passing, signal), undefined);
+  assert.equal(
+    children.map(({ exitCode }) => exitCode),
+    [0, null, 0],
+  );
+});
+
+test.run();
