@@ -1,7 +1,7 @@
 /** `haptic render`: a whole configuration, rendered from files without a cluster. */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { dataplaneOf, MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
+import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
 import { HaproxyNotFoundError, UsageError } from "../errors.ts";
 import {
   capabilitiesOf,
@@ -13,21 +13,16 @@ import {
 } from "../haproxy/index.ts";
 import { joinBlocks } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
-import {
-  createRenderService,
-  type RenderContext,
-  type RenderOutcome,
-  type RenderResult,
-  type RenderServiceOptions,
-} from "../render/index.ts";
+import { previewTemplate, type RenderContext, type RenderOutcome, type RenderResult } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
 import { explained, type ExplainedFile, explainedText } from "./output/explain-lines.ts";
 import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
-import { load, type Loaded } from "./input/loading.ts";
+import { compile } from "./input/compile.ts";
+import { load, type Loaded, type Templates } from "./input/loading.ts";
 import { printJson, say } from "./output/print.ts";
 import { ofTemplate, type OutputForm, type ReportedProblem } from "./output/problems.ts";
 import { loadStores } from "./input/resources.ts";
-import { InputError, listing } from "./output/errors.ts";
+import { listing } from "./output/errors.ts";
 import { formatProfile } from "./output/profile.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";
 import { defineCommand } from "./program/command.ts";
@@ -62,12 +57,11 @@ function onlySnippet({ spec, sources }: Loaded, name: string): Pick<Loaded, "spe
       `there are ${known.sort().join(", ")}`,
     );
   }
-  // Profiles that the snippet declares need their place.
-  const text = `{{ planRegistry.ProfileGroup() }}{{ render ${JSON.stringify(name)} }}`;
+  const text = previewTemplate(spec, name);
   const { maps: _, files: __, sslCertificates: ___, haproxyConfig: ____, ...rest } = spec;
   const main = sources.find((source) => source.name === MAIN_TEMPLATE);
   return {
-    spec: rest,
+    spec: { ...rest, k8sResources: {} },
     sources: sources.map((source) => (source === main ? { name: source.name, text, origin: source.origin } : source)),
   };
 }
@@ -130,11 +124,11 @@ function withoutProcessors(spec: Loaded["spec"]): Loaded["spec"] {
 /** What made each line of the files that hold no keys: rendered once more, with marks and without processors. */
 async function explain(
   files: readonly PlanFile[],
-  options: RenderServiceOptions,
+  templates: Templates,
   context: RenderContext,
 ): Promise<ExplainedFile[]> {
-  const { service, provenance } = createRenderService({ ...options, provenance: true });
-  const outcome = await service.render(context, new AbortController().signal);
+  const { createService, provenance } = await compile(templates, { provenance: true });
+  const outcome = await createService().render(context, new AbortController().signal);
   const marked = new Map([...(outcome.result?.plan.files.entries() ?? [])].map(([, file]) => [file.path, file]));
   return files
     .filter(({ secret }) => !secret)
@@ -223,23 +217,14 @@ export const command = defineCommand({
       schemaDirs: flags["schema-dir"],
       namespace: flags.namespace,
     });
-    const { config } = loaded;
-    const { spec, sources } = flags.snippet === undefined ? loaded : onlySnippet(loaded, flags.snippet);
+    const templates = flags.snippet === undefined ? loaded : { ...loaded, ...onlySnippet(loaded, flags.snippet) };
     const haproxy = flags.check || flags.haproxy !== undefined ? await findHaproxy(flags.haproxy) : undefined;
 
     // oxlint-disable-next-line haptic/no-ambient-time -- handed on: what is rendered does not depend on it
     const profile =
       flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;
-    const options: RenderServiceOptions = {
-      spec,
-      schemas: loaded.api.schemas,
-      sources,
-      dataplane: dataplaneOf(config.spec),
-    };
-    const created = createRenderService({ ...options, ...(profile !== undefined && { profile }) });
-    const { service, problems } = created;
-    for (const { text } of created.warnings) process.stderr.write(`${text}\n`);
-    if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
+    const { createService, warnings: templateWarnings } = await compile(templates, profile && { profile });
+    for (const { text } of templateWarnings) process.stderr.write(`${text}\n`);
     const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();
     const context: RenderContext = {
@@ -248,11 +233,11 @@ export const command = defineCommand({
       capabilities: capabilitiesOf(haproxy?.version ?? "3.4"),
       renderMode: "reconcile",
     };
-    const outcome = await service.render(context, new AbortController().signal);
+    const outcome = await createService().render(context, new AbortController().signal);
     const files = [...(outcome.result?.plan.files.entries() ?? [])].map(([, file]) => file);
     const told =
       flags["explain-lines"] && outcome.result !== undefined
-        ? await explain(files, { ...options, spec: withoutProcessors(spec) }, context)
+        ? await explain(files, { ...templates, spec: withoutProcessors(templates.spec) }, context)
         : undefined;
     const directory = flags["output-dir"];
     if (directory !== undefined && outcome.result !== undefined) write(files, directory);

@@ -8,3 +8,4 @@ export type * from "./types.ts";
 export { type DeployedState, deployedStateFromPlan, deployedStateFromText } from "./globals/deployed-state.ts";
 export { sanitizeName } from "./globals/path-resolver.ts";
 export { type CheckPlan, compileConfiguration, dryRun } from "./pipeline.ts";
+export { previewTemplate } from "./compile/preview.ts";

@@ -2,12 +2,13 @@
  * Sides of `haptic diff` that are rendered. Where both have the same configuration, the second one is rendered as a controller
  * would: its objects replace those of the first, so that reasons name the objects that changed.
  */
-import { dataplaneOf, PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
+import { PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
-import { createRenderService, type RenderService } from "../../render/index.ts";
+import type { RenderService } from "../../render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
 import type { Schemas } from "../../templating/index.ts";
+import { compile } from "../input/compile.ts";
 import type { Loaded } from "../input/loading.ts";
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
@@ -61,7 +62,7 @@ export class RenderedSide implements Side {
 
   readonly plan = async (haproxy: string, former?: Side): Promise<RenderPlan | undefined> => {
     const shared = former instanceof RenderedSide ? former.#begun(haproxy, this.#configuration) : undefined;
-    const rendering = shared ?? this.#begin(haproxy);
+    const rendering = shared ?? (await this.#begin(haproxy));
     if (shared === undefined) this.#rendering = rendering;
     for (const [alias, store] of rendering.stores) this.#fill(alias, store, rendering.set);
     const snapshot = rendering.set.snapshot();
@@ -85,15 +86,9 @@ export class RenderedSide implements Side {
     return this.#configuration === configuration && this.#rendering?.haproxy === haproxy ? this.#rendering : undefined;
   }
 
-  #begin(haproxy: string): Rendering {
+  async #begin(haproxy: string): Promise<Rendering> {
     const { loaded, watches, schemas } = this.#content;
-    const { service, problems } = createRenderService({
-      spec: loaded.spec,
-      sources: loaded.sources,
-      dataplane: dataplaneOf(loaded.spec),
-      ...(schemas !== undefined && { schemas }),
-    });
-    if (problems.length > 0) throw new InputError(problems.map(ofTemplate));
+    const service = (await compile({ ...loaded, schemas: schemas ?? loaded.schemas })).createService();
     const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]));
     return { haproxy, service, set: createStoreSet(stores), stores };
   }

@@ -1,5 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { previewTemplate } from "../../../../src/render/index.ts";
 import { context, never, planOf, render, route, text } from "../fixture.ts";
 import { cluster, compile, LIBRARY, serviceOf } from "./configuration.ts";
 
@@ -82,6 +83,18 @@ test("inherit_context still renders a component once per object", async () => {
     "c-b": "{{ x }}",
   };
   assert.equal(await outputs(entries), ["h0 h1 1"]);
+});
+
+test("a preview shows one member of a group, with the values it consumes", async () => {
+  const entries = {
+    a: ['{{ shared.Count("g", "c") }}', { group: "h", consumes: ["g"] }],
+    b: ["hidden", { group: "h" }],
+    z: ['hidden{{ shared.Publish("c", item.spec.host, 1) }}', PUBLISH],
+  };
+  const templateSnippets = Object.fromEntries(
+    Object.entries(entries).map(([name, [, incremental]]) => [name, { incremental }]),
+  );
+  assert.equal(await outputs({ ...entries, "haproxy.cfg": previewTemplate({ templateSnippets }, "a") }), ["22"]);
 });
 
 test("a projection follows its object", async () => {
