@@ -25,3 +25,28 @@ libraries:
       - apiGroups: [networking.k8s.io]
         resources: [ingresses/status]
         verbs: [patch]
+  - name: gateway
+    valuesKey: gateway
+    enabled: true
+    requires: [kubernetes-backends, ssl]
+    rbac:
+      - apiGroups: [gateway.networking.k8s.io]
+        resources:
+          - gatewayclasses/status
+          - gateways/status
+          - listenersets/status
+          - httproutes/status
+          - grpcroutes/status
+          - tlsroutes/status
+          - tcproutes/status
+          - backendtlspolicies/status
+        verbs: [patch]
+      - apiGroups: [gateway.networking.k8s.io]
+        resources: [gatewayclasses]
+        verbs: [create, patch, delete]
+      - apiGroups: [""]
+        resources: [services]
+        verbs: [create, patch, delete]
+      - apiGroups: [discovery.k8s.io]
+        resources: [endpointslices]
+        verbs: [create, patch, delete]

@@ -1,0 +1,57 @@
+-- Copies a request to the backends in txn.filters_mirrors, through the frontend "route-mirror". Responses are discarded.
+
+local ADDRESS = table.pack(...)[1]
+-- Per thread. Further copies are dropped, so a slow mirror cannot use up HAProxy's connections.
+local MAX_IN_FLIGHT = 128
+local TIMEOUT_SECONDS = 5
+local GRPC_WAIT_MS, GRPC_POLL_MS = 20, 2
+local NOT_COPIED = {
+  ["connection"] = true, ["content-length"] = true, ["expect"] = true, ["upgrade"] = true,
+  ["transfer-encoding"] = true, ["x-haptic-mirror"] = true,
+}
+
+local in_flight = 0
+
+-- gRPC requests have no Content-Length; each message has a length prefix.
+local function first_grpc_message(txn)
+  for _ = 0, GRPC_WAIT_MS, GRPC_POLL_MS do
+    local body = txn.f:req_body() or ""
+    local size = #body >= 5 and 5 + string.unpack(">I4", body, 2)
+    if size and #body >= size then return body:sub(1, size) end
+    core.msleep(GRPC_POLL_MS)
+  end
+end
+
+-- Returns nil unless the whole body is in HAProxy's buffer.
+local function complete_body(txn)
+  if txn.sf:req_fhdr("content-type"):find("^application/grpc") then return first_grpc_message(txn) end
+  local body = txn.f:req_body() or ""
+  if not txn.f:req_fhdr("transfer-encoding") and #body == (tonumber(txn.sf:req_fhdr("content-length")) or 0) then return body end
+end
+
+local function send(request)
+  local socket = core.tcp()
+  socket:settimeout(TIMEOUT_SECONDS)
+  if socket:connect(ADDRESS) and socket:send(request) then socket:receive("*l") end
+  socket:close()
+end
+
+core.register_action("route_mirror", { "http-req" }, function(txn)
+  local body = complete_body(txn)
+  if not body then return end
+  local lines = { txn.sf:method() .. " " .. txn.sf:pathq() .. " HTTP/1.1", "content-length: " .. #body }
+  for name, value in txn.sf:req_hdrs():gmatch("([^:\r\n]+): ([^\r\n]*)") do
+    if not NOT_COPIED[name] then lines[#lines + 1] = name .. ": " .. value end
+  end
+  local head = table.concat(lines, "\r\n")
+
+  for backend in txn:get_var("txn.filters_mirrors"):gmatch("%S+") do
+    if in_flight < MAX_IN_FLIGHT then
+      in_flight = in_flight + 1
+      core.register_task(function()
+        pcall(send, head .. "\r\nx-haptic-mirror: " .. backend .. "\r\n\r\n" .. body)
+        in_flight = in_flight - 1
+      end)
+    end
+  end
+end)

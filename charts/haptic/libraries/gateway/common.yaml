@@ -1,0 +1,127 @@
+templateSnippets:
+  util-gateway:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%
+        const Group = "gateway.networking.k8s.io"
+
+        // The reason and message of a false condition. nil stands for no problem.
+        var Problem = func(reason string, message string) any {
+          return map[string]any{"reason": reason, "message": abbreviate(message, 1024)}
+        }
+
+        // The status writer fills in lastTransitionTime.
+        var TrueCondition = func(object any, name string, reason string, message string) any {
+          return condition(name, "True", reason, message, object.metadata.generation, "")
+        }
+
+        var Condition = func(object any, name string, problem any) any {
+          if problem {
+            return condition(name, "False", problem.reason, problem.message, object.metadata.generation, "")
+          }
+          return TrueCondition(object, name, name, "")
+        }
+
+        var ObjectKey = func(object any) string {
+          return object.kind + "/" + object.metadata.namespace + "/" + object.metadata.name
+        }
+
+        // A reference with its defaults applied.
+        type Reference struct { Group, Kind, Namespace, Name string }
+
+        var ReadReference = func(from any, ref any, group string, kind string) Reference {
+          return Reference{fallback(ref.group, group), fallback(ref.kind, kind), fallback(ref.namespace, from.metadata.namespace), ref.name}
+        }
+
+        var ReferenceKey = func(ref Reference) string {
+          return ref.Kind + "/" + ref.Namespace + "/" + ref.Name
+        }
+
+        var IsOurs = func(gateway any) bool {
+          var class any = resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName))
+          return class.spec.controllerName == extraContext.gatewayClass.controllerName
+        }
+
+        var grants = func(grant any, from any, to Reference) bool {
+          sources := toSlice(grant.spec.from) | filter(f => f.group == Group and f.kind == from.kind and f.namespace == from.metadata.namespace)
+          targets := toSlice(grant.spec.to) | filter(t => tostring(t.group) == to.Group and t.kind == to.Kind and (not t.name or t.name == to.Name))
+          return sources and targets
+        }
+
+        // Check this before reading the target, so that a status does not reveal what exists in another namespace.
+        var GrantProblem = func(from any, to Reference) any {
+          if to.Namespace == from.metadata.namespace {
+            return nil
+          }
+          for _, grant := range resources.referenceGrants.Fetch(to.Namespace) {
+            if grants(grant, from, to) {
+              return nil
+            }
+          }
+          return Problem("RefNotPermitted", "No ReferenceGrant in the namespace " + to.Namespace + " allows the reference to " + to.Kind + " " + to.Name)
+        }
+
+        var selects = func(selector any, labels any) bool {
+          for key, value := range selector.matchLabels {
+            if labels[key] != value {
+              return false
+            }
+          }
+          for _, expression := range selector.matchExpressions {
+            exists := not isNil(labels[expression.key])
+            listed := exists and toSlice(expression.values) contains labels[expression.key]
+            results := map[string]bool{"In": listed, "NotIn": not listed, "Exists": exists, "DoesNotExist": not exists}
+            if not results[tostring(expression.operator)] {
+              return false
+            }
+          }
+          return not isNil(selector)
+        }
+
+        // Evaluates allowedRoutes.namespaces or allowedListeners.namespaces of an object in the namespace `own`.
+        var AllowsNamespace = func(policy any, defaultFrom string, own string, other string) bool {
+          from := fallback(policy.from, defaultFrom)
+          if from == "Selector" {
+            var object any = resources.namespaces.GetSingle(other)
+            return selects(policy.selector, object.metadata.labels)
+          }
+          return from == "All" or from == "Same" and own == other
+        }
+      %%}
+
+  # A hostname is exact, a wildcard for one or more labels, or "" for all.
+  util-gateway-hostnames:
+    template: |
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        var IsWildcard = func(hostname string) bool {
+          return hostname == "" or hasPrefix(hostname, "*")
+        }
+
+        var Covers = func(wide string, narrow string) bool {
+          return wide == narrow or IsWildcard(wide) and hasSuffix(narrow, trimPrefix(wide, "*"))
+        }
+
+        // The hostnames that cover this one, most specific first, starting with itself.
+        var CoveringHostnames = func(hostname string) []string {
+          covering := []string{hostname}
+          labels := split(hostname, ".")
+          for i := 1; i < len(labels); i++ {
+            covering = append(covering, "*." + join(labels[i:], "."))
+          }
+          return toStringSlice(unique(append(covering, "")))
+        }
+
+        var HostKey = func(hostname string, parent string) string {
+          return trimPrefix(hostname, "*") + "|" + parent
+        }
+
+        // HAProxy takes the first wildcard that matches, so longer ones come first.
+        var HostEntry = func(hostname string, parent string, value string, rank string) {
+          if IsWildcard(hostname) {
+            MapEntry("gateway-wildcards.map", HostKey(hostname, parent), value, (999 - len(hostname)) + HostKey(hostname, parent) + " " + rank)
+          } else {
+            MapEntry("gateway-hosts.map", HostKey(hostname, parent), value, rank)
+          }
+        }
+      %%}

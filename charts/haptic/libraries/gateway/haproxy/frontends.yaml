@@ -1,0 +1,149 @@
+# All Gateways share three frontends. A bind is named after its pod port, which identifies the Gateway and its port.
+templateSnippets:
+  util-gateway-frontends:
+    template: |
+      {% import "util-bind" for Bind %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {% import "util-optional-maps" for MapPath %}
+      {%%
+        var tlsOptions = func(bind any, alpn string) string {
+          if not bind.crtList {
+            return ""
+          }
+          list := fileRegistry.Register("crt-list", bind.crtList, incremental_ranked_text_fragment("routes", bind.crtList))
+          planRegistry.CrtListMeta(list, bind.hasDefault)
+          options := " ssl crt-list " + list + " " + alpn
+          if not bind.hasDefault {
+            options += " strict-sni"
+          }
+          if bind.insecureFallback {
+            options += " ca-file " + bind.clientCA + " verify optional ca-ignore-err all crt-ignore-err all"
+          } else if bind.clientCA {
+            options += " ca-file " + bind.clientCA + " verify required"
+          }
+          return options
+        }
+      %%}
+
+      {% macro Binds(binds []any, alpn string) %}
+          {% for bind in binds %}
+          {% if bind.relay %}
+          bind {{ InternalSocket(bind.relay) }} name {{ bind.port }} accept-proxy{{ tlsOptions(bind, alpn) }}
+          {% else %}
+          {{ Bind(toint(bind.port)) }} name {{ bind.port }}{{ tlsOptions(bind, alpn) }}
+          {% end %}
+          {% end %}
+      {{ render "frontend-connection" }}
+          tcp-request session set-var(sess.gateway_port) so_name
+      {% end %}
+
+      {# Sets a variable to the entry of the most specific hostname below `parent`. #}
+      {% macro LookUpHost(rule string, variable string, host string, parent string) %}
+          {{ rule }} set-var({{ variable }}) {{ host }},concat(|,{{ parent }}),map_str({{ MapPath("gateway-hosts") }})
+          {{ rule }} set-var({{ variable }}) {{ host }},concat(|,{{ parent }}),map_end({{ MapPath("gateway-wildcards") }}) unless { var({{ variable }}) -m found }
+      {%- end %}
+
+      {% macro SelectListener(rule string) %}
+      {{ LookUpHost(rule, "txn.gateway_listener", "var(txn.host,-)", "sess.gateway_port") }}
+          {{ rule }} set-var(txn.gateway_listener_id) var(txn.gateway_listener),field(1,:)
+      {%- end %}
+
+      {% macro ReadTarget(rule string) %}
+          {{ rule }} set-var(txn.backend_name) var(txn.gateway_target),field(1,:)
+          {{ rule }} set-var(txn.route_id) var(txn.gateway_target),field(2,:)
+          {{ rule }} set-var(txn.filters,ifnotempty) var(txn.gateway_target),field(3,:)
+      {%- end %}
+
+      {% macro RouteStream() %}
+      {{ LookUpHost("tcp-request content", "txn.gateway_target", "var(txn.host,-)", "txn.gateway_listener_id") }}
+      {{ ReadTarget("tcp-request content") }}
+          tcp-request content lua.route_filters if { var(txn.filters) -m found }
+          tcp-request content reject if { var(txn.backend_name,internal_error) -m str internal_error }
+          use_backend %[var(txn.backend_name)]
+      {%- end %}
+
+  frontends-500-gateway-http:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% import "util-gateway-frontends" %}
+      {% import "util-optional-maps" for MapPath %}
+      {% if binds := incremental_values("routes", "gateway-binds/http"); binds %}
+
+      frontend gateway-http from haptic-frontend
+      {{ Binds(binds, "alpn h2,http/1.1") }}
+      {{ render "frontend-request" }}
+      {{ SelectListener("http-request") }}
+          http-request set-var(txn.listener_port) var(txn.gateway_listener),field(2,:)
+          # A connection that was opened for one listener must not carry requests for another.
+      {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port") }}
+          acl has_listener var(txn.gateway_listener) -m found
+          http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !{ var(txn.gateway_listener),strcmp(txn.gateway_sni_listener) eq 0 }
+      {{ LookUpHost("http-request", "txn.gateway_scope", "var(txn.host,-)", "txn.gateway_listener_id") }}
+          acl has_target var(txn.gateway_target) -m found
+          http-request set-var(txn.gateway_target) str(=),concat(,txn.gateway_scope),concat(,txn.path),map_str({{ MapPath("gateway-paths") }})
+          http-request set-var(txn.gateway_target) var(txn.gateway_scope),concat(,txn.path,/),map_beg({{ MapPath("gateway-paths") }}) if !has_target
+          http-request lua.gateway_match if !has_target { var(txn.gateway_scope) -m found }
+      {{ ReadTarget("http-request") }}
+      {{ render "frontend-dispatch" }}
+      {% end %}
+
+  frontends-510-gateway-tls:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% import "util-gateway-frontends" %}
+      {% if binds := incremental_values("routes", "gateway-binds/tls"); binds %}
+
+      frontend gateway-tls from haptic-tcp
+      {{ Binds(binds, "") }}
+          tcp-request inspect-delay 5s
+          tcp-request content reject unless { req.ssl_hello_type 1 }
+          tcp-request content set-var(txn.host) req.ssl_sni,lower
+      {{ SelectListener("tcp-request content") }}
+          # Listeners that decrypt have a relay backend.
+          tcp-request content set-var(txn.backend_name,ifnotempty) var(txn.gateway_listener),field(3,:)
+          tcp-request content accept if { var(txn.backend_name) -m found }
+      {{ RouteStream() }}
+      {% end %}
+
+  frontends-520-gateway-tcp:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% import "util-gateway-frontends" %}
+      {% if binds := incremental_values("routes", "gateway-binds/tcp"); binds %}
+
+      frontend gateway-tcp from haptic-tcp
+      {{ Binds(binds, "no-alpn") }}
+          # No rule waits for data. The delay only lets Lua yield.
+          tcp-request inspect-delay 5s
+          tcp-request content set-var(txn.host) ssl_fc_sni,lower
+      {{ SelectListener("tcp-request content") }}
+      {{ RouteStream() }}
+      {% end %}
+
+  backends-600-gateway-relays:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {% import "util-backend" for Backend %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {% for bind in append(incremental_values("routes", "gateway-binds/http"), incremental_values("routes", "gateway-binds/tcp")...) %}
+          {% if bind.relay %}
+
+      backend {{ bind.relay }} from haptic-base
+          mode tcp
+          tcp-request content set-log-level silent
+          server relay {{ InternalSocket(bind.relay) }} send-proxy-v2
+          {% end %}
+      {% end %}
+      {% for relay in incremental_values("routes", "gateway-relays") %}
+          {% server := "server relay " + InternalSocket(relay.name) %}
+          {% if relay.http2 %}
+          {% server += " proto h2" %}
+          {% end %}
+
+      frontend {{ relay.name }}-next from haptic-base
+          mode {{ relay.nextMode }}
+          bind {{ InternalSocket(relay.name) }}
+          use_backend %[str({{ relay.next }})]
+
+      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": []string{server}})) }}
+      {% end %}

@@ -1,0 +1,75 @@
+# Each port of each Gateway gets its own port on the HAProxy pods. A hash proposes candidates, and the Gateway's Service
+# records the choice, so it survives restarts and changes to other Gateways.
+templateSnippets:
+  util-gateway-ports:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%
+        const agentPort = 5555
+        const agentMetricsPort = 5557
+
+        // A Gateway has one Service for each address it requests, and at least one.
+        var ServiceName = func(gateway any, position int) string {
+          name := replace(gateway.metadata.name, ".", "-")
+          hash := sha256(gateway.metadata.name + " " + extraContext.gatewayClass.controllerName + " " + position)
+          return "gateway-" + name[:min(len(name), 40)] + "-" + hash[:8]
+        }
+
+        var GatewayService = func(gateway any, position int) any {
+          return resources.services.GetSingle(gateway.metadata.namespace, ServiceName(gateway, position))
+        }
+
+        var recordedPort = func(gateway any, port int) int {
+          for _, each := range GatewayService(gateway, 0).spec.ports {
+            if each.port == port and isdigit(tostring(each.targetPort)) {
+              return toint(each.targetPort)
+            }
+          }
+          return 0
+        }
+
+        // The pod ports that a listener port may use, best first.
+        var candidates = func(gateway any, port int) []int {
+          first, last := toint(extraContext.gateway.podPorts.first), toint(extraContext.gateway.podPorts.last)
+          proposed := []int{port}
+          if extraContext.gateway.service.enabled {
+            proposed = []int{}
+            hash := sha256(ObjectKey(gateway) + ":" + port)
+            for at := 0; at < len(hash); at += 8 {
+              number, _ := parseInt(hash[at:at+8], 16)
+              proposed = append(proposed, first + number % (last - first + 1))
+            }
+            if recorded := recordedPort(gateway, port); proposed contains recorded {
+              proposed = append([]int{recorded}, proposed...)
+            }
+          }
+          reserved := []int{agentPort, agentMetricsPort}
+          for _, each := range extraContext.ports {
+            reserved = append(reserved, toint(each))
+          }
+          return proposed | filter(each => each >= first and each <= last and reserved not contains each)
+        }
+
+        var ClaimPodPort = func(gateway any, port int) {
+          recorded := recordedPort(gateway, port)
+          for i, candidate := range candidates(gateway, port) {
+            preference := i + 1
+            if candidate == recorded {
+              preference = 0
+            }
+            shared.PublishRanked("ports", tostring(candidate), preference + " " + AgeRank(gateway), ObjectKey(gateway) + ":" + port)
+          }
+        }
+
+        // The best candidate that this Gateway won, or 0.
+        var PodPort = func(gateway any, port int) int {
+          for _, candidate := range candidates(gateway, port) {
+            if winner, _ := shared.Select("gateway-listeners", "ports", tostring(candidate)); winner == ObjectKey(gateway) + ":" + port {
+              return candidate
+            }
+          }
+          return 0
+        }
+      %%}

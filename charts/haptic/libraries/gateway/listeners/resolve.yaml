@@ -1,0 +1,141 @@
+# Stage 2: each Gateway merges its listeners with those of its ListenerSets. Routes read the cell "parents".
+templateSnippets:
+  util-gateway-conflicts:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%%
+        // Listeners of one transport can share a port.
+        var transports = map[string]string{"HTTP": "HTTP", "TCP": "TCP", "HTTPS": "TLS", "Terminate": "TLS", "Passthrough": "TLS"}
+
+        var IsValid = func(listener any) bool {
+          return not listener.rejected and not listener.unusable
+        }
+
+        var Slot = func(port any, hostname any) string {
+          return tostring(port) + " " + tostring(hostname)
+        }
+
+        var markConflict = func(listener map[string]any, other any) {
+          if not other or other.id == listener.id or other.port != listener.port {
+            return
+          }
+          if transports[other.mode] != transports[listener.mode] {
+            listener["conflict"] = Problem("ProtocolConflict", "Another listener uses this port with an incompatible protocol")
+          } else if other.hostname == listener.hostname {
+            listener["conflict"] = Problem("HostnameConflict", "Another listener uses this port and hostname")
+          }
+        }
+
+        // Rejects the listeners of one owner that conflict with an earlier owner's or with each other, and adds the others
+        // to `taken` by port and by slot. Invalid listeners take no part.
+        var ResolveConflicts = func(listeners []any, taken map[string]any) {
+          valid := listeners | filter(listener => IsValid(listener))
+          for _, listener := range valid {
+            markConflict(listener, taken[Slot(listener.port, listener.hostname)])
+            markConflict(listener, taken[tostring(listener.port)])
+          }
+          peers := valid | reject(listener => not isNil(listener.conflict))
+          for _, listener := range valid {
+            for _, peer := range peers {
+              markConflict(listener, peer)
+            }
+            listener["rejected"] = listener.conflict
+            if not listener.conflict {
+              taken[tostring(listener.port)] = listener
+              taken[Slot(listener.port, listener.hostname)] = listener
+            }
+          }
+        }
+
+        var MarkOverlaps = func(taken map[string]any) {
+          for _, listener := range taken {
+            for _, hostname := range CoveringHostnames(listener.hostname)[1:] {
+              if other := taken[Slot(listener.port, hostname)]; other and transports[listener.mode] == "TLS" {
+                listener["overlaps"] = true
+                other["overlaps"] = true
+              }
+            }
+          }
+        }
+      %%}
+
+  util-gateway-acceptance:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%%
+        var ClassProblem = func(class any) any {
+          if class.spec.parametersRef and class.spec.parametersRef.kind != "HAProxyTemplateConfig" {
+            return Problem("InvalidParameters", "spec.parametersRef of the GatewayClass is not supported. Remove it.")
+          }
+          return nil
+        }
+
+        var GatewayProblem = func(gateway any) any {
+          if gateway.spec.infrastructure.parametersRef {
+            return Problem("InvalidParameters", "spec.infrastructure.parametersRef is not supported. Remove it.")
+          }
+          for _, address := range gateway.spec.addresses {
+            if fallback(address["type"], "IPAddress") != "IPAddress" {
+              return Problem("UnsupportedAddress", "spec.addresses supports only the type IPAddress")
+            }
+          }
+          return ClassProblem(resources.gatewayClasses.GetSingle(gateway.spec.gatewayClassName))
+        }
+      %%}
+
+  route-inputs-520-gateway-parents:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {source: gateways, group: gateway-parents, consumes: [gateway-listeners], effects: [publishValue, registerFile]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-acceptance" for GatewayProblem -%}
+      {%- import "util-gateway-certificates" for ResolveCertificate -%}
+      {%- import "util-gateway-conflicts" -%}
+      {%- import "util-gateway-ports" for PodPort -%}
+      {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%%-
+        var object any = item
+        if not IsOurs(object) {
+          return
+        }
+        gateway := map[string]any{"key": ObjectKey(object), "rejected": GatewayProblem(object)}
+        if ref := object.spec.tls.backend.clientCertificateRef; ref {
+          if certificate, problem := ResolveCertificate(object, ref, "InvalidClientCertificateRef"); problem {
+            gateway["unresolved"] = problem
+          } else {
+            gateway["clientCertificate"] = RegisterCertificate(certificate, "client")
+          }
+        }
+
+        allocate := func(listener map[string]any) {
+          listener["podPort"] = PodPort(object, listener.port)
+          if listener.podPort == 0 {
+            listener["rejected"] = Problem("PortUnavailable", "The HAProxy pods have no free port for this listener within extraContext.gateway.podPorts")
+          } else if gateway.rejected {
+            listener["unusable"] = Problem("Invalid", "The Gateway is not accepted")
+          }
+        }
+
+        taken := map[string]any{}
+        parents := []any{}
+        for _, owner := range shared.SelectValues("gateway-listeners", "owners/" + ObjectKey(object)) | sort_by([]string{"rank"}) {
+          listeners := []any{}
+          for _, published := range owner.listeners {
+            listener := merge(published, map[string]any{})
+            if listener.mode {
+              allocate(listener)
+            }
+            listeners = append(listeners, listener)
+          }
+          ResolveConflicts(listeners, taken)
+          parents = append(parents, merge(owner, map[string]any{"gateway": gateway, "listeners": listeners}))
+        }
+        MarkOverlaps(taken)
+        for _, parent := range parents {
+          shared.Publish("parents", parent.key, parent)
+        }
+        shared.Publish("gateways", ObjectKey(object), parents)
+      -%%}

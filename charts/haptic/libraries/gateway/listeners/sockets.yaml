@@ -1,0 +1,91 @@
+# Stage 3: each Gateway publishes its binds, certificates and the map entries that select a listener.
+templateSnippets:
+  util-gateway-sockets:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-gateway-hostnames" -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%%
+        var listenerFor = func(byHostname map[string]any, name string) any {
+          for _, hostname := range CoveringHostnames(name) {
+            if byHostname contains hostname {
+              return byHostname[hostname]
+            }
+          }
+          return nil
+        }
+
+        // A certificate is offered for its listener's hostname, and for those of its own names that select this listener.
+        var publishCertificates = func(list string, listener any, byHostname map[string]any) {
+          for i, ref := range listener.certificates {
+            certificate := LoadCertificate(ref.namespace, ref.name)
+            path := RegisterCertificate(certificate, "")
+            names := toSlice(certificate.Info.dnsNames) | filter(name => IsHostname(name) and listenerFor(byHostname, name).id == listener.id)
+            if listener.hostname != "" {
+              names = append(names, listener.hostname)
+            } else if i == 0 {
+              names = append(names, "*")
+            }
+            for _, name := range names {
+              shared.PublishRanked(list, path + " " + name, sprintf("%s %02d", name, i), path + " " + name + "\n")
+            }
+          }
+        }
+
+        // Takes the valid listeners of one port. On a port with TLS listeners, the frontend gateway-tls reads the SNI name
+        // and relays the connections that must be decrypted to an internal socket.
+        var PublishSockets = func(port string, byHostname map[string]any) {
+          relayed := false
+          for _, listener := range byHostname {
+            relayed = relayed or listener.mode == "Terminate" or listener.mode == "Passthrough"
+          }
+          if relayed {
+            shared.Publish("gateway-binds/tls", port, map[string]any{"port": port})
+          }
+          frontends := map[string]string{"HTTP": "http", "HTTPS": "http", "Terminate": "tcp", "TCP": "tcp"}
+          for hostname, listener := range byHostname {
+            bind := map[string]any{"port": port}
+            if listener.certificates {
+              name := "gateway-" + toLower(listener.mode) + "-" + port
+              publishCertificates(name + ".list", listener, byHostname)
+              bind["crtList"] = name + ".list"
+              bind["hasDefault"] = byHostname[""].mode == listener.mode
+              bind["clientCA"] = listener.clientCA
+              bind["insecureFallback"] = listener.insecureFallback
+              if relayed {
+                bind["relay"] = name
+              }
+            }
+            if listener.mode != "Passthrough" {
+              shared.Publish("gateway-binds/" + frontends[listener.mode], port, bind)
+            }
+            HostEntry(hostname, port, listener.id + ":" + listener.port + ":" + tostring(bind.relay), "0")
+          }
+        }
+      %%}
+
+  routes-510-gateway-sockets:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {source: gateways, group: routes, consumes: [gateway-parents], effects: [publishValue, registerFile]}
+    template: |
+      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-sockets" for PublishSockets -%}
+      {%%-
+        parents, _ := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        ports := map[string]map[string]any{}
+        for _, parent := range parents {
+          for _, listener := range toSlice(parent.listeners) | filter(each => IsValid(each)) {
+            port := tostring(listener.podPort)
+            if ports not contains port {
+              ports[port] = map[string]any{}
+            }
+            ports[port][listener.hostname] = listener
+          }
+        }
+        for port, byHostname := range ports {
+          PublishSockets(port, byHostname)
+        }
+      -%%}

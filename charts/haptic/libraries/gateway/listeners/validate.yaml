@@ -1,0 +1,145 @@
+# Stage 1: each Gateway and ListenerSet validates its own listeners and claims pod ports.
+templateSnippets:
+  util-gateway-listeners:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-certificates" for RegisterCAs, ResolveCertificate -%}
+      {%- import "util-gateway-ports" for ClaimPodPort -%}
+      {%- import "util-names" for AgeRank, IsHostname -%}
+      {%%
+        var routeKinds = map[string][]string{
+          "HTTP": {"HTTPRoute", "GRPCRoute"},
+          "HTTPS": {"HTTPRoute", "GRPCRoute"},
+          "TLS": {"TLSRoute"},
+          "TCP": {"TCPRoute"},
+        }
+
+        var readKinds = func(listener map[string]any, spec any) {
+          supported := routeKinds[tostring(spec.protocol)]
+          kinds := []string{}
+          for _, each := range spec.allowedRoutes.kinds {
+            if fallback(each.group, Group) == Group and supported contains tostring(each.kind) {
+              kinds = append(kinds, tostring(each.kind))
+            } else {
+              listener["unresolved"] = Problem("InvalidRouteKinds", "A " + spec.protocol + " listener supports only " + join(supported, " and "))
+            }
+          }
+          if not spec.allowedRoutes.kinds {
+            kinds = supported
+          }
+          listener["kinds"] = kinds
+        }
+
+        // One valid certificate is enough to serve the listener.
+        var readCertificates = func(listener map[string]any, owner any, spec any) {
+          certificates := []any{}
+          for _, ref := range spec.tls.certificateRefs {
+            if certificate, problem := ResolveCertificate(owner, ref, "InvalidCertificateRef"); problem {
+              listener["unresolved"] = problem
+            } else {
+              certificates = append(certificates, map[string]any{"namespace": certificate.Secret.metadata.namespace, "name": ref.name})
+            }
+          }
+          listener["certificates"] = certificates
+          if not certificates {
+            listener["unusable"] = Problem("Invalid", "tls.certificateRefs names no valid certificate")
+          }
+        }
+
+        var readClientValidation = func(listener map[string]any, gateway any) {
+          validation := gateway.spec.tls.frontend["default"].validation
+          for _, override := range gateway.spec.tls.frontend.perPort {
+            if override.port == listener.port {
+              validation = override.tls.validation
+            }
+          }
+          if isNil(validation) {
+            return
+          }
+          caFile, problem := RegisterCAs(gateway, validation.caCertificateRefs, "InvalidCACertificateKind")
+          listener["unresolved"] = fallback(problem, listener.unresolved)
+          listener["clientCA"] = caFile
+          listener["insecureFallback"] = validation.mode == "AllowInsecureFallback"
+          if caFile == "" {
+            listener["rejected"] = Problem("NoValidCACertificate", "spec.tls.frontend of the Gateway names no valid CA certificate for this port")
+          }
+        }
+
+        // The problems rejected, unresolved and unusable turn Accepted, ResolvedRefs and Programmed false.
+        // mode is HTTP, HTTPS, TCP, or for TLS listeners Terminate or Passthrough.
+        var readListener = func(gateway any, owner any, spec any) map[string]any {
+          listener := map[string]any{
+            "id": sha256(ObjectKey(owner) + "/" + tostring(spec.name))[:24],
+            "name": spec.name,
+            "port": toint(spec.port),
+            "hostname": tostring(spec.hostname),
+            "namespaces": spec.allowedRoutes.namespaces,
+          }
+          if routeKinds not contains tostring(spec.protocol) {
+            listener["rejected"] = Problem("UnsupportedProtocol", "Use one of the protocols " + join(keys(routeKinds), ", "))
+            return listener
+          }
+          listener["mode"] = spec.protocol
+          if spec.protocol == "TLS" and spec.tls.mode == "Passthrough" {
+            listener["mode"] = "Passthrough"
+          } else if spec.protocol == "TLS" {
+            listener["mode"] = "Terminate"
+          }
+          ClaimPodPort(gateway, listener.port)
+          readKinds(listener, spec)
+          if listener.mode == "HTTPS" or listener.mode == "Terminate" {
+            readCertificates(listener, owner, spec)
+          }
+          if listener.mode == "HTTPS" {
+            readClientValidation(listener, gateway)
+          }
+          if spec.hostname and not IsHostname(listener.hostname) {
+            listener["rejected"] = Problem("UnsupportedValue", "The hostname must be a lower-case DNS name")
+          }
+          return listener
+        }
+
+        var PublishListeners = func(gateway any, owner any, rejected any) {
+          listeners := []any{}
+          if not rejected {
+            for _, spec := range owner.spec.listeners {
+              listeners = append(listeners, readListener(gateway, owner, spec))
+            }
+          }
+          // By kind first: the Gateway's own listeners precede those of its ListenerSets.
+          shared.Publish("owners/" + ObjectKey(gateway), ObjectKey(owner), map[string]any{
+            "key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner), "rejected": rejected, "listeners": listeners,
+          })
+        }
+      %%}
+
+  route-inputs-510-gateway-listeners:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {source: gateways, group: gateway-listeners, effects: [publishValue, registerFile]}
+    template: |
+      {%- import "util-gateway" for IsOurs -%}
+      {%- import "util-gateway-listeners" for PublishListeners -%}
+      {%%-
+        if IsOurs(item) {
+          PublishListeners(item, item, nil)
+        }
+      -%%}
+
+  route-inputs-511-gateway-listener-sets:
+    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    incremental: {source: listenerSets, group: gateway-listeners, effects: [publishValue, registerFile]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-listeners" for PublishListeners -%}
+      {%%-
+        parent := ReadReference(item, item.spec.parentRef, Group, "Gateway")
+        var gateway any = resources.gateways.GetSingle(parent.Namespace, parent.Name)
+        if parent.Group == Group and parent.Kind == "Gateway" and IsOurs(gateway) {
+          var rejected any
+          if not AllowsNamespace(gateway.spec.allowedListeners.namespaces, "None", parent.Namespace, item.metadata.namespace) {
+            rejected = Problem("NotAllowed", "spec.allowedListeners of the Gateway does not allow this namespace")
+          }
+          PublishListeners(gateway, item, rejected)
+        }
+      -%%}

@@ -1,0 +1,89 @@
+templateSnippets:
+  # Publishes each policy under its own key, and the oldest under each NAMESPACE/SERVICE/PORT NAME that it targets.
+  route-inputs-530-gateway-backend-tls:
+    requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
+    incremental: {source: backendTLSPolicies, group: gateway-backend-tls, effects: [publishValue, registerFile]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-certificates" for RegisterCAs -%}
+      {%- import "util-names" for AgeRank, IsHostname -%}
+      {%%-
+        var object any = item
+        validation := object.spec.validation
+        caFile, unresolved := RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
+        if validation.wellKnownCACertificates == "System" {
+          caFile = "@system-ca"
+        }
+
+        var rejected any
+        if not IsHostname(tostring(validation.hostname)) {
+          rejected = Problem("Invalid", "spec.validation.hostname must be a DNS name")
+        } else if caFile == "" and validation.wellKnownCACertificates {
+          rejected = Problem("Invalid", "spec.validation.wellKnownCACertificates must be System")
+        } else if caFile == "" {
+          rejected = Problem("NoValidCACertificate", "None of spec.validation.caCertificateRefs is valid")
+        }
+
+        names := []string{}
+        for _, name := range validation.subjectAltNames {
+          if name["type"] == "URI" {
+            names = append(names, "URI:" + hex(tostring(name.uri)))
+          } else {
+            names = append(names, "Hostname:" + hex(tostring(name.hostname)))
+          }
+        }
+        // HAProxy already checks the hostname itself.
+        if names contains "Hostname:" + hex(tostring(validation.hostname)) {
+          names = []string{}
+        }
+
+        targets := []string{}
+        for _, ref := range object.spec.targetRefs {
+          if not ref.group and ref.kind == "Service" {
+            targets = append(targets, object.metadata.namespace + "/" + ref.name + "/" + tostring(ref.sectionName))
+          }
+        }
+        policy := map[string]any{
+          "key": ObjectKey(object), "targets": targets, "rejected": rejected, "unresolved": unresolved,
+          "hostname": validation.hostname, "caFile": caFile, "names": join(names, ","),
+        }
+        shared.Publish("policies", ObjectKey(object), policy)
+        for _, target := range targets {
+          shared.PublishRanked("targets", target, AgeRank(object), policy)
+        }
+      -%%}
+
+  status-patches-530-gateway-backend-tls:
+    requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
+    incremental: {source: backendTLSPolicies, consumes: [gateway-backend-tls, routes], effects: [statusPatch]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%%-
+        const maxAncestors = 16
+        policy, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
+        rejected := policy.rejected
+        users := map[string]bool{}
+        for _, target := range policy.targets {
+          if winner, _ := shared.Select("gateway-backend-tls", "targets", target); winner.key != policy.key {
+            rejected = Problem("Conflicted", "The older " + winner.key + " has the same target")
+          }
+          for _, gateway := range shared.SelectValues("routes", "gateway-users/" + target) {
+            users[gateway] = true
+          }
+        }
+
+        controllerName := extraContext.gatewayClass.controllerName
+        ancestors := []any{}
+        for _, gateway := range keys(users)[:min(len(users), maxAncestors)] {
+          parts := split(gateway, "/")
+          ancestors = append(ancestors, map[string]any{
+            "ancestorRef": map[string]any{"group": Group, "kind": parts[0], "namespace": parts[1], "name": parts[2]},
+            "controllerName": controllerName,
+            "conditions": []any{Condition(item, "Accepted", rejected), Condition(item, "ResolvedRefs", policy.unresolved)},
+          })
+        }
+        if ancestors {
+          ours := map[string]any{"ancestors": map[string]any{"controllerName": controllerName}}
+          statusPatch(item, map[string]any{"deployed": map[string]any{"ancestors": ancestors}}, ours)
+        }
+      -%%}

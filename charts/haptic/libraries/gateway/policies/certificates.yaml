@@ -1,0 +1,57 @@
+templateSnippets:
+  util-gateway-certificates:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-certificates" for Certificate, LoadCertificate -%}
+      {%- import "util-gateway" -%}
+      {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
+      {%%
+        // Returns the certificate that a reference names, or a problem.
+        var ResolveCertificate = func(from any, ref any, reason string) (Certificate, any) {
+          target := ReadReference(from, ref, "", "Secret")
+          if target.Group != "" or target.Kind != "Secret" {
+            return Certificate{}, Problem(reason, "The certificate " + target.Name + " must be a Secret of the core group")
+          }
+          if problem := GrantProblem(from, target); problem {
+            return Certificate{}, problem
+          }
+          certificate := LoadCertificate(target.Namespace, target.Name)
+          if certificate.Reason != "" {
+            return Certificate{}, Problem(reason, certificate.Message)
+          }
+          return certificate, nil
+        }
+
+        // The certificates in ca.crt, or "" if any of them is unreadable.
+        var readBundle = func(target Reference) string {
+          text := ""
+          if target.Kind == "Secret" {
+            text, _ = b64decode(resources.secrets.GetSingle(target.Namespace, target.Name) | dig_string("", "data", "ca.crt"))
+          } else {
+            text = resources.configMaps.GetSingle(target.Namespace, target.Name) | dig_string("", "data", "ca.crt")
+          }
+          return CABundle(text)
+        }
+
+        // Registers the valid CA certificates as one file. Returns its path ("" if there are none) and the first problem.
+        var RegisterCAs = func(from any, refs any, kindReason string) (string, any) {
+          bundle := ""
+          var problem any
+          for _, ref := range refs {
+            target := ReadReference(from, ref, "", "ConfigMap")
+            if target.Group != "" or target.Kind != "ConfigMap" and target.Kind != "Secret" {
+              problem = fallback(problem, Problem(kindReason, "The CA certificate " + target.Name + " must be a ConfigMap or a Secret"))
+            } else if denied := GrantProblem(from, target); denied {
+              problem = fallback(problem, denied)
+            } else if text := readBundle(target); text != "" {
+              bundle += text
+            } else {
+              problem = fallback(problem, Problem("InvalidCACertificateRef", target.Kind + " " + target.Name + " does not exist or has no valid ca.crt"))
+            }
+          }
+          if bundle == "" {
+            return "", problem
+          }
+          return RegisterCABundle(bundle), problem
+        }
+      %%}

@@ -1,0 +1,72 @@
+templateSnippets:
+  util-gateway-attach:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-hostnames" for Covers -%}
+      {%- import "util-names" for IsHostname -%}
+      {%%
+        // A route on one listener, for the hostnames they have in common.
+        type Attachment struct {
+          Route, Gateway, Listener any
+          Hostnames []string
+        }
+
+        // The result for one parentRef. Rejected is set if there are no attachments.
+        type Parent struct {
+          Ref, Rejected any
+          Attachments []Attachment
+        }
+
+        var commonHostnames = func(route any, listener string) []string {
+          if not route.spec.hostnames {
+            return []string{listener}
+          }
+          common := map[string]bool{}
+          for _, hostname := range toStringSlice(route.spec.hostnames) {
+            if Covers(listener, hostname) and IsHostname(hostname) {
+              common[hostname] = true
+            } else if Covers(hostname, listener) {
+              common[listener] = true
+            }
+          }
+          return keys(common)
+        }
+
+        var attach = func(route any, ref any, target Reference, owner any) Parent {
+          parent := Parent{Ref: merge(ref, map[string]any{"group": Group, "kind": target.Kind})}
+          selected, allowed := false, false
+          for _, listener := range owner.listeners {
+            if ref.sectionName and ref.sectionName != listener.name or ref.port and ref.port != listener.port {
+              continue
+            }
+            selected = true
+            if toSlice(listener.kinds) contains route.kind and AllowsNamespace(listener.namespaces, "Same", target.Namespace, route.metadata.namespace) {
+              allowed = true
+              if hostnames := commonHostnames(route, listener.hostname); hostnames {
+                parent.Attachments = append(parent.Attachments, Attachment{route, owner.gateway, listener, hostnames})
+              }
+            }
+          }
+          if not selected {
+            parent.Rejected = Problem("NoMatchingParent", "The parent has no listener with this sectionName and port")
+          } else if not allowed {
+            parent.Rejected = Problem("NotAllowedByListeners", "No listener allows routes of this kind from this namespace")
+          } else if not parent.Attachments {
+            parent.Rejected = Problem("NoMatchingListenerHostname", "No listener's hostname matches spec.hostnames")
+          }
+          return parent
+        }
+
+        // Parents that do not exist or belong to another controller are left out.
+        var Parents = func(route any) []Parent {
+          parents := []Parent{}
+          for _, ref := range route.spec.parentRefs {
+            target := ReadReference(route, ref, Group, "Gateway")
+            if owner, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target)); ours and target.Group == Group {
+              parents = append(parents, attach(route, ref, target, owner))
+            }
+          }
+          return parents
+        }
+      %%}

@@ -1,0 +1,161 @@
+templateSnippets:
+  util-gateway-retries:
+    template: |
+      {%%
+        // HAProxy's longest timeout, about 24 days.
+        const unlimited = 2000000000
+
+        var RetryCodes = []int{401, 403, 404, 408, 421, 425, 500, 501, 502, 503, 504}
+
+        // "0s" disables a timeout.
+        var milliseconds = func(text any) int {
+          duration, _ := parseDuration(fallback(text, "0s"))
+          if value := toint(duration.Milliseconds()); value > 0 {
+            return min(value, unlimited)
+          }
+          return unlimited
+        }
+
+        // Backend options for a rule's retries and the timeout of one attempt.
+        var AttemptOptions = func(rule any) map[string]any {
+          options := map[string]any{}
+          if rule.timeouts {
+            timeout := min(milliseconds(rule.timeouts.request), milliseconds(rule.timeouts.backendRequest))
+            options["settings"] = map[string]any{"timeout server": timeout + "ms"}
+          }
+          if not isNil(rule.retry) {
+            causes := []any{"conn-failure", "empty-response"}
+            if rule.timeouts.backendRequest {
+              causes = append(causes, "response-timeout")
+            }
+            for _, code := range RetryCodes {
+              if toSlice(rule.retry.codes) contains code {
+                causes = append(causes, code)
+              }
+            }
+            attempts := max(0, min(toint(fallback(rule.retry.attempts, 3)), 100))
+            options["profile"] = []string{"retries " + attempts, "retry-on " + join(causes, " ")}
+          }
+          return options
+        }
+
+        // Options for a second backend that limits the time of all attempts together, or nil if the rule needs none.
+        var DeadlineOptions = func(rule any) map[string]any {
+          if isNil(rule.retry) or milliseconds(rule.timeouts.request) == unlimited {
+            return nil
+          }
+          return map[string]any{"profile": []string{"retries 0"}, "settings": map[string]any{"timeout server": milliseconds(rule.timeouts.request) + "ms"}}
+        }
+      %%}
+
+  util-gateway-backends:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-services" for ResolveService -%}
+      {%%
+        var IsStreamRoute = func(route any) bool {
+          return route.kind == "TLSRoute" or route.kind == "TCPRoute"
+        }
+
+        // gRPC clients report 503 as UNAVAILABLE. TCP frontends close the connection for internal_error.
+        var ErrorBackend = func(route any) string {
+          if route.kind == "GRPCRoute" {
+            return "service_unavailable"
+          }
+          return "internal_error"
+        }
+
+        var BackendProblem = func(route any, ref any) any {
+          target := ReadReference(route, ref, "", "Service")
+          if target.Group != "" or target.Kind != "Service" {
+            return Problem("InvalidKind", "The backend " + target.Name + " must be a Service")
+          }
+          if problem := GrantProblem(route, target); problem {
+            return problem
+          }
+          if port := ResolveService(target.Namespace, target.Name, tostring(toint(ref.port))); port.Reason != "" {
+            return Problem("BackendNotFound", port.Message)
+          }
+          return nil
+        }
+
+        // A policy for the port overrides one for the whole Service.
+        var tlsPolicy = func(attachment Attachment, target Reference, portName string) any {
+          var policy any
+          for _, section := range []string{"", portName} {
+            key := target.Namespace + "/" + target.Name + "/" + section
+            if candidate, found := shared.Select("gateway-backend-tls", "targets", key); found and attachment.Listener.mode != "Passthrough" {
+              shared.Publish("gateway-users/" + key, attachment.Gateway.key, attachment.Gateway.key)
+              policy = candidate
+            }
+          }
+          return policy
+        }
+
+        var tlsFlags = func(policy any, gateway any, http2 bool) []string {
+          flags := []string{"ssl verify required ca-file " + policy.caFile, "sni str(" + policy.hostname + ")"}
+          if gateway.clientCertificate {
+            flags = append(flags, "crt " + gateway.clientCertificate)
+          }
+          if http2 {
+            flags = append(flags, "alpn h2")
+          }
+          return flags
+        }
+
+        // Returns a backend with these options that forwards to `next` through an internal socket.
+        var relay = func(next string, nextMode string, http2 bool, options map[string]any) string {
+          request := map[string]any{"next": next, "nextMode": nextMode, "http2": http2, "options": options}
+          name := "gateway-relay-" + sha256(toJSON(request))[:24]
+          shared.Publish("gateway-relays", name, merge(request, map[string]any{"name": name}))
+          return name
+        }
+
+        // Requests the backend for a backendRef and returns its name. An invalid TLS policy never falls back to plain text.
+        var UseBackend = func(attachment Attachment, rule any, ref any) string {
+          route := attachment.Route
+          if BackendProblem(route, ref) {
+            return ErrorBackend(route)
+          }
+          target := ReadReference(route, ref, "", "Service")
+          use := func(options map[string]any) string {
+            return UseService(target.Namespace, target.Name, tostring(ref.port), options).Name
+          }
+          port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
+          protocol := toLower(port.AppProtocol)
+          http2 := route.kind == "GRPCRoute" or route.kind == "HTTPRoute" and regex_search(protocol, `^(kubernetes\.io/h2c|h2c?|grpcs?)$`)
+
+          options := AttemptOptions(rule)
+          if IsStreamRoute(route) {
+            options = map[string]any{"mode": "tcp"}
+          } else if route.kind == "GRPCRoute" and []string{"https", "h2", "grpcs"} contains protocol {
+            options["protocol"] = "h2"
+          } else if route.kind == "GRPCRoute" {
+            options["protocol"] = "h2c"
+          }
+
+          name := ""
+          if policy := tlsPolicy(attachment, target, port.Name); not policy {
+            name = use(options)
+          } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {
+            return ErrorBackend(route)
+          } else if flags := tlsFlags(policy, attachment.Gateway, http2); not policy.names {
+            name = use(merge(options, map[string]any{"protocol": "http", "flags": flags}))
+          } else {
+            verify := []string{
+              "filter lua.gateway_withhold",
+              "tcp-response content lua.gateway_verify_san " + policy.names,
+              "tcp-response content reject unless { var(txn.gateway_verified) -m found }",
+            }
+            name = relay(use(map[string]any{"mode": "tcp", "flags": flags, "body": verify}), "tcp", http2, options)
+          }
+          if deadline := DeadlineOptions(rule); deadline {
+            return relay(name, "http", http2, deadline)
+          }
+          return name
+        }
+      %%}

@@ -1,0 +1,104 @@
+# Checks what the CRD schemas cannot, or what older ones do not.
+templateSnippets:
+  util-gateway-validate:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-backends" for BackendProblem -%}
+      {%- import "util-gateway-retries" for RetryCodes -%}
+      {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
+      {%%
+        var allFilters = func(rule any) []any {
+          filters := toSlice(rule.filters)
+          for _, ref := range rule.backendRefs {
+            filters = append(filters, toSlice(ref.filters)...)
+          }
+          return filters
+        }
+
+        var headersError = func(modifier any) string {
+          headers := append(toSlice(modifier.set), toSlice(modifier.add)...)
+          for _, name := range append(map_extract(headers, "name"), toSlice(modifier.remove)...) {
+            if not IsModifiableHeader(tostring(name)) {
+              return "the header " + toJSON(name) + " cannot be modified"
+            }
+          }
+          for _, header := range headers {
+            if not IsHeaderValue(tostring(header.value)) {
+              return "the value of the header " + tostring(header.name) + " contains a control character"
+            }
+          }
+          return ""
+        }
+
+        var filterError = func(each any) string {
+          text := ""
+          switch tostring(each["type"]) {
+          case "RequestHeaderModifier":
+            return headersError(each.requestHeaderModifier)
+          case "ResponseHeaderModifier":
+            return headersError(each.responseHeaderModifier)
+          case "RequestRedirect":
+            if []int{301, 302, 303, 307, 308} not contains toint(fallback(each.requestRedirect.statusCode, 302)) {
+              return "the statusCode of a redirect must be 301, 302, 303, 307 or 308"
+            }
+            text = sprint(each.requestRedirect)
+          case "URLRewrite", "CORS", "RequestMirror":
+            text = sprint(each)
+          default:
+            return "the filter type " + toJSON(each["type"]) + " is not supported"
+          }
+          if not IsHeaderValue(text) {
+            return "the " + each["type"] + " filter contains a control character"
+          }
+          return ""
+        }
+
+        // Why a rule cannot be carried out, or "".
+        var RuleError = func(rule any) string {
+          for _, each := range allFilters(rule) {
+            if message := filterError(each); message != "" {
+              return message
+            }
+          }
+          for name, value := range rule.timeouts {
+            if not regex_search(tostring(value), `^(\d{1,5}(h|m|s|ms)){1,4}$`) {
+              return "timeouts." + name + " must be a duration such as 30s"
+            }
+          }
+          return ""
+        }
+
+        // The first reference of a rule that does not resolve.
+        var ReferenceProblem = func(route any, rule any) any {
+          var problem any
+          for _, ref := range rule.backendRefs {
+            problem = fallback(problem, BackendProblem(route, ref))
+          }
+          for _, each := range allFilters(rule) {
+            if each["type"] == "RequestMirror" {
+              problem = fallback(problem, BackendProblem(route, each.requestMirror.backendRef))
+            } else if each["type"] == "ExtensionRef" {
+              problem = fallback(problem, Problem("InvalidKind", "ExtensionRef filters are not supported"))
+            }
+          }
+          return problem
+        }
+
+        // Experimental fields that have no effect. The rule is served without them.
+        var IgnoredFields = func(rule any) []string {
+          fields := []string{}
+          if not isNil(rule.sessionPersistence) {
+            fields = append(fields, "sessionPersistence")
+          }
+          if rule.retry.backoff {
+            fields = append(fields, "retry.backoff")
+          }
+          for _, code := range rule.retry.codes {
+            if RetryCodes not contains toint(code) {
+              fields = append(fields, "retry.codes " + tostring(code))
+            }
+          }
+          return fields
+        }
+      %%}

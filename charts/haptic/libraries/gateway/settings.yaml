@@ -1,0 +1,94 @@
+# Gateway API. Every snippet requires the kinds it reads, so the library is inactive until their CRDs exist.
+#
+#   listeners/  validates Gateways and ListenerSets, resolves conflicts, allocates pod ports and renders Services
+#   policies/   BackendTLSPolicy and CA bundles
+#   routes/     attaches routes to listeners and turns their rules into map entries
+#   haproxy/    frontends, maps and the matcher
+#   status/     the status of everything but routes
+#
+# Objects are read as `any`: their fields differ between Gateway API versions and channels.
+templatingSettings:
+  extraContext:
+    # Every GatewayClass with this controllerName is served. If enabled, the one named here is created.
+    gatewayClass: {enabled: true, name: haptic, controllerName: haproxy-haptic.org/controller}
+    gateway:
+      # The ports that HAProxy may bind for listeners.
+      podPorts: {first: 20000, last: 29999}
+      # The Service of each Gateway; spec is merged into it. If disabled, HAProxy binds the listeners' own ports.
+      service:
+        enabled: true
+        annotations: {}
+        spec: {type: LoadBalancer}
+
+watchedResources:
+  gatewayClasses:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
+    resources: gatewayclasses
+    optional: true
+    indexBy: [metadata.name]
+    ignoreFields: [status, metadata.annotations]
+  gateways:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
+    resources: gateways
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  listenerSets:
+    apiVersions: [gateway.networking.k8s.io/v1]
+    resources: listenersets
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  httpRoutes:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
+    resources: httproutes
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  grpcRoutes:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha2]
+    resources: grpcroutes
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  tlsRoutes:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha3, gateway.networking.k8s.io/v1alpha2]
+    resources: tlsroutes
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  tcpRoutes:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha2]
+    resources: tcproutes
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  referenceGrants:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
+    resources: referencegrants
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+  backendTLSPolicies:
+    apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha3]
+    resources: backendtlspolicies
+    optional: true
+    indexBy: [metadata.namespace, metadata.name]
+    ignoreFields: [status, metadata.annotations]
+    enableValidationWebhook: true
+  namespaces:
+    apiVersion: v1
+    resources: namespaces
+    indexBy: [metadata.name]
+    ignoreFields: [spec, status, metadata.annotations]
+  configMaps:
+    apiVersion: v1
+    resources: configmaps
+    indexBy: [metadata.namespace, metadata.name]
+    store: on-demand

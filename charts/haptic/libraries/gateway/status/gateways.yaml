@@ -1,0 +1,172 @@
+templateSnippets:
+  util-gateway-status:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-conflicts" for IsValid -%}
+      {%%
+        var InvalidListeners = func(parent any) []any {
+          return toSlice(parent.listeners) | reject(listener => IsValid(listener)) | map_extract("name")
+        }
+
+        var ListenersProblem = func(parent any) any {
+          if len(InvalidListeners(parent)) == len(parent.listeners) {
+            return Problem("ListenersNotValid", "No listener is valid. See status.listeners.")
+          }
+          return nil
+        }
+
+        var AcceptedCondition = func(object any, parent any, rejected any) any {
+          if invalid := InvalidListeners(parent); invalid and not rejected {
+            return TrueCondition(object, "Accepted", "ListenersNotValid", "Invalid listeners: " + join(invalid, ", "))
+          }
+          return Condition(object, "Accepted", rejected)
+        }
+
+        var listenerStatus = func(object any, listener any) any {
+          unusable := listener.unusable
+          if listener.rejected {
+            unusable = fallback(listener.conflict, Problem("Invalid", listener.rejected.message))
+          }
+          conditions := []any{
+            Condition(object, "Accepted", listener.rejected),
+            Condition(object, "ResolvedRefs", listener.unresolved),
+            Condition(object, "Programmed", unusable),
+          }
+          if listener.conflict {
+            conditions = append(conditions, TrueCondition(object, "Conflicted", listener.conflict.reason, listener.conflict.message))
+          }
+          if listener.overlaps {
+            message := "The hostname overlaps with that of another listener on this port"
+            conditions = append(conditions, TrueCondition(object, "OverlappingTLSConfig", "OverlappingHostnames", message))
+          }
+          return map[string]any{
+            "name": listener.name,
+            "supportedKinds": toSlice(listener.kinds) | map(kind => map[string]any{"group": Group, "kind": kind}),
+            "attachedRoutes": shared.Count("routes", "gateway-attached/" + listener.id),
+            "conditions": conditions,
+          }
+        }
+
+        // Adds the listeners to the status of a Gateway or ListenerSet, and writes it.
+        var PatchParentStatus = func(object any, parent any, status map[string]any) {
+          listeners := []any{}
+          for _, listener := range parent.listeners {
+            listeners = append(listeners, listenerStatus(object, listener))
+          }
+          status["listeners"] = listeners
+          failed := Condition(object, "Programmed", Problem("Pending", "The HAProxy pods did not accept the latest configuration"))
+          statusPatch(object, map[string]any{"deployed": status, "deployFailed": map[string]any{"conditions": []any{failed}}})
+        }
+      %%}
+
+  util-gateway-addresses:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-gateway-pods" for PodEndpoints -%}
+      {%- import "util-gateway-ports" for GatewayService -%}
+      {%- import "util-gateway-services" for RequestedAddresses -%}
+      {%- import "util-names" for IsIP -%}
+      {%%
+        const maxAddresses = 16
+
+        var assigned = func(gateway any, position int) []any {
+          values := []any{}
+          if not extraContext.gateway.service.enabled {
+            for _, endpoints := range PodEndpoints() {
+              values = append(values, map(endpoints, endpoint => endpoint.addresses[0])...)
+            }
+          } else if service := GatewayService(gateway, position); service.spec["type"] == "LoadBalancer" {
+            for _, each := range service.status.loadBalancer.ingress {
+              values = append(values, each.ip, each.hostname)
+            }
+          } else {
+            values = toSlice(service.spec.clusterIPs)
+          }
+          return values | reject(value => not value)
+        }
+
+        // Returns status.addresses, and a problem if a requested address is missing.
+        var Addresses = func(gateway any) ([]any, any) {
+          values := []any{}
+          var problem any
+          for position, requested := range RequestedAddresses(gateway) {
+            available := assigned(gateway, position)
+            if requested == "" and available {
+              values = append(values, available...)
+            } else if requested == "" {
+              problem = fallback(problem, Problem("AddressNotAssigned", "Waiting for the Gateway's Service to get an address"))
+            } else if available contains requested {
+              values = append(values, requested)
+            } else {
+              problem = Problem("AddressNotUsable", "The load balancer has not assigned the address " + requested)
+            }
+          }
+          types := map[bool]string{true: "IPAddress", false: "Hostname"}
+          addresses := toSlice(unique(values) | map(value => map[string]any{"type": types[IsIP(value)], "value": value}))
+          return addresses[:min(len(addresses), maxAddresses)], problem
+        }
+      %%}
+
+  status-patches-510-gateways:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    incremental: {source: gateways, consumes: [gateway-parents, routes], effects: [statusPatch]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-addresses" for Addresses -%}
+      {%- import "util-gateway-status" -%}
+      {%%-
+        parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        if not ours {
+          return
+        }
+        own := parents[0]
+        attachedSets := len(toSlice(parents)[1:] | filter(set => not ListenersProblem(set)))
+        rejected := own.gateway.rejected
+        if attachedSets == 0 {
+          rejected = fallback(rejected, ListenersProblem(own))
+        }
+        addresses, unusable := Addresses(item)
+        if rejected {
+          unusable = Problem("Invalid", rejected.message)
+        }
+        unresolved := own.gateway.unresolved
+        insecure := false
+        for _, listener := range own.listeners {
+          if listener.unresolved and not unresolved {
+            unresolved = Problem("ListenersNotResolved", "Listener " + listener.name + ": " + listener.unresolved.message)
+          }
+          insecure = insecure or listener.insecureFallback
+        }
+
+        conditions := []any{AcceptedCondition(item, own, rejected), Condition(item, "Programmed", unusable), Condition(item, "ResolvedRefs", unresolved)}
+        if insecure {
+          message := "Clients without a valid certificate are accepted"
+          conditions = append(conditions, TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message))
+        }
+        status := map[string]any{"addresses": addresses, "conditions": conditions}
+        // The field exists only in CRD versions that have ListenerSets.
+        if templateSnippets contains "status-patches-511-listener-sets" {
+          status["attachedListenerSets"] = attachedSets
+        }
+        PatchParentStatus(item, own, status)
+      -%%}
+
+  status-patches-511-listener-sets:
+    requires: [gatewayClasses, gateways, referenceGrants, listenerSets]
+    incremental: {source: listenerSets, consumes: [gateway-parents, routes], effects: [statusPatch]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-status" -%}
+      {%%-
+        if parent, ours := shared.Select("gateway-parents", "parents", ObjectKey(item)); ours {
+          rejected := parent.rejected
+          if parent.gateway.rejected and not rejected {
+            rejected = Problem("ParentNotAccepted", "The Gateway is not accepted")
+          }
+          rejected = fallback(rejected, ListenersProblem(parent))
+          conditions := []any{AcceptedCondition(item, parent, rejected), Condition(item, "Programmed", rejected)}
+          PatchParentStatus(item, parent, map[string]any{"conditions": conditions})
+        }
+      -%%}

@@ -1,0 +1,174 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { diffPlans } from "../../../src/plan/index.ts";
+import { endpointSlice, issue, secret, service } from "../harness/index.ts";
+import {
+  backendRef,
+  certificates,
+  filter,
+  gateway,
+  grant,
+  listener,
+  listenerProblems,
+  podPort,
+  problems,
+  resource,
+  route,
+  routeProblems,
+  rule,
+  serviceOf,
+  statusOf,
+  withGatewayClass,
+} from "./objects.ts";
+
+const http = listener("http", "HTTP", 80);
+const edge = gateway("edge", [http]);
+const libraries = withGatewayClass().put(service("web"), service("other/web"));
+
+/** Renders with these objects and removes them again. */
+async function renderWith(...objects: object[]) {
+  const rendered = await libraries.put(...objects).render();
+  libraries.remove(...objects);
+  return rendered;
+}
+
+test("a Gateway of an unknown class and its routes are ignored", async () => {
+  const rendered = await renderWith(
+    gateway("edge", [http], { gatewayClassName: "absent" }),
+    route("web", [rule("/", "web")]),
+  );
+  assert.not(
+    statusOf(rendered, "Gateway", "edge") ?? statusOf(rendered, "HTTPRoute", "web") ?? serviceOf(rendered, "edge"),
+  );
+});
+
+test("only valid listeners conflict", async () => {
+  const rendered = await renderWith(
+    gateway("edge", [
+      listener("invalid", "HTTPS", 443, { tls: certificates("absent") }),
+      listener("valid", "TLS", 443, { tls: { mode: "Passthrough" } }),
+      listener("unknown", "example.org/other", 443),
+      http,
+      listener("tcp", "TCP", 80),
+    ]),
+  );
+  const listeners = listenerProblems(rendered, "edge");
+  assert.is(listeners.valid, "");
+  assert.match(listeners.unknown, "Accepted=False/UnsupportedProtocol");
+  for (const name of ["http", "tcp"]) assert.match(listeners[name], "Conflicted=True/ProtocolConflict");
+  assert.match(problems(statusOf(rendered, "Gateway", "edge")), "Accepted=True/ListenersNotValid");
+});
+
+test("a ListenerSet that comes after its route is served, and cannot displace the Gateway's listener", async () => {
+  const set = resource("ListenerSet", "set", {
+    parentRef: { name: "edge" },
+    listeners: [http, listener("extra", "HTTP", 81)],
+  });
+  const open = gateway("edge", [http], { allowedListeners: { namespaces: { from: "Same" } } });
+  const web = route("web", [rule("/", "web")], { parentRefs: [{ kind: "ListenerSet", name: "set" }] });
+  assert.equal((await renderWith(open, web)).map("gateway-paths.map"), []);
+  const rendered = await renderWith(open, web, set);
+  assert.is(rendered.map("gateway-paths.map").length, 1);
+  assert.match(rendered.cfg, `name ${podPort(rendered, 81)}`);
+  assert.equal(listenerProblems(rendered, "edge"), { http: "" });
+  assert.match(listenerProblems(rendered, "set", "ListenerSet").http, "HostnameConflict");
+  assert.match(problems(statusOf(await renderWith(edge, set), "ListenerSet", "set")), "Accepted=False/NotAllowed");
+});
+
+test("a reference to another namespace needs a grant for its kind", async () => {
+  const web = route("web", [{ backendRefs: [backendRef("web", { namespace: "other" })] }]);
+  assert.is(routeProblems(await renderWith(edge, web, grant("other", "HTTPRoute", "Service")), "web"), "");
+  const denied = await renderWith(edge, web, grant("other", "GRPCRoute", "Service"));
+  assert.is(routeProblems(denied, "web"), "ResolvedRefs=False/RefNotPermitted");
+  assert.not.match(denied.cfg, "other_web");
+});
+
+test("a route's status stays within the CRD's limits", async () => {
+  const parentRefs = Array.from({ length: 40 }, (_, i) => ({ name: "edge", port: 80 + i }));
+  const rules = Array.from({ length: 16 }, () =>
+    rule({ path: { type: "RegularExpression", value: "[".repeat(1024) } }, "web"),
+  );
+  const { parents } = statusOf(await renderWith(edge, route("web", rules, { parentRefs })), "HTTPRoute", "web");
+  assert.is(parents.length, 32);
+  assert.equal(parents.slice(0, 2).map(problems), [
+    "Accepted=False/UnsupportedValue",
+    "Accepted=False/NoMatchingParent",
+  ]);
+  assert.ok(parents[0].conditions[0].message.length <= 1024);
+});
+
+test("a Gateway is programmed once its Service has an address, and keeps the Service when it turns invalid", async () => {
+  const pending = await renderWith(edge);
+  assert.is(problems(statusOf(pending, "Gateway", "edge")), "Programmed=False/AddressNotAssigned");
+  const assigned = { ...serviceOf(pending, "edge"), status: { loadBalancer: { ingress: [{ hostname: "lb.test" }] } } };
+  const status = statusOf(await renderWith(edge, assigned), "Gateway", "edge");
+  assert.equal([problems(status), JSON.stringify(status.addresses)], ["", '[{"type":"Hostname","value":"lb.test"}]']);
+  const invalid = gateway("edge", [http], { infrastructure: { parametersRef: { name: "x" } } });
+  assert.ok(serviceOf(await renderWith(invalid, assigned), "edge"));
+});
+
+test("the names and labels for a Gateway with the longest name are valid", async () => {
+  const name = "1.".repeat(126) + "x";
+  const { metadata } = serviceOf(await renderWith(gateway(name, [http])), name);
+  assert.match(metadata.name, /^[a-z][-a-z0-9]{0,62}$/);
+  for (const value of Object.values(metadata.labels)) assert.match(value, /^\w[-.\w]{0,61}\w$/);
+});
+
+test("a pod port that a Service records is not taken by an older Gateway", async () => {
+  const scarce = withGatewayClass({ extraContext: { gateway: { podPorts: { first: 20_000, last: 20_000 } } } });
+  const first = await scarce.put(gateway("newer", [http])).render();
+  const rendered = await scarce.put(serviceOf(first, "newer"), edge).render();
+  assert.is(podPort(rendered, 80, "newer"), 20_000);
+  assert.match(listenerProblems(rendered, "edge").http, "Accepted=False/PortUnavailable");
+});
+
+test("routes, matches, weights, backends, filters and certificates change without a reload", async () => {
+  const base = [
+    gateway("edge", [http, listener("https", "HTTPS", 443, { tls: certificates("site") })]),
+    secret("site", await issue(["site.test"])),
+    service("next"),
+    endpointSlice("next", { endpoints: [{ addresses: ["192.0.2.1"] }] }),
+  ];
+  const web = (more: object) => route("web", [rule("/", "web", more)], { hostnames: ["site.test", "*.site.test"] });
+  const header = (name: string) =>
+    web({ filters: [filter("RequestHeaderModifier", { set: [{ name, value: name }] })] });
+  const weights = (weight: number) => web({ backendRefs: [backendRef("web"), backendRef("next", { weight })] });
+  const steps = [
+    web({}),
+    weights(1),
+    weights(9),
+    header("a"),
+    header("b"),
+    web({ matches: [{ method: "GET" }] }),
+    web({ timeouts: { request: "5s" } }),
+    secret("site", await issue(["site.test"])),
+  ];
+  let before = await renderWith(base);
+  for (const step of steps) {
+    const after = await renderWith(base, step);
+    const diff = diffPlans(after.result.plan, before.result.plan, {
+      haproxyVersion: "3.4",
+      agentOps: new Set(agentOpsBeside("3.4")),
+    });
+    assert.is(diff.verdict, "runtime", diff.reasons.join("\n"));
+    before = after;
+  }
+});
+
+test("a change reruns the same number of snippets however many routes exist", async () => {
+  const executed = async (objects: object) => (await libraries.put(objects).render()).result.stats.executed;
+  const site = (name: string) =>
+    route(name, [rule("/", "web"), rule({ method: "PUT" }, "web")], { hostnames: [`${name}.test`] });
+  const counts = [];
+  for (const size of [5, 100]) {
+    await executed([edge, Array.from({ length: size }, (_, i) => site(`site-${i}`))]);
+    counts.push([
+      await executed(site(`new-${size}`)),
+      await executed(endpointSlice("web", { endpoints: [{ addresses: [`192.0.2.${size}`] }] })),
+    ]);
+  }
+  assert.equal(counts[1], counts[0]);
+});
+
+test.run();

@@ -1,0 +1,184 @@
+import * as assert from "uvu/assert";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import {
+  backendRef,
+  caBundle,
+  certificates,
+  filter,
+  gateway,
+  listener,
+  listenerProblems,
+  podPort,
+  problems,
+  resource,
+  route,
+  routeProblems,
+  rule,
+  statusOf,
+  withGatewayClass,
+} from "./objects.ts";
+
+const authority = await createAuthority("ca", new Date());
+const certificate = async (id: string, ...names: string[]) => secret(id, await authority.issue(names, "server"));
+const client = await authority.issue(["client"], "client");
+const server = await authority.issue(["backend.test", "alias.test"], "server");
+const tls = { cert: server.certificate, key: server.key };
+const [a, b] = [await startBackend("a"), await startBackend("b")];
+const secure = await startBackend("secure", { tls });
+const mutual = await startBackend("mutual", { tls: { ...tls, ca: authority.certificate, requestCert: true } });
+
+const caCertificateRefs = [{ group: "", kind: "ConfigMap", name: "ca" }];
+const policies = {
+  verified: {},
+  "wrong-host": { hostname: "other.test" },
+  "no-ca": { caCertificateRefs: [{ group: "", kind: "ConfigMap", name: "broken" }] },
+  system: { caCertificateRefs: [], wellKnownCACertificates: "System" },
+  san: {
+    subjectAltNames: [
+      { type: "URI", uri: "spiffe://a b" },
+      { type: "Hostname", hostname: "alias.test" },
+    ],
+  },
+  "wrong-san": { subjectAltNames: [{ type: "URI", uri: "alias.test" }] },
+};
+const policy = (name: string, target: string, validation = {}) =>
+  resource("BackendTLSPolicy", name, {
+    targetRefs: [{ group: "", kind: "Service", name: target }],
+    validation: { hostname: "backend.test", caCertificateRefs, ...validation },
+  });
+const https = (name: string, port: number, hostname: string | undefined, ...secrets: string[]) =>
+  listener(name, "HTTPS", port, { hostname, tls: certificates(...secrets) });
+const stream = (kind: string, name: string, backends: string[], spec: object) =>
+  route(name, [{ backendRefs: backends.map((each) => backendRef(each)) }], spec, kind);
+const section = (sectionName: string) => ({ parentRefs: [{ name: "edge", sectionName }] });
+
+const objects = [
+  [a, b, secure].map((backend) => workload(backend)),
+  await certificate("wild", "*.site.test", "own.site.test"),
+  await certificate("own", "own.site.test"),
+  secret("client", client),
+  secret("broken", { certificate: "x", key: "y" }),
+  caBundle("ca", authority.certificate),
+  caBundle("broken", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"),
+  gateway(
+    "edge",
+    [
+      listener("http", "HTTP", 80),
+      https("wild", 443, "*.site.test", "wild"),
+      https("own", 443, "own.site.test", "broken", "own"),
+      https("pending", 443, "pending.test", "absent"),
+      listener("pass", "TLS", 443, { hostname: "pass.site.test", tls: { mode: "Passthrough" } }),
+      listener("terminate", "TLS", 443, { hostname: "plain.site.test", tls: certificates("wild") }),
+      https("mutual", 8443, undefined, "wild"),
+      listener("tcp", "TCP", 53),
+      listener("udp", "UDP", 53),
+      listener("unused", "TCP", 9092),
+    ],
+    {
+      tls: {
+        frontend: { default: {}, perPort: [{ port: 8443, tls: { validation: { caCertificateRefs } } }] },
+        backend: { clientCertificateRef: { name: "client" } },
+      },
+    },
+  ),
+  gateway("no-routes", [https("own", 443, "own.site.test", "own")]),
+  route("web", [
+    rule("/", "a", { filters: [filter("CORS", { allowOrigins: ["*"] })] }),
+    ...Object.keys(policies).map((name) => rule(`/${name}`, name)),
+  ]),
+  route("pending", [rule("/", "a")], section("pending")),
+  stream("TLSRoute", "pass", ["secure"], { hostnames: ["pass.site.test"] }),
+  stream("TLSRoute", "terminate", ["b"], { hostnames: ["plain.site.test"] }),
+  stream("TCPRoute", "tcp", ["b", "b"], section("tcp")),
+  stream("TCPRoute", "newer", ["a"], section("tcp")),
+  ...Object.entries(policies).map(([name, validation]) => [
+    workload({ ...mutual, name }),
+    policy(name, name, validation),
+  ]),
+  policy("conflicting", "verified", { hostname: "other.test" }),
+];
+
+const get = ({ proxy, rendered }, port: number, options = {}) =>
+  proxy.request({ port: podPort(rendered, port), ...options }).catch(() => ({ outcome: "closed" }));
+
+trafficSuite(
+  "TLS and TCP",
+  (version) => withGatewayClass({ version }).put(...objects),
+  (test) => {
+    test("HTTPS, passthrough and terminating listeners share a port", async (site) => {
+      const seen = [];
+      for (const name of ["x", "own", "pass", "plain"]) {
+        const response = await get(site, 443, { host: `${name}.site.test`, tls: true });
+        seen.push(`${response.outcome} ${response.certificate}`);
+      }
+      assert.equal(seen, ["a *.site.test", "a own.site.test", "secure backend.test", "b *.site.test"]);
+      assert.is((await get(site, 80)).outcome, "a");
+    });
+
+    test("relayed HTTPS requests keep the client's address and get their filters", async (site) => {
+      const { echo, headers } = await get(site, 443, {
+        host: "x.site.test",
+        tls: true,
+        from: "127.0.0.9",
+        headers: { origin: "https://app.test" },
+      });
+      assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-forwarded-port"]], ["127.0.0.9", "443"]);
+      assert.is(headers["access-control-allow-origin"], "https://app.test");
+    });
+
+    test("a request for another listener's host gets 421", async (site) => {
+      assert.is((await get(site, 443, { host: "own.site.test", tls: { servername: "x.site.test" } })).outcome, 421);
+    });
+
+    test("a bad certificate affects only its listener", async (site) => {
+      const { own, pending } = listenerProblems(site.rendered, "edge");
+      assert.is(own, "ResolvedRefs=False/InvalidCertificateRef OverlappingTLSConfig=True/OverlappingHostnames");
+      assert.is(pending, "ResolvedRefs=False/InvalidCertificateRef Programmed=False/Invalid");
+      assert.is(routeProblems(site.rendered, "pending"), "");
+      assert.is((await get(site, 443, { host: "pending.test", tls: true })).outcome, "closed");
+    });
+
+    test("a listener without routes serves its certificate", async ({ proxy, rendered }) => {
+      const response = await proxy.request({
+        port: podPort(rendered, 443, "no-routes"),
+        host: "own.site.test",
+        tls: true,
+      });
+      assert.equal([response.status, response.certificate], [404, "own.site.test"]);
+    });
+
+    test("a port with client validation requires a certificate", async (site) => {
+      assert.is((await get(site, 8443, { tls: true })).outcome, "closed");
+      assert.is((await get(site, 8443, { tls: { cert: client.certificate, key: client.key } })).outcome, "a");
+    });
+
+    test("the oldest TCPRoute serves its listener only, next to an unsupported UDP listener", async (site) => {
+      assert.equal([(await get(site, 53)).outcome, (await get(site, 9092)).outcome], ["b", "closed"]);
+      assert.match(listenerProblems(site.rendered, "edge").udp, "Accepted=False/UnsupportedProtocol");
+    });
+
+    test("no request reaches a backend that fails its BackendTLSPolicy", async (site) => {
+      const before = mutual.requests.length;
+      const responses = await Promise.all(Object.keys(policies).map((name) => get(site, 80, { path: `/${name}` })));
+      assert.equal(
+        responses.map(({ status }) => Math.floor(status / 100)),
+        [2, 5, 5, 5, 2, 5],
+      );
+      assert.equal(new Set(mutual.requests.slice(before).map(({ url }) => url)), new Set(["/san", "/verified"]));
+    });
+
+    test("policies report invalid CAs and conflicts", ({ rendered }) => {
+      assert.equal(
+        ["verified", "no-ca", "conflicting"].map((name) =>
+          problems(statusOf(rendered, "BackendTLSPolicy", name).ancestors[0]),
+        ),
+        [
+          "",
+          "Accepted=False/NoValidCACertificate ResolvedRefs=False/InvalidCACertificateRef",
+          "Accepted=False/Conflicted",
+        ],
+      );
+    });
+  },
+);
