@@ -7,6 +7,7 @@ import { hostObject } from "../../../src/templating/index.ts";
 import { compileInRealm } from "../../../src/templating/runtime/realm.ts";
 import { hostileNames } from "../../../src/templating/runtime/guards.ts";
 import { compile, render, run, type Setup } from "./engine.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 /** Data as an attacker would store it in the cluster: own members named like those of prototypes. */
 const hostileData = (): unknown =>
@@ -153,7 +154,8 @@ test("no attack reaches a global, a prototype or the host", () => {
   const list = words.flatMap((word) => attacks(word).map((attack) => ({ word, attack })));
   const odd: string[] = [];
   let ran = 0;
-  for (const { word, attack } of list) {
+  const stride = isFullTier ? 1 : 11;
+for (const { word, attack } of list.filter((_, i) => i % stride === 0)) {
     const options = { ...setup(), environment: { limits: { fuel: 1_000_000 } } };
     const set = compile(declarations + attack, options);
     if (set.problems.length > 0) continue;
@@ -167,7 +169,7 @@ test("no attack reaches a global, a prototype or the host", () => {
   }
   assert.equal(odd.slice(0, 10), []);
   assert.ok(list.length > 8_000, String(list.length));
-  assert.ok(ran > 1000, String(ran));
+  assert.ok(ran > 1000 / stride, String(ran));
   assert.equal(
     [Object.prototype, Array.prototype, Function.prototype, String.prototype, Map.prototype].map((prototype) =>
       Object.getOwnPropertyNames(prototype).join(),

@@ -111,7 +111,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
   [`${ROUTE}{% var x = deriveResource("nope", r, "a", 1) %}`, /no watched resource "nope"/],
   [
     `${ROUTE}{% var x = deriveResource("routes", r, "spec.host.x", 1) %}`,
-    /the path enters string where it wants a map/,
+    /expected a map on the path, got string/,
   ],
   ['{{ len(incremental_values("nope", "cell")) }}', /no incremental snippet publishes values in a group "nope"/],
 ];
