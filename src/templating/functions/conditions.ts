@@ -3,7 +3,7 @@ import { TemplateFault } from "../runtime/faults.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { memberOf } from "./paths.ts";
-import { kubernetesTime } from "./times.ts";
+import { kubernetesTime } from "./time/times.ts";
 
 export const conditionFunctions: readonly TemplateFunction[] = [
   define({

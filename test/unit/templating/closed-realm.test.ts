@@ -155,7 +155,7 @@ test("no attack reaches a global, a prototype or the host", () => {
   const odd: string[] = [];
   let ran = 0;
   const stride = isFullTier ? 1 : 11;
-for (const { word, attack } of list.filter((_, i) => i % stride === 0)) {
+  for (const { word, attack } of list.filter((_, i) => i % stride === 0)) {
     const options = { ...setup(), environment: { limits: { fuel: 1_000_000 } } };
     const set = compile(declarations + attack, options);
     if (set.problems.length > 0) continue;

@@ -109,10 +109,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
     /no watched resource "nope"; watchedResources has endpoints, routes, services/,
   ],
   [`${ROUTE}{% var x = deriveResource("nope", r, "a", 1) %}`, /no watched resource "nope"/],
-  [
-    `${ROUTE}{% var x = deriveResource("routes", r, "spec.host.x", 1) %}`,
-    /expected a map on the path, got string/,
-  ],
+  [`${ROUTE}{% var x = deriveResource("routes", r, "spec.host.x", 1) %}`, /expected a map on the path, got string/],
   ['{{ len(incremental_values("nope", "cell")) }}', /no incremental snippet publishes values in a group "nope"/],
 ];
 for (const [template, problem] of refusals)

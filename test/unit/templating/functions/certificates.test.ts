@@ -3,7 +3,7 @@ import { generateKeyPairSync, type KeyObject, webcrypto } from "node:crypto";
 import * as x509 from "@peculiar/x509";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { certificateInfo } from "../../../../src/templating/functions/certificates.ts";
+import { certificateInfo } from "../../../../src/templating/functions/codecs/certificates.ts";
 import { render } from "../engine.ts";
 
 x509.cryptoProvider.set(webcrypto);

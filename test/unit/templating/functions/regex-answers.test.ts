@@ -3,7 +3,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { regexTest } from "../../../../src/templating/functions/regex.ts";
+import { regexTest } from "../../../../src/templating/functions/text/regex.ts";
 
 test("answers are those of the pattern, asked once or twice, for more texts than are remembered", () => {
   for (const pattern of ["^[a-z]+-[0-9]*[02468]$", "1.*2|77$"]) {

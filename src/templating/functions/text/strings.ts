@@ -1,11 +1,11 @@
 /** Strings. Functions marked lenient take any scalar and make text of it first. */
 import { createHash } from "node:crypto";
-import { TemplateFault } from "../runtime/faults.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { byteLength, format, textOf } from "../runtime/text.ts";
-import { define, type TemplateFunction } from "./define.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { byteLength, format, textOf } from "../../runtime/text.ts";
+import { define, type TemplateFunction } from "../define.ts";
 import { sprintf } from "./sprintf.ts";
-import { integerOf, scalarText } from "./values.ts";
+import { integerOf, scalarText } from "../values.ts";
 
 const SPACE = "\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f\\u205f\\u3000";
 const LEADING_SPACE = new RegExp(`^[${SPACE}]+`, "u");

@@ -1,5 +1,5 @@
 /** Go's layouts of dates: a layout shows how the reference time `Mon Jan 2 15:04:05 2006 -0700` would be written. */
-import { TemplateFault } from "../runtime/faults.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
 
 /** A civil date and time with its zone. */
 export interface Civil {

@@ -1,10 +1,10 @@
 /** Regular expressions in RE2 syntax (linear time), and version comparison. */
 import { RE2JS } from "re2js";
-import { TemplateFault } from "../runtime/faults.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { define, type TemplateFunction } from "./define.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { define, type TemplateFunction } from "../define.ts";
 import { makeRegexp } from "./regexps.ts";
-import { scalarText } from "./values.ts";
+import { scalarText } from "../values.ts";
 
 type Test = (text: string) => boolean;
 

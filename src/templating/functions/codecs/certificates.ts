@@ -1,9 +1,9 @@
 /** Certificates. Nothing here throws for what a text holds, and nothing shows a key. */
 import { createPrivateKey, createPublicKey, hash, X509Certificate, type KeyObject } from "node:crypto";
-import { TemplateFault } from "../runtime/faults.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { define, type TemplateFunction } from "./define.ts";
-import { textOf } from "../runtime/text.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { define, type TemplateFunction } from "../define.ts";
+import { textOf } from "../../runtime/text.ts";
 
 /** What certificate_info gives. Every member is always there. */
 interface CertificateInfo {

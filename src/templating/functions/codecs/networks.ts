@@ -1,10 +1,10 @@
 /** IP networks. */
-import { TemplateFault } from "../runtime/faults.ts";
-import { setMember } from "../runtime/guards.ts";
-import type { Runtime } from "../runtime/runtime.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import { setMember } from "../../runtime/guards.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
 import { isIPv4, isIPv6 } from "node:net";
-import { define, type TemplateFunction } from "./define.ts";
-import { scalarText } from "./values.ts";
+import { define, type TemplateFunction } from "../define.ts";
+import { scalarText } from "../values.ts";
 
 interface Network {
   readonly bits: 32 | 128;

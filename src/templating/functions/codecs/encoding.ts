@@ -1,16 +1,16 @@
 /** Encodings, hashes, JSON, YAML and random bytes. */
 import { createHash, createHmac } from "node:crypto";
 import { parseDocument, visit } from "yaml";
-import { bytesOfText, textOfBytes } from "../runtime/bytes.ts";
-import { TemplateFault } from "../runtime/faults.ts";
+import { bytesOfText, textOfBytes } from "../../runtime/bytes.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
 
-import { short } from "../runtime/numbers.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { define, type TemplateFunction } from "./define.ts";
+import { short } from "../../runtime/numbers.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { define, type TemplateFunction } from "../define.ts";
 
-import { jsonText, scalarText } from "./values.ts";
-import { type Shape, unmarshal } from "./codecs/unmarshal.ts";
-import { writeYaml } from "./codecs/yaml-writer.ts";
+import { jsonText, scalarText } from "../values.ts";
+import { type Shape, unmarshal } from "./unmarshal.ts";
+import { writeYaml } from "./yaml-writer.ts";
 
 const hash = (name: string) => (runtime: Runtime, s: string) => (
   runtime.charge(8 + (s.length >> 4)),

@@ -1,13 +1,13 @@
 /** Go's formatting verbs. */
-import { bytesOfText } from "../runtime/bytes.ts";
-import { nanosecondsOf } from "../runtime/durations.ts";
-import { TemplateFault } from "../runtime/faults.ts";
-import { formatFloat } from "../runtime/floats.ts";
-import { HostObject } from "../runtime/host.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { format, kindOf } from "../runtime/text.ts";
-import { TypeTag } from "../runtime/type-tags.ts";
-import { FloatValue, numberIn } from "../runtime/values.ts";
+import { bytesOfText } from "../../runtime/bytes.ts";
+import { nanosecondsOf } from "../../runtime/durations.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import { formatFloat } from "../../runtime/floats.ts";
+import { HostObject } from "../../runtime/host.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { format, kindOf } from "../../runtime/text.ts";
+import { TypeTag } from "../../runtime/type-tags.ts";
+import { FloatValue, numberIn } from "../../runtime/values.ts";
 
 const DIRECTIVE = /%([-+# 0]*)([1-9]\d*|(?:\[\d+\])?\*)?(?:\.((?:\[\d+\])?\*|\d*))?(\[\d+\])?([a-zA-Z%])/g;
 

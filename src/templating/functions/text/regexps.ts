@@ -1,8 +1,8 @@
 /** Regexp values: what regexp() gives. RE2 syntax, linear time, Go's rules for empty matches and replacements. */
 import type { RE2JS } from "re2js";
-import { hostObject, type HostObject } from "../runtime/host.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { textOf } from "../runtime/text.ts";
+import { hostObject, type HostObject } from "../../runtime/host.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { textOf } from "../../runtime/text.ts";
 
 /** Positions of a match and its groups, start and end by turns; -1 = the group took no part. */
 type Match = readonly number[];

@@ -1,9 +1,9 @@
 /** Dates and times. Those that read the clock cannot be used where output is kept: in incremental snippets. */
-import { TemplateFault } from "../runtime/faults.ts";
-import { hostObject, type HostObject } from "../runtime/host.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { define, type TemplateFunction } from "./define.ts";
-import { durationOf, makeDuration, nanosecondsOf } from "../runtime/durations.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import { hostObject, type HostObject } from "../../runtime/host.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { define, type TemplateFunction } from "../define.ts";
+import { durationOf, makeDuration, nanosecondsOf } from "../../runtime/durations.ts";
 import { type Civil, formatLayout, MONTHS, DAYS, parseLayout } from "./layouts.ts";
 
 const SECOND = 1_000_000_000n;

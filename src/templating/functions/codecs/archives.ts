@@ -1,10 +1,10 @@
 /** Archives. */
 import { gunzipSync } from "node:zlib";
-import { bytesOfText, textOfBytes } from "../runtime/bytes.ts";
-import { TemplateFault } from "../runtime/faults.ts";
-import { setMember } from "../runtime/guards.ts";
-import type { Runtime } from "../runtime/runtime.ts";
-import { define, type TemplateFunction } from "./define.ts";
+import { bytesOfText, textOfBytes } from "../../runtime/bytes.ts";
+import { TemplateFault } from "../../runtime/faults.ts";
+import { setMember } from "../../runtime/guards.ts";
+import type { Runtime } from "../../runtime/runtime.ts";
+import { define, type TemplateFunction } from "../define.ts";
 
 const MOST_ENTRIES = 4096;
 const MOST_FILE = 8 * 1024 * 1024;
