@@ -10,6 +10,7 @@ import { formatProfile } from "./output/profile.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 import { haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
+import { formatCoverage, measureCoverage } from "./validate/coverage.ts";
 import { formatJunit } from "./validate/junit.ts";
 import { runTests } from "./validate/run-tests.ts";
 import { formatSummary } from "./validate/summary.ts";
@@ -35,6 +36,7 @@ const flagSpecs = {
     parse: integer(0, 256),
     help: "Parallel haproxy -c processes; 0 uses one per CPU",
   },
+  coverage: { help: "List the snippets that no test ran" },
   watch: { help: "Run again whenever an input file changes" },
   "trace-templates": { help: "Print the start and end of each template to standard error" },
   "profile-includes": { help: "Print call counts and timings per template to standard error" },
@@ -59,13 +61,14 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
   const trace = flags["trace-templates"];
   const profile =
     trace || flags["profile-includes"] ? new Profile(() => performance.now(), trace ? say : undefined) : undefined;
+  const executed = flags.coverage ? new Set<string>() : undefined;
   const result = await runTests(loaded, {
     patterns: flags.test,
     haproxy: flags.haproxy,
     // A profile follows one render at a time.
     workers: profile === undefined ? flags.workers : 1,
     keepOutput: flags["dump-rendered"],
-    instrumentation: { ...(profile && { profile }) },
+    instrumentation: { coverage: executed, ...(profile && { profile }) },
     signal,
   });
   if (result.totalTests === 0)
@@ -74,10 +77,13 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
       [],
       "Add spec.validationTests, or check it with `haptic render --check`.",
     );
+  const coverage = executed && measureCoverage(loaded, executed);
   const ok = result.failedTests === 0;
   if (flags.output === "summary") process.stdout.write(formatSummary(result, flags.verbose));
   else if (flags.output === "junit") process.stdout.write(formatJunit(result, loaded.config.metadata.name));
-  else printData({ ok, ...result }, flags);
+  else printData({ ok, ...result, coverage }, flags);
+  if (coverage !== undefined)
+    (flags.output === "summary" ? process.stdout : process.stderr).write(formatCoverage(coverage));
   if (flags["profile-includes"]) process.stderr.write(formatProfile(profile!));
   return ok ? 0 : 1;
 }

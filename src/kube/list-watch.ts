@@ -5,6 +5,7 @@
  */
 import { Observable, type Subscriber } from "rxjs";
 import { KubeError } from "../errors.ts";
+import { parseJson } from "../json.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { unreachable, watchRefusal } from "./http/errors.ts";
 import { Backoff, WATCH_BACKOFF, type BackoffOptions } from "./backoff.ts";
@@ -255,7 +256,7 @@ class ListWatchSession {
   #take(line: string, what: string): void {
     let event: WatchEvent;
     try {
-      event = JSON.parse(line) as WatchEvent;
+      event = parseJson(line) as WatchEvent;
     } catch (cause) {
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event is not JSON`, { cause });
     }

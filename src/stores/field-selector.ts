@@ -31,6 +31,6 @@ export function parseFieldSelector(text: string): FieldSelector {
 /** A scalar as the text that keys and selectors compare; undefined for null, objects and lists. */
 export function scalarText(value: unknown): string | undefined {
   if (typeof value === "string") return value;
-  if (typeof value === "number" || typeof value === "boolean") return String(value);
+  if (typeof value === "number" || typeof value === "bigint" || typeof value === "boolean") return String(value);
   return undefined;
 }

@@ -77,6 +77,8 @@ export interface CompilerOptions {
   readonly incremental: (name: string) => boolean;
   readonly declarations: Declarations;
   readonly provenance?: boolean;
+  /** Collects the names of the templates that run. */
+  readonly coverage?: Set<string> | undefined;
 }
 
 export class Compiler extends Eta {
@@ -280,6 +282,10 @@ export class Compiler extends Eta {
     return parsed.body;
   }
 
+  get coverage(): Set<string> | undefined {
+    return this.#options.coverage;
+  }
+
   #host(kind: Kind): UnitHost {
     return {
       declarations: this.#options.declarations,
@@ -293,6 +299,7 @@ export class Compiler extends Eta {
       requireUnit: (name, from) => this.#requireUnit(name, kind, from),
       requireImport: (name, from) => this.#requireImport(name, kind, from),
       ...(this.#options.provenance === true && { piece: (place: Place) => this.pieces.push(place) - 1 }),
+      coverage: this.coverage !== undefined,
       report: (place, message, hint) => this.#report(place, message, hint),
       warn: (place, message, hint) =>
         this.warnings.set(
@@ -359,6 +366,9 @@ export class Compiler extends Eta {
     kind: Kind,
     from: Place,
   ): Steps<{ key: string; exports: ReadonlyMap<string, Symbol_> } | undefined> {
+    // A file of values and types has nothing to call, so the import covers it.
+    if (this.coverage !== undefined && !/\b(macro\s|func\s*\()/.test(this.#sources.get(name)?.text ?? ""))
+      this.coverage.add(name);
     const key = `${kind}+${name}`;
     const cycle = this.#open.indexOf(key);
     if (cycle !== -1) {

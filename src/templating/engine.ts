@@ -38,6 +38,8 @@ export interface EngineOptions {
   readonly resources?: ReadonlyMap<string, ObjectType | undefined>;
   /** Compiles code that tells where each piece of output comes from (provenance.ts). It is slower. */
   readonly provenance?: boolean;
+  /** Collects the names of the templates that run. */
+  readonly coverage?: Set<string> | undefined;
 }
 
 /** Checks and compiles a set. Never throws for what is in the templates: see `problems`. */
@@ -118,6 +120,7 @@ class Engine implements CompiledSet {
     const runtime = new Runtime(environment, {
       unit: (name) => compiler.unit(name),
       named: (path, directory, kind, glob) => compiler.named(path, directory, kind, glob),
+      coverage: compiler.coverage,
       native: (name) => natives.value(name),
     });
     try {

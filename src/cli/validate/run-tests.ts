@@ -14,7 +14,7 @@ export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keep
   readonly haproxy?: string | undefined;
   /** Test names, with `*` as a wildcard. Default: all tests. */
   readonly patterns?: readonly string[];
-  readonly instrumentation?: Pick<RenderServiceOptions, "profile">;
+  readonly instrumentation?: Pick<RenderServiceOptions, "profile" | "coverage">;
 }
 
 function selectTests(names: readonly string[], patterns: readonly string[]): readonly string[] {

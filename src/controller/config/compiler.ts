@@ -1,6 +1,6 @@
 /** Compiles configurations against the cluster's schemas, and prepares their validation tests. */
-import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
-import { compileProgram } from "../../render/index.ts";
+import { toTemplateSources } from "../../config/index.ts";
+import { compileConfiguration } from "../../render/index.ts";
 import { type SuiteOptions, TestGate } from "../../validation/index.ts";
 import type { ControllerPorts } from "../ports.ts";
 import type { CompileConfig } from "./iteration.ts";
@@ -15,19 +15,21 @@ export function createCompiler(
   { kube, log, relativeBaseDir }: CompilerOptions,
   haproxy: SuiteOptions["haproxy"],
 ): CompileConfig {
-  const gate = new TestGate(({ tests: _, ...totals }) =>
-    log.info({ event: "validation.completed", ...totals }, "Validation tests completed"),
+  const gate = new TestGate(({ passedTests, failedTests, skippedTests, duration }) =>
+    log.info(
+      { event: "validation.completed", passedTests, failedTests, skippedTests, duration },
+      "Validation tests completed",
+    ),
   );
   return async (original, signal) => {
     const assembled = relativeBaseDir === true ? withRelativeBaseDir(original) : original;
     const { spec, strippedSnippets } = assembled;
     const { schemas, typings, documents } = await readResourceSchemas(kube, spec, signal);
-    const { service, problems, warnings } = await compileProgram({
+    const { service, problems, warnings } = await compileConfiguration({
       spec,
       schemas,
       strippedSnippets,
       sources: toTemplateSources(assembled),
-      dataplane: dataplaneOf(spec),
     });
     for (const { template, line, message, hint } of warnings)
       log.warn({ event: "template.warning", template, line, message, hint }, "Template warning");

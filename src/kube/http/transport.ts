@@ -6,6 +6,7 @@ import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { Agent, ProxyAgent, type Dispatcher } from "undici";
 import { KubeError } from "../../errors.ts";
+import { parseJson } from "../../json.ts";
 import { brokenConnection, refusal, unreachable } from "./errors.ts";
 import { type Clock, sleep } from "../clock.ts";
 import { selectProxy } from "../connection/proxy.ts";
@@ -98,7 +99,7 @@ export class KubeTransport {
       const response = await this.#send(request, abort.signal, false);
       const text = await readText(response);
       try {
-        return { body: JSON.parse(text) as unknown, contentType: String(response.headers["content-type"] ?? "") };
+        return { body: parseJson(text), contentType: String(response.headers["content-type"] ?? "") };
       } catch (cause) {
         throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${request.what}: the response is not JSON`, {
           status: response.statusCode,

@@ -60,6 +60,7 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
     ],
     globals: GLOBALS,
     resources: types,
+    coverage: options.coverage,
     provenance: options.provenance === true,
   });
 

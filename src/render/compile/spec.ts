@@ -56,4 +56,6 @@ export interface CompileOptions {
   readonly schemas?: Schemas | undefined;
   /** Marks all output with its origin (see `Provenance`). Such output explains a render and must not be deployed. */
   readonly provenance?: boolean;
+  /** Collects the names of the templates that run. */
+  readonly coverage?: Set<string> | undefined;
 }

@@ -78,7 +78,7 @@ export abstract class Functions extends Branches {
         return {
           node: "lambda",
           params: names.join(", "),
-          body: [flags, results ?? "", finish(this.list(body)), "return null;\n"],
+          body: [this.covered, flags, results ?? "", finish(this.list(body)), "return null;\n"],
         };
       });
     } finally {
@@ -125,6 +125,7 @@ export abstract class Functions extends Branches {
         () => (info.node.leaf ? "" : "$.enter();\n"),
         'let o = "", o$n = 16384;\n',
         this.host.piece === undefined ? "" : 'let q = "", $m;\n',
+        this.covered,
         flags,
         yield* this.list(n.body),
         this.told,
@@ -133,7 +134,7 @@ export abstract class Functions extends Branches {
       const { declarations, natives } = this.host;
       const native = (name: string): boolean =>
         this.scope.lookup(name) === undefined && !declarations.globals[this.kind].has(name) && natives.has(name);
-      if (this.host.piece === undefined) info.inPlace = inPlace(n, this.source, native);
+      if (this.host.piece === undefined && !this.host.coverage) info.inPlace = inPlace(n, this.source, native);
     } finally {
       [this.frame, this.jumps, this.inlineEnd, this.scope] = outer;
     }

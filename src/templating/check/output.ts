@@ -155,7 +155,7 @@ export abstract class Output extends Assignments {
         if (symbol?.kind !== "var" || symbol.imported === true) return "";
         return this.bindValue(assigned, this.settled(this.variable(symbol, true), 0), 0);
       });
-      return [`${end}: {\n`, copies, yield* this.block(tree), "}\n"];
+      return [`${end}: {\n`, this.covered, copies, yield* this.block(tree), "}\n"];
     } finally {
       [this.source, this.from, this.inlineEnd, this.jumps, this.scope] = outer;
       this.inlining.pop();

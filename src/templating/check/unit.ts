@@ -1,6 +1,6 @@
 /** What all parts of the checker share while one unit (a rendered or an imported file) is checked. */
 import type { Code, FunctionNode } from "../emit/code.ts";
-import { site } from "../emit/code.ts";
+import { literal, site } from "../emit/code.ts";
 import { nearestName, type Place } from "../syntax/problems.ts";
 import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
@@ -37,6 +37,7 @@ export interface UnitHost {
   warn(place: Place, message: string, hint: string): void;
   /** Numbers the place of a piece of output, where the code is to tell of them. */
   readonly piece?: (place: Place) => number;
+  readonly coverage: boolean;
 }
 
 /** Thrown to leave an expression or statement whose problem is not recorded yet. */
@@ -195,6 +196,11 @@ export abstract class UnitContext {
           : `${name} is available in incremental snippets only`;
     }
     this.fail(at, `undefined: ${name}`, hint);
+  }
+
+  /** Records that code of the current template ran, when coverage is on. */
+  protected get covered(): string {
+    return this.host.coverage ? `$.cover(${literal(this.source.name)});\n` : "";
   }
 
   protected abstract arrayLength(x: Expression): number;

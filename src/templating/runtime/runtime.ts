@@ -21,6 +21,7 @@ export interface NamedUnit {
 
 /** What a run needs of the compiled set. */
 export interface UnitSource {
+  readonly coverage?: Set<string> | undefined;
   unit(key: string): Unit;
   named(path: string, directory: string, kind: string, glob: boolean): readonly NamedUnit[] | undefined;
   native(name: string): (runtime: Runtime) => FunctionValue;
@@ -67,7 +68,12 @@ export class Runtime extends Collections {
     return this.charged(this.#environment.provenance?.plain(rendered) ?? rendered);
   }
 
+  cover(template: string): void {
+    this.#source.coverage?.add(template);
+  }
+
   *include(key: string): Steps<void> {
+    this.#source.coverage?.add(key.slice(key.indexOf(":") + 1));
     this.enter();
     const { profile } = this.#environment;
     const steps = this.#source.unit(key)(this);

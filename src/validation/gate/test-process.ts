@@ -1,7 +1,7 @@
 /** Entry point of the process that runs one suite for the controller. It exits when the IPC channel closes. */
 import { availableParallelism } from "node:os";
-import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
-import { compileProgram } from "../../render/index.ts";
+import { toTemplateSources } from "../../config/index.ts";
+import { compileConfiguration } from "../../render/index.ts";
 import { readSchemas } from "../../templating/index.ts";
 import { runSuite } from "../run-suite.ts";
 import type { GateRequest, GateResponse } from "./messages.ts";
@@ -15,12 +15,11 @@ async function run({ assembled, documents, haproxy }: GateRequest): Promise<Gate
   try {
     const { spec, strippedSnippets } = assembled;
     const schemas = readSchemas(documents);
-    const program = await compileProgram({
+    const program = await compileConfiguration({
       spec,
       schemas,
       strippedSnippets,
       sources: toTemplateSources(assembled),
-      dataplane: dataplaneOf(spec),
     });
     const workers = Math.min(MAX_WORKERS, availableParallelism());
     return { result: await runSuite({ spec, schemas, program, haproxy, workers, signal: stop.signal }) };

@@ -14,7 +14,7 @@ import { missingRealPlane, startRealPlane } from "../kube/real-plane.ts";
 import { isFullTier } from "../../support/tier.ts";
 
 const root = new URL("../../../", import.meta.url);
-const EXAMPLES = new URL("test/unit/config/seed-examples/", root);
+const EXAMPLES = new URL("test/unit/config/reference-examples/", root);
 
 interface Api {
   readonly url: string;

@@ -78,7 +78,7 @@ needing(base, missingHaproxy("3.4"))(
 needing(base, missingHaproxy("3.4") ?? missingRoot())(
   "the basic example, which binds port 80, deploys and follows edits",
   () =>
-    run("test/unit/config/seed-examples/01-minimal-config.yaml", 80, async (dev) => {
+    run("test/unit/config/reference-examples/01-minimal-config.yaml", 80, async (dev) => {
       dev.edit("config.yaml", "bind *:80", "bind *:80\n          mode http\n          http-request return status 418");
       await dev.expect("any", 418);
     }),

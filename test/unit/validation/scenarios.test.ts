@@ -184,4 +184,20 @@ test("http.Fetch gets mocked content, and a URL without a mock is an error", asy
   assert.match(failures(result).unmocked, `no httpResources entry for ${url}b`);
 });
 
+test("64-bit integers reach templates exactly", async () => {
+  const id = 9_007_199_254_740_993n;
+  const result = await run({
+    ...printing(
+      '{{ extraContext["id"] }} {{ resources.services.List()[0].metadata.generation + 2 }} {{ toJSON(extraContext) }}',
+    ),
+    validationTests: {
+      a: prints(`${id} ${id + 2n} {"id":${id}}`, {
+        extraContext: { id },
+        fixtures: { services: [{ metadata: { name: "a", generation: id } }] },
+      }),
+    },
+  });
+  assert.equal(failures(result), {});
+});
+
 test.run();

@@ -1,0 +1,60 @@
+// runner: tier ci
+// runner: beside
+/** The command in a shell: pipes, redirection and completion. */
+import { spawnSync } from "node:child_process";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { config, library, toYaml } from "../../unit/validation/suite.ts";
+import { Folder, root } from "./harness.ts";
+
+const folder = new Folder().write({
+  "c.yaml": toYaml(
+    config({ libraryRefs: [{ name: "l", revision: "1" }] }),
+    library("l", { files: { big: { template: "{% for i := 0; i < 100000; i++ %}line\n{% end %}" } } }),
+  ),
+  "out/certs/old.pem": "",
+});
+test.after(() => folder.remove());
+
+const bash = (script) =>
+  spawnSync("bash", ["-o", "pipefail", "-c", `haptic() { "$NODE" "$ROOT/bin/haptic.mjs" "$@"; }\n${script}`], {
+    cwd: folder.path,
+    encoding: "utf8",
+    env: { ...process.env, NODE: process.execPath, ROOT: root },
+  });
+
+test("the merged configuration renders from a pipe, and a closed pipe ends the command quietly", () => {
+  const { status, stdout, stderr } = bash("haptic validate -f c.yaml --dump-merged | haptic render -f - | head -1");
+  assert.equal([status, stdout, stderr], [0, "==> general/big <==\n", ""]);
+});
+
+test("a full disk gives one line", () => {
+  const { status, stderr } = bash("haptic render -f c.yaml > /dev/full");
+  assert.is(status, 1);
+  assert.match(stderr, /^haptic: cannot write to standard output: ENOSPC.*\n$/);
+});
+
+test("errors outside the templates are JSON too", () => {
+  for (const [flags, message] of [
+    ["--output-dir c.yaml", "c.yaml"],
+    ["--check --haproxy ./absent", "absent"],
+  ]) {
+    const { status, stdout, stderr } = bash(`haptic render -f c.yaml -o json ${flags}`);
+    assert.is(status, 1);
+    assert.match(JSON.parse(stdout).problems[0].message, message);
+    assert.not.match(stderr, "    at ");
+  }
+});
+
+test("--output-dir names the files of earlier renders", () => {
+  assert.match(bash("haptic render -f c.yaml --output-dir out").stderr, "did not write: certs/old.pem\n");
+});
+
+test("bash completes commands, flags and choices, and leaves file names to the shell", () => {
+  const { stdout } = bash(`source <(haptic completion bash)
+    try() { COMP_WORDS=(haptic "$@"); COMP_CWORD=$#; _haptic; echo "\${COMPREPLY[*]}"; }
+    try val; try config ""; try config view --in; try validate -o j; try validate -f ""`);
+  assert.is(stdout, "validate\nview\n--input\njson junit\n\n");
+});
+
+test.run();
