@@ -39,8 +39,10 @@ test("memory is flat over create/delete cycles", async () => {
     }
     return heapMiB();
   };
-  const before = await cycles(1000, 2000);
-  const growth = (await cycles(3000, CYCLES)) - before;
+  const heaps = [];
+  for (let from = 1000; from <= 1000 + CYCLES; from += 1000) heaps.push(await cycles(from, 1000));
+  // Measured from the lowest point: V8 frees start-up code during the run, which would hide a leak.
+  const growth = heaps.at(-1) - Math.min(...heaps);
   record("heap growth over create/delete cycles, MiB", CYCLES, [growth]);
   assert.ok(growth < 1, `${growth} MiB`);
 });

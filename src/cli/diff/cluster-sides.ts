@@ -58,7 +58,7 @@ export class ClusterSides {
     }
     const { schemas } = await readResourceSchemas(this.#cluster.kube, spec, new AbortController().signal);
     return new RenderedSide(name, {
-      loaded: { spec, sources: toTemplateSources(assembled, files) },
+      loaded: { spec, strippedSnippets: assembled.strippedSnippets, sources: toTemplateSources(assembled, files) },
       watches,
       stores,
       schemas,

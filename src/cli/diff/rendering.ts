@@ -25,7 +25,7 @@ export interface Side {
 }
 
 export interface SideContent {
-  readonly loaded: Pick<Loaded, "spec" | "sources">;
+  readonly loaded: Pick<Loaded, "spec" | "sources" | "strippedSnippets">;
   readonly watches: readonly WatchSpec[];
   /** Filled. */
   readonly stores: StoreSet;
@@ -88,7 +88,7 @@ export class RenderedSide implements Side {
 
   async #begin(haproxy: string): Promise<Rendering> {
     const { loaded, watches, schemas } = this.#content;
-    const service = (await compile({ ...loaded, schemas: schemas ?? loaded.schemas })).createService();
+    const service = (await compile({ ...loaded, schemas })).createService();
     const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]));
     return { haproxy, service, set: createStoreSet(stores), stores };
   }

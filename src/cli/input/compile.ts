@@ -2,11 +2,10 @@
 import { compileConfiguration, type RenderProgram, type RenderServiceOptions } from "../../render/index.ts";
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
-import type { Templates } from "./loading.ts";
 
 /** Throws InputError. */
 export async function compile(
-  templates: Templates,
+  templates: Parameters<typeof compileConfiguration>[0],
   options: Partial<RenderServiceOptions> = {},
 ): Promise<RenderProgram> {
   const program = await compileConfiguration(templates, options);
