@@ -875,6 +875,10 @@ spec:
                   type: integer
                   format: int64
                   minimum: 0
+                writeBack:
+                  description: The kinds that k8sResources and statusPatch have written. The controller uses it to clean up after a restart.
+                  type: object
+                  x-kubernetes-preserve-unknown-fields: true
                 lastValidated:
                   description: When the configuration last passed validation.
                   type: string

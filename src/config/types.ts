@@ -512,6 +512,8 @@ export interface Condition {
 export interface HAProxyTemplateConfigStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
+  /** The kinds that k8sResources and statusPatch have written. The controller uses it to clean up after a restart. */
+  readonly writeBack?: Readonly<Record<string, unknown>>;
   /** When the configuration last passed validation. (RFC 3339) */
   readonly lastValidated?: string;
   /** Outcome of the last validation. */

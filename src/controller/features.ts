@@ -6,6 +6,7 @@ import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
 import { publisherFeature } from "./status/publisher.ts";
 import { statusWriterFeature } from "./status/status-writer.ts";
+import { writeBackFeature } from "./writeback/feature.ts";
 
 export const features: readonly ((services: ControllerServices) => Feature)[] = [
   apiMonitorFeature,
@@ -13,4 +14,5 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   statusWriterFeature,
   eventRecorderFeature,
   publisherFeature,
+  writeBackFeature,
 ];

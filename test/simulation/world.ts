@@ -13,6 +13,13 @@ import type { RenderContext, RenderOutcome } from "../../src/render/types.ts";
 import type { KubeObject } from "../../src/stores/types.ts";
 
 export const NAMESPACE = "haptic";
+const EMPTY_TABLE = { size: 0, get: () => undefined, values: () => [], changesSince: () => [] };
+const NO_EFFECTS = {
+  events: EMPTY_TABLE,
+  statusPatches: EMPTY_TABLE,
+  resources: EMPTY_TABLE,
+  externalReads: EMPTY_TABLE,
+};
 const CONFIG = "main";
 
 /** Numbers that are the same for the same seed (mulberry32). */
@@ -448,7 +455,7 @@ export function makeWorld(seed: number): World {
     const plan = planOf(template, objects);
     texts.set(plan.id, `${template} ${JSON.stringify(objects.map((object) => object["spec"]))}`);
     const stats = { components: 1, executed: 1, durationMs: 1, longestSliceMs: 1 };
-    return { result: { plan, events: [], cacheState: "warm", stats }, problems: [], isolated: [] };
+    return { result: { plan, effects: NO_EFFECTS, events: [], cacheState: "warm", stats }, problems: [], isolated: [] };
   };
   const problem = (message: string) => ({
     code: "HAPTIC_E_TEMPLATE_RUN",

@@ -1,8 +1,19 @@
+import type { RenderEffects } from "../../render/types.ts";
+
+export interface TermRender {
+  readonly seq: number;
+  readonly planId: string;
+  readonly effects: RenderEffects;
+  /** False when an object was left out, so that its effects may be missing. */
+  readonly isComplete: boolean;
+}
+
 /** The present term: its epoch, the number of its newest render, and the highest epoch that any agent or Lease spoke of. */
 export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
+  lastRender: TermRender | undefined;
 
   /** An agent or a Lease said that there is this epoch. */
   saw(epoch: number): void {

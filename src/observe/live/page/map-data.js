@@ -27,6 +27,7 @@ export const nodes = [
   { id: "statusWriter", label: "statusWriter", wide: [5, 3], tall: [1, 6] },
   { id: "eventRecorder", label: "eventRecorder", wide: [6, 3], tall: [1, 7] },
   { id: "publisher", label: "publisher", wide: [7, 3], tall: [1, 8] },
+  { id: "writeBack", label: "writeBack", wide: [6, 0], tall: [0, 10] },
   { id: "podApply", label: "podApply", wide: [6, 1], tall: [0, 7] },
   { id: "pods", label: "HAProxy pods", wide: [7, 1], tall: [0, 8], outside: "agents and HAProxy" },
 ];
@@ -95,6 +96,9 @@ export const edges = [
     to: "eventRecorder",
     types: ["PUBLICATION.WRITTEN", "PUBLICATION.REFUSED", "PUBLICATION.FAILED", "PUBLICATION.RECOVERED"],
   },
+  { from: "coordinator", to: "writeBack", types: ["PLAN.RENDERED", "RENDER.FAILED"] },
+  { from: "renderGate", to: "writeBack", types: ["PLAN.PASSED", "PLAN.REFUSED"] },
+  { from: "deployer", to: "writeBack", types: ["DEPLOYMENT.COMPLETED", "POD.APPLIED", "POD.FAILED"] },
   { from: "coordinator", to: "publisher", types: ["PLAN.RENDERED"] },
   { from: "renderGate", to: "publisher", types: ["PLAN.PASSED", "PLAN.REFUSED", "PLAN.UNPROVEN", "GATE.PINNED"] },
   { from: "deployer", to: "publisher", types: ["POD.APPLIED", "POD.FAILED", "POD.REVERTED"] },

@@ -1,0 +1,101 @@
+/**
+ * Works off a queue of writes to the cluster. Runs twice: as `statusPatcher` and as `resourceApplier`.
+ *
+ * Lives with a term.
+ * Reads: the outcomes of renders and deployments (writeBackReads); WORK.QUEUED from its own watches. Emits: nothing.
+ *
+ * Nothing waits for this component, so slow writes never delay a deployment. A failed write returns to the queue with a delay.
+ * Stopping cancels the writes in flight and removes nothing from the cluster.
+ */
+import { fromCallback, fromPromise, setup } from "xstate";
+import type { BusEventOf } from "../events.ts";
+
+export const writeBackReads = [
+  "PLAN.RENDERED",
+  "RENDER.FAILED",
+  "PLAN.PASSED",
+  "PLAN.REFUSED",
+  "DEPLOYMENT.COMPLETED",
+  "POD.APPLIED",
+  "POD.FAILED",
+] as const;
+
+export type WriteBackEvent = BusEventOf<(typeof writeBackReads)[number]> | { readonly type: "WORK.QUEUED" };
+
+export interface WriteBackInput {
+  /** Queues the objects whose desired state has changed. */
+  readonly refresh: () => void;
+  /** Starts the watches; returns the function that stops them. */
+  readonly watch: (onQueued: () => void) => () => void;
+  /** Time until the next write is due; Infinity for an empty queue. */
+  readonly dueInMs: () => number;
+  /** Resolves when no write is due or in flight. */
+  readonly drain: (signal: AbortSignal) => Promise<void>;
+}
+
+export const writeBackMachine = setup({
+  types: { context: {} as WriteBackInput, events: {} as WriteBackEvent, input: {} as WriteBackInput },
+  actors: {
+    watches: fromCallback<{ type: "unused" }, WriteBackInput>(({ input, sendBack }) =>
+      input.watch(() => sendBack({ type: "WORK.QUEUED" })),
+    ),
+    write: fromPromise<void, WriteBackInput>(({ input, signal }) => input.drain(signal)),
+  },
+  actions: {
+    refresh: ({ context }) => context.refresh(),
+    reportFailure: (_args, _params: { message: string }) => {},
+  },
+  guards: {
+    isDue: ({ context }) => context.dueInMs() === 0,
+    isEmpty: ({ context }) => context.dueInMs() === Infinity,
+  },
+  delays: { nextDue: ({ context }) => context.dueInMs(), restart: 1_000 },
+}).createMachine({
+  id: "writeBack",
+  context: ({ input }) => input,
+  initial: "running",
+  states: {
+    running: {
+      entry: "refresh",
+      invoke: {
+        id: "watches",
+        src: "watches",
+        input: ({ context }) => context,
+        onError: {
+          target: "failed",
+          actions: { type: "reportFailure", params: ({ event }) => ({ message: String(event.error) }) },
+        },
+      },
+      on: {
+        "PLAN.RENDERED": { actions: "refresh" },
+        "RENDER.FAILED": { actions: "refresh" },
+        "PLAN.PASSED": { actions: "refresh" },
+        "PLAN.REFUSED": { actions: "refresh" },
+        "DEPLOYMENT.COMPLETED": { actions: "refresh" },
+        "POD.APPLIED": { actions: "refresh" },
+        "POD.FAILED": { actions: "refresh" },
+      },
+      initial: "writing",
+      states: {
+        writing: {
+          invoke: {
+            id: "write",
+            src: "write",
+            input: ({ context }) => context,
+            onDone: "deciding",
+            onError: {
+              target: "#writeBack.failed",
+              actions: { type: "reportFailure", params: ({ event }) => ({ message: String(event.error) }) },
+            },
+          },
+        },
+        deciding: {
+          always: [{ guard: "isDue", target: "writing" }, { guard: "isEmpty", target: "idle" }, { target: "waiting" }],
+        },
+        idle: { on: { "WORK.QUEUED": "deciding" } },
+        waiting: { on: { "WORK.QUEUED": "deciding" }, after: { nextDue: "writing" } },
+      },
+    },
+    failed: { after: { restart: "running" } },
+  },
+});

@@ -1,0 +1,162 @@
+/** Applies and prunes the objects that `k8sResources` templates render. */
+import { ControllerError } from "../../errors.ts";
+import { FIELD_MANAGER } from "../../kube/index.ts";
+import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
+import type { EffectTable, RenderedResource } from "../../render/types.ts";
+import { parseJsonPath } from "../../stores/index.ts";
+import type { KubeObject } from "../../stores/types.ts";
+import { API_VERSION } from "../ports.ts";
+import { appliedBy, asList, getPath, isApplied, withPath } from "./fields.ts";
+import type { RenderProgress } from "./render-progress.ts";
+import type { Synchronizer } from "./synchronizer.ts";
+import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
+
+const MANAGED_BY = "haproxy-haptic.org/managed-by";
+const OWNERSHIP = "haproxy-haptic.org/ownership";
+
+export interface ResourceApplierDeps {
+  readonly kube: KubeClient;
+  readonly progress: RenderProgress;
+  /** Namespace of the configuration. */
+  readonly namespace: string;
+  /** Value of the managed-by label. */
+  readonly instance: string;
+  readonly configMetadata: () => KubeObject["metadata"] | undefined;
+}
+
+const isPartial = ({ metadata }: KubeObject): boolean => metadata.annotations?.[OWNERSHIP] === "partial";
+
+export class ResourceApplier implements WriteStrategy<RenderedResource> {
+  readonly labelSelector: string;
+  readonly #deps: ResourceApplierDeps;
+  #table: EffectTable<RenderedResource> | undefined;
+
+  constructor(deps: ResourceApplierDeps) {
+    this.#deps = deps;
+    this.labelSelector = `${MANAGED_BY}=${deps.instance}`;
+  }
+
+  /** Queues the objects that differ in the last validated render. */
+  refresh(objects: Synchronizer<RenderedResource>): void {
+    const table = this.#deps.progress.validated?.effects.resources;
+    const changes = table?.changesSince(this.#table) ?? [];
+    for (const { before, after } of changes)
+      if (before !== undefined && after === undefined) objects.remove(this.#addressOf(before.object));
+    for (const { after } of changes) if (after !== undefined) objects.set(this.#addressOf(after.object), after);
+    this.#table = table;
+  }
+
+  project(object: KubeObject): KubeObject {
+    return {
+      ...object,
+      status: undefined,
+      metadata: { ...object.metadata, managedFields: appliedBy(object, FIELD_MANAGER) },
+    };
+  }
+
+  plan({ template, object, createOnlyFields }: RenderedResource, live: KubeObject | undefined): KubeObject | undefined {
+    const ownership = object.metadata.annotations?.[OWNERSHIP] ?? "full";
+    if (ownership !== "partial" && ownership !== "full") {
+      throw new ControllerError(`k8sResources.${template}: the annotation ${OWNERSHIP} must be "partial" or "full"`);
+    }
+    let body = withoutUnappliedFields(object);
+    if (!isPartial(object)) body = this.#withOwner(body);
+    if (live === undefined) return body;
+    if (!isPartial(object) && !this.#mayManage(live)) {
+      throw new ControllerError(
+        `k8sResources.${template}: the object exists and is not managed by this configuration. ` +
+          `Label it ${this.labelSelector} to hand it over, or render the annotation ${OWNERSHIP}: partial to share it.`,
+      );
+    }
+    for (const field of createOnlyFields) body = withLiveValue(body, live, field);
+    // Identity fields never appear in managedFields.
+    const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
+    const { metadata: _metadata, ...content } = body;
+    const compared = Object.keys(metadata).length === 0 ? content : { ...content, metadata };
+    if (isApplied(compared, live, appliedBy(live, FIELD_MANAGER)[0]?.fieldsV1)) return undefined;
+    // The write fails if the object was scaled or replaced since it was read.
+    return withPath(body, ["metadata", "resourceVersion"], live.metadata.resourceVersion) as KubeObject;
+  }
+
+  apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
+    return this.#deps.kube.apply(target, body, { force: true, signal });
+  }
+
+  /** The label alone is not enough: other controllers copy labels to the objects that they derive from ours. */
+  owns(live: KubeObject): boolean {
+    const { labels, deletionTimestamp } = live.metadata;
+    return (
+      labels?.[MANAGED_BY] === this.#deps.instance &&
+      appliedBy(live, FIELD_MANAGER).length > 0 &&
+      deletionTimestamp === undefined
+    );
+  }
+
+  remove(
+    target: ResourceTarget,
+    { metadata: { name, resourceVersion = "" } }: KubeObject,
+    _scope: Scope,
+    signal: AbortSignal,
+  ): Promise<void> {
+    return this.#deps.kube.delete(target, name, { resourceVersion, signal });
+  }
+
+  #mayManage(live: KubeObject): boolean {
+    const manager = live.metadata.labels?.[MANAGED_BY];
+    return manager === undefined ? appliedBy(live, FIELD_MANAGER).length > 0 : manager === this.#deps.instance;
+  }
+
+  /** Objects in the configuration's namespace get their own watch, so that a Role is enough for them. */
+  #addressOf(object: KubeObject): ObjectAddress {
+    const {
+      apiVersion,
+      kind,
+      metadata: { name, namespace = "" },
+    } = object;
+    return {
+      scope: { apiVersion, kind, ...(namespace === this.#deps.namespace && { namespace }) },
+      namespace,
+      name,
+      isPartial: isPartial(object),
+    };
+  }
+
+  #withOwner(object: KubeObject): KubeObject {
+    const config = this.#deps.configMetadata();
+    if (config === undefined || config["deletionTimestamp"] !== undefined)
+      throw new ControllerError("not applied: the HAProxyTemplateConfig was deleted");
+    const labelled = withPath(object, ["metadata", "labels", MANAGED_BY], this.#deps.instance) as KubeObject;
+    // Kubernetes garbage-collects an object whose owner is in another namespace.
+    if (object.metadata.namespace !== this.#deps.namespace) return labelled;
+    const others = asList(object.metadata["ownerReferences"]).filter((owner) => getPath(owner, "uid") !== config.uid);
+    const controller = !others.some((owner) => getPath(owner, "controller") === true);
+    const owner = {
+      apiVersion: API_VERSION,
+      kind: "HAProxyTemplateConfig",
+      name: config.name,
+      uid: config.uid,
+      controller,
+    };
+    return withPath(labelled, ["metadata", "ownerReferences"], [...others, owner]) as KubeObject;
+  }
+}
+
+/** Drops the ownership annotation, and the server-set metadata that a copy of a watched object has. */
+function withoutUnappliedFields(object: KubeObject): KubeObject {
+  const { name, namespace, labels, annotations, ownerReferences, finalizers } = object.metadata;
+  const { [OWNERSHIP]: _, ...kept } = annotations ?? {};
+  const fields = Object.entries({ namespace, labels, annotations: kept, ownerReferences, finalizers });
+  return {
+    ...object,
+    metadata: { name, ...Object.fromEntries(fields.filter(([, value]) => Object.keys(value ?? {}).length > 0)) },
+  };
+}
+
+function withLiveValue(body: KubeObject, live: KubeObject, field: string): KubeObject {
+  const path = parseJsonPath(field).segments.map((segment) => {
+    if (segment.type === "all")
+      throw new ControllerError(`createOnlyFields: ${field} must name a single field, without [*]`);
+    return segment.type === "key" ? segment.key : String(segment.index);
+  });
+  return getPath(body, ...path) === undefined ? body : (withPath(body, path, getPath(live, ...path)) as KubeObject);
+}

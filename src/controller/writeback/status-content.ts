@@ -1,0 +1,107 @@
+/** Builds the status to apply from a template's variants and the live status. Pure functions. */
+import { ControllerError } from "../../errors.ts";
+import type { StatusPatch, StatusVariant } from "../../render/types.ts";
+import { asList, contains, getPath, isObject, withPath } from "./fields.ts";
+import type { JsonObject } from "./types.ts";
+
+/** Later layers replace top-level fields, and top-level conditions by type. */
+function overlay(layers: readonly (JsonObject | undefined)[]): JsonObject {
+  const merged = Object.fromEntries(layers.flatMap((layer) => Object.entries(layer ?? {})));
+  const conditions = layers.flatMap((layer) => asList(layer?.["conditions"]));
+  if (conditions.length === 0) return merged;
+  return {
+    ...merged,
+    conditions: [...new Map(conditions.map((condition) => [getPath(condition, "type"), condition])).values()],
+  };
+}
+
+/**
+ * The status for a phase: its variant over `rendered`. Undefined means "leave it as it is".
+ * Fields that only `deployed` sets keep their live value in the other phases; the apply would remove them otherwise.
+ */
+export function selectStatus(
+  variants: StatusPatch["variants"],
+  phase: StatusVariant,
+  live: unknown,
+): JsonObject | undefined {
+  const { rendered, deployed = {}, [phase]: current } = variants;
+  if (phase === "deployed") return overlay([rendered, deployed]);
+  if (current === undefined) return undefined;
+  const types = new Set(asList(deployed["conditions"]).map((condition) => getPath(condition, "type")));
+  const retained = Object.entries(isObject(live) ? live : {})
+    .filter(([field]) => Object.hasOwn(deployed, field))
+    .map(([field, value]): [string, unknown] => [
+      field,
+      field === "conditions" ? asList(value).filter((condition) => types.has(getPath(condition, "type"))) : value,
+    ]);
+  return overlay([Object.fromEntries(retained), rendered, current]);
+}
+
+/** Keeps each condition's live `lastTransitionTime` while its status is unchanged, and sets it to `now` otherwise. */
+export function withTransitionTimes(desired: unknown, live: unknown, now: string): unknown {
+  if (Array.isArray(desired))
+    return desired.map((item) => withTransitionTimes(item, findCounterpart(item, asList(live)), now));
+  if (!isObject(desired)) return desired;
+  if (isCondition(desired)) {
+    const since = getPath(live, "status") === desired["status"] ? getPath(live, "lastTransitionTime") : undefined;
+    return { ...desired, lastTransitionTime: since ?? now };
+  }
+  return Object.fromEntries(
+    Object.entries(desired).map(([key, value]) => [key, withTransitionTimes(value, getPath(live, key), now)]),
+  );
+}
+
+const isCondition = (value: JsonObject): boolean =>
+  "type" in value && "status" in value && ("lastTransitionTime" in value || "observedGeneration" in value);
+
+function findCounterpart(item: unknown, live: readonly unknown[]): unknown {
+  if (!isObject(item)) return undefined;
+  if (isCondition(item)) return live.find((other) => getPath(other, "type") === item["type"]);
+  const identify = (entry: unknown): JsonObject => {
+    const { conditions: _, ...fields } = entry as JsonObject;
+    return fields;
+  };
+  const identity = "name" in item ? { name: item["name"] } : identify(item);
+  // The server may have added defaults, so take the closest superset.
+  const size = (entry: unknown): number => JSON.stringify(identify(entry)).length;
+  return live.filter((other) => isObject(other) && contains(other, identity)).sort((a, b) => size(a) - size(b))[0];
+}
+
+const isSelector = (value: unknown): boolean => isObject(value) && Object.keys(value).length > 0;
+
+/** Throws when an entry could not be recognized as ours once it is written. */
+export function checkOwnership({ variants, ownership = {} }: Pick<StatusPatch, "variants" | "ownership">): void {
+  for (const [path, selector] of Object.entries(ownership)) {
+    if (!isSelector(selector)) {
+      throw new ControllerError(
+        `statusPatch: the ownership of ${path} must be a map of the fields that identify this controller's entries`,
+      );
+    }
+    const entries = Object.values(variants).flatMap((variant) => asList(getPath(variant, ...path.split("."))));
+    if (!entries.every((entry) => contains(entry, selector))) {
+      throw new ControllerError(
+        `statusPatch: every entry of ${path} must match its ownership ${JSON.stringify(selector)}. Pass only this controller's entries.`,
+      );
+    }
+  }
+}
+
+export function hasOwnedEntries(live: unknown, ownership: JsonObject): boolean {
+  return Object.entries(ownership).some(
+    ([path, selector]) =>
+      isSelector(selector) && asList(getPath(live, ...path.split("."))).some((entry) => contains(entry, selector)),
+  );
+}
+
+/** Adds other controllers' entries to each shared list. They keep their positions, so that controllers do not fight over the order. */
+export function withForeignEntries(desired: unknown, live: unknown, ownership: JsonObject): unknown {
+  return Object.entries(ownership).reduce((status, [dotted, selector]) => {
+    const path = dotted.split(".");
+    const liveList = getPath(live, ...path);
+    if (liveList === undefined) return status;
+    const isOurs = (entry: unknown): boolean => isSelector(selector) && contains(entry, selector);
+    const ours = asList(getPath(desired, ...path)).filter(isOurs);
+    const merged = asList(liveList).flatMap((entry) => (isOurs(entry) ? ours.splice(0, 1) : [entry]));
+    return withPath(status, path, [...merged, ...ours]);
+  }, desired);
+}

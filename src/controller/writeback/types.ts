@@ -1,0 +1,37 @@
+/** Types shared by the two kinds of write-back: status patches and `k8sResources`. */
+import type { ResourceTarget } from "../../kube/types.ts";
+import type { KubeObject } from "../../stores/types.ts";
+
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+/** The objects that one watch covers. Stored in the configuration's status, so that cleanup survives a restart. */
+export interface Scope {
+  readonly apiVersion: string;
+  readonly kind: string;
+  /** Absent = all namespaces, or a cluster-scoped kind. */
+  readonly namespace?: string;
+  /** The `ownership` argument of `statusPatch`. */
+  readonly ownership?: JsonObject;
+}
+
+export interface ObjectAddress {
+  readonly scope: Scope;
+  /** "" for a cluster-scoped object. */
+  readonly namespace: string;
+  readonly name: string;
+  /** Jointly managed: polled instead of watched, and never cleaned up. */
+  readonly isPartial?: boolean;
+}
+
+/** How one kind of write-back compares and writes objects. */
+export interface WriteStrategy<Desired> {
+  readonly labelSelector?: string;
+  /** The part of a live object that is cached and compared. */
+  project(object: KubeObject): KubeObject;
+  /** The body to apply; undefined when the live object needs no change. */
+  plan(desired: Desired, live: KubeObject | undefined): KubeObject | undefined;
+  apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject>;
+  /** Whether this configuration has written something there that `remove` should undo. */
+  owns(live: KubeObject, scope: Scope): boolean;
+  remove(target: ResourceTarget, live: KubeObject, scope: Scope, signal: AbortSignal): Promise<unknown>;
+}

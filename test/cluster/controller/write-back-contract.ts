@@ -1,0 +1,270 @@
+/** `k8sResources` and `statusPatch` from template to API server. The tests build on one another. */
+import { setTimeout as delay } from "node:timers/promises";
+import type { Test } from "uvu";
+import * as assert from "uvu/assert";
+import { isFullTier } from "../../support/tier.ts";
+import { type Cluster, respondWith, watch } from "./harness.ts";
+
+const INGRESSES = Number(process.env["HAPTIC_TEST_INGRESSES"] ?? (isFullTier ? 1_000 : 20));
+const ANY = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+const FOREIGN = { controllerName: "other", parentRef: { name: "theirs" } };
+
+const statusSnippet = (source: string, template: string) => ({
+  requires: [source],
+  incremental: { source, effects: ["statusPatch"] },
+  template,
+});
+const ready = (status: string, reason: string) =>
+  `map[string]any{"parents": []any{map[string]any{"controllerName": "haptic", "parentRef": map[string]any{"name": "edge"}, "conditions": []any{condition("Ready", "${status}", "${reason}", "", toint(dig(item, "metadata", "generation")), "")}}}}`;
+const ignoreFields = ["status", "metadata.managedFields"];
+const SPEC = {
+  watchedResources: {
+    routes: watch("Route", { fieldSelector: "spec.class=ours", ignoreFields }),
+    ingresses: watch("Ingress", { fieldSelector: "spec.ingressClassName=ours", ignoreFields }),
+  },
+  dataplane: { driftPreventionInterval: "1s", configPublishInterval: "100ms" },
+  haproxyConfig: respondWith("{{ len(resources.routes.List()) }}", '{{ render_glob "status-*" }}'),
+  templateSnippets: {
+    "status-routes": statusSnippet(
+      "routes",
+      `{{ statusPatch(item, map[string]any{"rendered": ${ready("False", "Pending")}, "deployed": ${ready("True", "Deployed")}}, map[string]any{"parents": map[string]any{"controllerName": "haptic"}}) }}`,
+    ),
+    "status-ingresses": statusSnippet(
+      "ingresses",
+      '{{ statusPatch(item, map[string]any{"deployed": map[string]any{"loadBalancer": map[string]any{"ingress": []any{map[string]any{"ip": "192.0.2.1"}}}}}) }}',
+    ),
+  },
+};
+const services = {
+  template: `{% for _, route := range resources.routes.List() %}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ route.metadata.name }}
+  namespace: default
+spec:
+  ports:
+    - port: {{ dig(route, "spec", "port") }}
+{% end %}`,
+};
+const manifest = (apiVersion: string, kind: string, metadata: object, body: object) => ({
+  template: JSON.stringify(
+    { apiVersion, kind, metadata: { namespace: "default", ...metadata }, ...body },
+    undefined,
+    1,
+  ),
+});
+const cache = (image: string) => ({
+  createOnlyFields: ["spec.replicas"],
+  ...manifest(
+    "apps/v1",
+    "Deployment",
+    { name: "cache" },
+    {
+      spec: {
+        replicas: 2,
+        selector: { matchLabels: { app: "cache" } },
+        template: { metadata: { labels: { app: "cache" } }, spec: { containers: [{ name: "cache", image }] } },
+      },
+    },
+  ),
+});
+const shared = (annotations = {}) =>
+  manifest("v1", "ConfigMap", { name: "shared", annotations }, { data: { ours: "1" } });
+
+export function writeBackContract(test: Test, start: () => Promise<Cluster>): void {
+  let cluster: Cluster;
+  let replica: Awaited<ReturnType<Cluster["startReplica"]>>;
+  const configure = (more = {}) => cluster.configure({ ...SPEC, k8sResources: { services, ...more } });
+  const putRoute = (name: string, port: number, routeClass = "ours") =>
+    cluster.put("Route", name, { spec: { class: routeClass, port } });
+  const putIngress = (name: string, ingressClassName = "ours") =>
+    cluster.put("Ingress", name, {
+      spec: { ingressClassName, defaultBackend: { service: { name, port: { number: 80 } } } },
+    });
+  const hasPorts = (name: string, ports?: string) =>
+    cluster.until(
+      `Service ${name} has ports ${ports}`,
+      async () => (await cluster.get("Service", name))?.spec.ports.map(({ port }) => port).join() === ports,
+    );
+  const hasAddress = (name: string, ip?: string) =>
+    cluster.until(
+      `Ingress ${name} has address ${ip}`,
+      async () => (await cluster.get("Ingress", name)).status?.loadBalancer?.ingress?.[0].ip === ip,
+    );
+  const parents = async (name: string) => (await cluster.get("Route", name)).status?.parents ?? [];
+  const isDeployed = (name: string) =>
+    cluster.until(`Route ${name} is deployed`, async () =>
+      (await parents(name)).some((parent) => parent.conditions?.[0].reason === "Deployed"),
+    );
+  const settled = () =>
+    cluster.until("the queues are empty", () => {
+      const writers = Object.values(replica.variables["writeBack"]());
+      return writers.length === 2 && writers.every(({ objects, queued }) => objects > 0 && queued === 0);
+    });
+
+  test.before(async () => {
+    cluster = await start();
+    await cluster.define("Route", ["v1"], {
+      spec: ANY,
+      status: { type: "object", required: ["parents"], properties: { parents: { type: "array", items: ANY } } },
+    });
+    await configure();
+    replica = await cluster.startReplica("one");
+  });
+  test.after(() => cluster.close());
+
+  test("rendered objects are created, updated, repaired and pruned", async () => {
+    await putRoute("a", 80);
+    await hasPorts("a", "80");
+    const {
+      labels,
+      ownerReferences: [owner],
+    } = (await cluster.get("Service", "a")).metadata;
+    assert.equal(
+      [labels["haproxy-haptic.org/managed-by"], owner.name, owner.controller],
+      ["default.main", "main", true],
+    );
+    await putRoute("a", 81);
+    await hasPorts("a", "81");
+    await cluster.remove("Service", "a");
+    await hasPorts("a", "81");
+    await cluster.remove("Route", "a");
+    await hasPorts("a", undefined);
+  });
+
+  test("an object that the API server rejects is reported and blocks no other", async () => {
+    await putRoute("bad", 99_999);
+    await putRoute("good", 80);
+    await hasPorts("good", "80");
+    await cluster.until("it is reported", () =>
+      replica
+        .faults()
+        .some(({ object, reason }) => object === "Service default/bad" && reason === "ResourceApplyFailed"),
+    );
+    await cluster.remove("Route", "bad");
+    await cluster.until("the fault is cleared", () => replica.faults().length === 0);
+  });
+
+  test("an existing object is not taken over, but can be shared", async () => {
+    await cluster.put("ConfigMap", "shared", { data: { theirs: "1" } });
+    await configure({ shared: shared() });
+    await cluster.until("it is reported", () =>
+      replica.faults().some(({ message }) => message.includes("not managed by this configuration")),
+    );
+    await configure({ shared: shared({ "haproxy-haptic.org/ownership": "partial" }) });
+    await cluster.until("it is applied", async () => "ours" in (await cluster.get("ConfigMap", "shared")).data);
+    await configure();
+    await settled();
+    const { data, metadata } = await cluster.get("ConfigMap", "shared");
+    assert.equal(
+      [data, metadata.labels, metadata.annotations, metadata.ownerReferences],
+      [{ ours: "1", theirs: "1" }, undefined, undefined, undefined],
+    );
+  });
+
+  test("scaling survives later applies with createOnlyFields", async () => {
+    const spec = async () => (await cluster.get("Deployment", "cache"))?.spec;
+    await configure({ cache: cache("v1") });
+    await cluster.until("it is created", async () => (await spec())?.replicas === 2);
+    await cluster.patch("Deployment", "cache", { spec: { replicas: 5 } }, "scale");
+    await configure({ cache: cache("v2") });
+    await cluster.until("it is updated", async () => (await spec()).template.spec.containers[0].image === "v2");
+    assert.is((await spec()).replicas, 5);
+  });
+
+  test("a shared status list keeps other controllers' entries, and loses ours with the patch", async () => {
+    await putRoute("b", 80);
+    await isDeployed("b");
+    await cluster.patch("Route", "b", { status: { parents: [FOREIGN] } }, "status");
+    await isDeployed("b");
+    const [foreign, ours] = await parents("b");
+    assert.equal(foreign, FOREIGN);
+    ours.conditions[0].lastTransitionTime = "2020-01-01T00:00:00Z";
+    await cluster.patch("Route", "b", { status: { parents: [ours, FOREIGN] } }, "status");
+    await putRoute("b", 81);
+    await cluster.until(
+      "the generation is observed",
+      async () => (await parents("b"))[0].conditions[0].observedGeneration === 2,
+    );
+    assert.is((await parents("b"))[0].conditions[0].lastTransitionTime, "2020-01-01T00:00:00Z");
+    await putRoute("b", 81, "theirs");
+    await cluster.until("our entry is removed", async () => (await parents("b")).length === 1);
+    assert.equal(await parents("b"), [FOREIGN]);
+  });
+
+  test("each Ingress gets its address with one write, and loses it when it leaves the class", async () => {
+    for (let index = 0; index < INGRESSES; index++) await putIngress(`web-${index}`);
+    await hasAddress(`web-${INGRESSES - 1}`, "192.0.2.1");
+    await settled();
+    assert.is(replica.kube.counters.writes["ingresses/status"], INGRESSES);
+    await putIngress("web-0", "theirs");
+    await hasAddress("web-0", undefined);
+  });
+
+  test("a new leader deletes and rewrites nothing", async () => {
+    const { uid } = (await cluster.get("Service", "good")).metadata;
+    const former = replica;
+    replica = await cluster.startReplica("two");
+    await former.close();
+    await settled();
+    assert.equal(
+      Object.keys(replica.kube.counters.writes).filter((resource) =>
+        /^(services|deployments|routes|ingresses)/.test(resource),
+      ),
+      [],
+    );
+    assert.is((await cluster.get("Service", "good")).metadata.uid, uid);
+    await hasAddress("web-1", "192.0.2.1");
+  });
+
+  test("an idle controller writes only its Lease, also when the server normalizes an object", async () => {
+    await configure({
+      cache: cache("v2"),
+      secret: manifest("v1", "Secret", { name: "copy", namespace: "kube-system" }, { stringData: { a: "b" } }),
+    });
+    await cluster.until(
+      "it is created",
+      async () => (await cluster.get("Secret", "copy", "kube-system")) !== undefined,
+    );
+    assert.is((await cluster.get("Secret", "copy", "kube-system")).metadata.ownerReferences, undefined);
+    await settled();
+    const { writes } = replica.kube.counters;
+    const before = { ...writes };
+    await delay(2_500);
+    assert.equal(
+      Object.keys(writes).filter((resource) => writes[resource] !== before[resource]),
+      ["leases"],
+    );
+    assert.is(writes["secrets"], 1);
+  });
+
+  test("objects and status that became stale while no controller ran are cleaned up", async () => {
+    await replica.close();
+    await configure();
+    await putRoute("good", 80, "theirs");
+    await putIngress("web-1", "theirs");
+    await cluster.put("Service", "derived", {
+      metadata: { labels: { "haproxy-haptic.org/managed-by": "default.main" } },
+      spec: { ports: [{ port: 1 }] },
+    });
+    replica = await cluster.startReplica("three");
+    await hasPorts("good", undefined);
+    await hasAddress("web-1", undefined);
+    await cluster.until(
+      "the inventory is empty",
+      async () => (await cluster.get("HAProxyTemplateConfig", "main")).status.writeBack.resources.length === 0,
+    );
+    assert.equal(
+      [
+        await cluster.get("Deployment", "cache"),
+        await cluster.get("Secret", "copy", "kube-system"),
+        await parents("good"),
+      ],
+      [undefined, undefined, []],
+    );
+    await hasPorts("derived", "1");
+    await hasAddress("web-2", "192.0.2.1");
+  });
+}

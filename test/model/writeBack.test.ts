@@ -1,0 +1,37 @@
+import { writeBackMachine, writeBackReads } from "../../machines/controller/leader/writeBack.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
+
+const dueIn = (ms: number) => ({ dueInMs: () => ms, refresh: () => {} });
+const busEvent = anyOf(...writeBackReads.map((type) => `on ${type}`));
+
+modelTests({
+  machine: writeBackMachine,
+  input: dueIn(500),
+  variants: { delayed: {}, due: { input: dueIn(0) }, empty: { input: dueIn(Infinity) } },
+  events: [
+    ...[
+      ...writeBackReads,
+      "WORK.QUEUED",
+      "xstate.after.nextDue.writeBack.running.waiting",
+      "xstate.after.restart.writeBack.failed",
+    ].map((type) => ({ type })),
+    done("write"),
+    failed("write"),
+    failed("watches"),
+  ],
+  invariants: {
+    "every outcome of a render or deployment refreshes the desired state": whenever(
+      [busEvent, "from running"],
+      "does refresh",
+    ),
+    "new work never cancels a write": whenever(anyOf(busEvent, "on WORK.QUEUED"), not("stops write")),
+    "every crash is reported": exactlyWhen(anyOf("failed write", "failed watches"), "does reportFailure"),
+  },
+  scenarios: {
+    "a delayed write runs when it is due": [
+      [done("write"), "running.waiting"],
+      [499, "running.waiting"],
+      [1, "running.writing", "starts write"],
+    ],
+  },
+});

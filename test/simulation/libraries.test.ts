@@ -1,0 +1,73 @@
+import fc from "fast-check";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { createController } from "../../src/controller/compose.ts";
+import { isFullTier, testSeed } from "../support/tier.ts";
+import { makeWorld, NAMESPACE, planOf } from "./world.ts";
+
+const CONFIG = "main";
+const LIBRARIES = ["base", "waf"];
+const MEMBERS = [...LIBRARIES, "config"];
+
+/** A release writes its objects in any order, may be cut short, and may overlap with deletions and relists. */
+const release = fc.record({
+  revision: fc.constantFrom("1", "2", "3"),
+  order: fc.shuffledSubarray([...MEMBERS, "delete", "relist"], { minLength: 3 }),
+  gapMs: fc.constantFrom(0, 20, 300),
+});
+
+test("no interleaving of library and configuration writes serves a mixed set", async () => {
+  const property = fc.asyncProperty(fc.array(release, { minLength: 2, maxLength: 6 }), async (releases) => {
+    const world = makeWorld(1);
+    const agent = world.addPod("one");
+    const write = (member: string, revision: string): void => {
+      const templateSnippets = { [member]: { template: revision } };
+      const config = world.api.at("haproxytemplateconfigs", CONFIG);
+      if (member === "relist") world.api.relist();
+      else if (member === "delete") world.api.remove("haproxytemplatelibraries", "waf");
+      else if (member === "config")
+        world.api.put("haproxytemplateconfigs", {
+          ...config,
+          spec: { ...config.spec, templateSnippets, libraryRefs: LIBRARIES.map((name) => ({ name, revision })) },
+        });
+      else
+        world.api.put("haproxytemplatelibraries", {
+          apiVersion: config.apiVersion,
+          kind: "HAProxyTemplateLibrary",
+          metadata: { name: member, namespace: NAMESPACE },
+          spec: { revision, templateSnippets },
+        });
+    };
+    const compiled: string[] = [];
+    const { compile } = world.ports({});
+    for (const member of MEMBERS) write(member, "0");
+    world.controller = createController(
+      world.ports({
+        compile: (assembled, signal) => {
+          const template = MEMBERS.map((name) => assembled.spec.templateSnippets[name]?.template).join();
+          compiled.push(template);
+          return compile({ ...assembled, spec: { ...assembled.spec, haproxyConfig: { template } } }, signal);
+        },
+      }),
+    );
+    await world.advance(500);
+    const consistent = ["0", "1", "2", "3", "4"].map((revision) => MEMBERS.map(() => revision).join());
+    const plans = consistent.map((template) => planOf(template, []).id);
+    for (const { revision, order, gapMs } of [...releases, { revision: "4", order: MEMBERS, gapMs: 500 }]) {
+      for (const member of order) {
+        write(member, revision);
+        await world.advance(gapMs);
+        assert.ok(plans.includes(agent.applied));
+      }
+    }
+    assert.equal(
+      compiled.filter((template) => !consistent.includes(template)),
+      [],
+    );
+    assert.is(agent.applied, plans.at(-1));
+    await world.close();
+  });
+  await fc.assert(property, { seed: testSeed(7), numRuns: isFullTier ? 300 : 20 });
+});
+
+test.run();

@@ -1,0 +1,98 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { dataplaneOf, toTemplateSources } from "../../src/config/index.ts";
+import { createController } from "../../src/controller/compose.ts";
+import { createRenderService } from "../../src/render/index.ts";
+import { makeWorld } from "./world.ts";
+
+const variants = ["rendered", "deployed", "renderFailed", "deployFailed"].map(
+  (phase) =>
+    `"${phase}": map[string]any{"phase": "${phase}", "value": value${phase === "deployed" ? ', "address": "here"' : ""}}`,
+);
+const TEMPLATE = `global
+{% for _, thing := range resources.things.List() %}{% value := tostring(dig(thing, "spec", "value")) %}
+  maxconn {{ value }}{{ statusPatch(thing, map[string]any{${variants.join(", ")}}) }}
+{% end %}`;
+
+async function setUp() {
+  const world = makeWorld(1);
+  world.api.resources = async () => [{ kind: "Thing", resource: "things", namespaced: true }];
+  world.setConfig(TEMPLATE);
+  world.setObject("a", 1);
+  const compile = (assembled) =>
+    createRenderService({
+      spec: assembled.spec,
+      sources: toTemplateSources(assembled),
+      dataplane: dataplaneOf(assembled.spec),
+    });
+  world.controller = createController(world.ports({ compile }));
+  await world.advance(2_000);
+  return { world, status: (name: string) => world.api.at("things", name).status };
+}
+
+test("status follows the phases, and fields that only `deployed` sets survive a failure", async () => {
+  const { world, status } = await setUp();
+  assert.equal(status("a"), { phase: "rendered", value: "1" });
+  const agent = world.addPod("one");
+  await world.advance(2_000);
+  assert.equal(status("a"), { phase: "deployed", value: "1", address: "here" });
+
+  const { resourceVersion } = world.api.at("things", "a").metadata;
+  world.setObject("b", 2);
+  await world.advance(2_000);
+  assert.is(status("b").phase, "deployed");
+  assert.is(
+    world.api.at("things", "a").metadata.resourceVersion,
+    resourceVersion,
+    "another object's change writes nothing",
+  );
+
+  agent.refuses = () => true;
+  world.setObject("b", 3);
+  await world.advance(2_000);
+  assert.equal(status("a"), { phase: "deployFailed", value: "1", address: "here" });
+  agent.refuses = () => false;
+  world.setObject("b", 4);
+  await world.advance(2_000);
+  assert.is(status("a").phase, "deployed");
+
+  const phases: string[] = [];
+  world.api.apply = async (_, body) => {
+    phases.push(body.status?.phase);
+    return body;
+  };
+  world.controller.bus.publish({ type: "RENDER.FAILED", iteration: 1, message: "failed" });
+  await world.advance(100);
+  assert.equal(phases.filter(Boolean), ["renderFailed", "renderFailed"]);
+  await world.close();
+});
+
+test("status writes that never return do not delay deployments", async () => {
+  const { world, status } = await setUp();
+  const agent = world.addPod("one");
+  await world.advance(2_000);
+  const apply = world.api.apply.bind(world.api);
+  world.api.apply = (target, ...rest) =>
+    target.resource === "things" ? new Promise(() => {}) : apply(target, ...rest);
+  for (let index = 0; index < 12; index++) {
+    const before = agent.applied;
+    world.setObject(`new-${index}`, index);
+    await world.advance(200);
+    assert.is.not(agent.applied, before);
+    assert.is(status(`new-${index}`), undefined);
+  }
+  await world.close();
+});
+
+test("a dispute with another writer backs off", async () => {
+  const { world } = await setUp();
+  for (let round = 0; round < 100; round++) {
+    world.setObject("a", 1);
+    await world.advance(100);
+  }
+  const { applied } = world.controller.variables["writeBack"]().statusPatcher;
+  assert.ok(applied > 2 && applied < 12, `${applied} writes`);
+  await world.close();
+});
+
+test.run();

@@ -1,0 +1,51 @@
+import { setImmediate as pause } from "node:timers/promises";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { WorkQueue } from "../../../../src/controller/writeback/work-queue.ts";
+import { KubeError } from "../../../../src/errors.ts";
+
+function setUp() {
+  const state = { now: 0, errors: new Map(), abort: new AbortController() };
+  const queue = new WorkQueue({
+    concurrency: 2,
+    now: () => state.now,
+    backoffMs: (attempt) => attempt * 100,
+    pause,
+    onError: (key, message) => state.errors.set(key, message),
+  });
+  return { state, queue, drain: () => queue.drain(state.abort.signal) };
+}
+
+test("a slow write blocks only its own key, whose later tasks are coalesced", async () => {
+  const { queue, drain } = setUp();
+  const slow = Promise.withResolvers();
+  const ran: string[] = [];
+  queue.add("slow", () => slow.promise);
+  const drained = drain();
+  await pause();
+  queue.add("slow", () => ran.push("stale"));
+  queue.add("slow", () => ran.push("latest"));
+  queue.add("other", () => ran.push("other"));
+  queue.add("last", slow.resolve);
+  await drained;
+  assert.equal(ran, ["other", "latest"]);
+});
+
+test("a failure is retried after its backoff or Retry-After; a first conflict is not reported", async () => {
+  const { state, queue, drain } = setUp();
+  const failures = [{ status: 409 }, { status: 429, retryAfterMs: 7_000 }];
+  queue.add("a", () => {
+    if (failures.length > 0) throw new KubeError("HAPTIC_E_KUBE_UNAVAILABLE", "failed", failures.shift());
+  });
+  for (const expected of [
+    [100, undefined],
+    [7_000, "failed"],
+    [Infinity, undefined],
+  ]) {
+    state.now += queue.dueInMs();
+    await drain();
+    assert.equal([queue.dueInMs(), state.errors.get("a")], expected);
+  }
+});
+
+test.run();

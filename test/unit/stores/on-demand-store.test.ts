@@ -1,0 +1,54 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { OnDemandStore } from "../../../src/stores/index.ts";
+
+const secret = (name: string, value: string, resourceVersion = "1") => ({
+  apiVersion: "v1",
+  kind: "Secret",
+  metadata: { name, namespace: "n", resourceVersion, annotations: { group: "g", copy: value } },
+  data: { value },
+  noise: resourceVersion,
+});
+
+function setUp(cacheBytes?: number) {
+  const options = { indexBy: ["metadata.annotations.group"], ignoreFields: ["noise"], fieldSelector: "" };
+  const store = new OnDemandStore(
+    options,
+    "v1",
+    async (stubs) => stubs.map(({ metadata }) => secret(metadata.name, "hidden")),
+    cacheBytes,
+  );
+  store.page([secret("a", "hidden"), secret("b", "hidden")]);
+  return { store, loader: store.loader!, stubs: store.version().fetch(["g"]) };
+}
+
+test("stubs are indexed but hold no content; loading trims and caches it", async () => {
+  const { loader, stubs } = setUp();
+  assert.not.match(JSON.stringify(stubs), "hidden");
+  assert.is(loader.peek(stubs[0]), undefined);
+  const [object] = await loader.load(stubs);
+  assert.equal([object.data, object.noise], [{ value: "hidden" }, undefined]);
+  assert.is(loader.peek(stubs[0]), object);
+  assert.is(loader.peek(object), object);
+});
+
+test("only a change of content replaces a stub, and both revisions stay readable without a request", async () => {
+  const { store, loader, stubs } = setUp();
+  await loader.load(stubs);
+  assert.equal([store.upsert(secret("a", "hidden", "2")), store.upsert(secret("a", "new", "3"))], [false, true]);
+  assert.equal(
+    [stubs[0], store.version().get("n/a")].map((stub) => loader.peek(stub).data.value),
+    ["hidden", "new"],
+  );
+});
+
+test("the cache is bounded by size", async () => {
+  const { loader, stubs } = setUp(250);
+  await loader.load(stubs);
+  assert.equal(
+    stubs.map((stub) => loader.peek(stub)?.metadata.name),
+    [undefined, "b"],
+  );
+});
+
+test.run();
