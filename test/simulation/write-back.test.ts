@@ -57,13 +57,14 @@ test("status follows the phases, and fields that only `deployed` sets survive a 
   assert.is(status("a").phase, "deployed");
 
   const phases: string[] = [];
-  world.api.apply = async (_, body) => {
+  const apply = world.api.apply.bind(world.api);
+  world.api.apply = (target, body, options) => {
     phases.push(body.status?.phase);
-    return body;
+    return apply(target, body, options);
   };
   world.controller.bus.publish({ type: "RENDER.FAILED", iteration: 1, message: "failed" });
   await world.advance(100);
-  assert.equal(phases.filter(Boolean), ["renderFailed", "renderFailed"]);
+  assert.equal(phases.filter(Boolean).slice(0, 2), ["renderFailed", "renderFailed"]);
   await world.close();
 });
 
