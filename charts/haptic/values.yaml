@@ -1,186 +1,422 @@
-# Every value is explained in docs/guides/install.md; values.schema.json knows all of them and refuses others.
+# NAME stands for the release's full name. values.schema.json rejects unknown values.
 
+# Replaces the chart name in labels and object names.
 nameOverride: ""
+# Replaces NAME. At most 40 characters.
 fullnameOverride: ""
+# Labels added to every object.
 commonLabels: {}
+# Annotations added to every object.
 commonAnnotations: {}
-
-# The one image: controller, agent and HAProxy run from it.
-image:
-  # Where you pushed it. Needed.
-  repository: ""
-  # "" = the chart's appVersion
-  tag: ""
-  # sha256:…; wins over the tag
-  digest: ""
-  pullPolicy: IfNotPresent
+# Pull secrets of all pods.
 imagePullSecrets: []
+# Old revisions that each workload keeps.
+revisionHistoryLimit: 10
+# Further manifests. An entry that is a string is rendered as a Helm template.
+extraObjects: []
+
+image:
+  # Required. The image runs the controller, the agent and HAProxy.
+  repository: ""
+  # Defaults to the chart's appVersion.
+  tag: ""
+  # Takes precedence over the tag.
+  digest: ""
+  # Image pull policy.
+  pullPolicy: IfNotPresent
 
 controller:
+  # Number of controllers. One is the leader.
   replicas: 2
-  # debug, info, warn, error
+  # debug, info, warn or error.
   logLevel: info
+  # Switches for the bundled libraries, such as `gateway: {enabled: false}`. `tests: false` omits a library's embedded tests.
+  templateLibraries: {}
+  # HAProxyTemplateConfig spec merged over the libraries. Maps are merged, other values replaced, and null removes a key.
+  config: {}
+  # Also covers `haproxy -c` and its in-memory copy of the files.
   resources:
     requests: {cpu: 100m, memory: 256Mi}
     limits: {memory: 1Gi}
+  # Port of the probes. It serves /debug and /live only through `kubectl port-forward`.
   healthPort: 8080
+  # Port of /metrics.
   metricsPort: 9090
+  webhook:
+    # Validate writes of the watched resources that set enableValidationWebhook.
+    enabled: false
+    # Container port.
+    port: 9443
+    # Fail or Ignore: what the API server does when no controller responds.
+    failurePolicy: Fail
+    # The API server's timeout, 2 to 30. The controller's deadline is one second shorter.
+    timeoutSeconds: 10
+    # Limits validation to these namespaces.
+    namespaceSelector: {}
+    # Limits validation to objects with these labels.
+    objectSelector: {}
+    # Further CEL conditions that a request must meet to be validated.
+    matchConditions: []
+    # Further webhook rules. With config.create=false these are the only ones.
+    extraRules: []
+    # Secret with the serving certificate. Defaults to NAME-webhook-tls.
+    secretName: ""
+    # CA certificate (PEM, or base64 of PEM) of a Secret that you provide, valid for NAME-webhook.NAMESPACE.svc.
+    caBundle: ""
+    # Secret whose ca.crt must have issued the API server's client certificate. If empty, clients are not verified.
+    clientCASecret: ""
+    certManager:
+      # Issue the certificate with the settings in tls.certManager. null follows tls.source.
+      enabled: null
+    selfSigned:
+      # Lifetime of the certificate that Helm generates otherwise.
+      certValidityDays: 3650
+  lease:
+    # Include the leader election Lease, so that uninstalling removes it. Set false for Argo CD; the controller then creates it.
+    create: true
+  # Further flags of `haptic run`.
   extraArgs: []
+  # Further environment variables.
   extraEnv: []
+  # Further volumes. The volume `validators` always exists and is mounted at /var/run/haptic-validators.
+  extraVolumes: []
+  # Further mounts of the controller container.
+  extraVolumeMounts: []
+  # Containers added to the controller pods.
+  sidecars: []
+  # Init containers added to the pods.
+  initContainers: []
+  # Pod security context. On OpenShift, ids left at 65532 are omitted so that the cluster assigns them.
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: {type: RuntimeDefault}
+  # Security context of the chart's own containers.
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities: {drop: [ALL]}
+  # Pod annotations.
   podAnnotations: {}
+  # Pod labels.
   podLabels: {}
+  # Node selector.
   nodeSelector: {}
+  # Tolerations.
   tolerations: []
+  # Affinity rules.
   affinity: {}
-  # Empty = spread over nodes where that is possible.
+  # Topology spread constraints. If empty, the pods prefer different nodes.
   topologySpreadConstraints: []
+  # Priority class.
   priorityClassName: ""
+  # Further pod spec fields: hostNetwork, dnsPolicy, dnsConfig, hostAliases, runtimeClassName, schedulerName, readinessGates.
+  podSpec: {}
+  # Time to finish requests and release the Lease.
   terminationGracePeriodSeconds: 30
   podDisruptionBudget:
+    # Applies with two or more replicas.
     enabled: true
+    # Controllers that must stay available.
     minAvailable: 1
   serviceAccount:
+    # Create the ServiceAccount.
     create: true
+    # Defaults to NAME, or to `default` if create is false.
     name: ""
+    # ServiceAccount annotations.
     annotations: {}
 
-# HAPTIC's configuration: the HAProxyTemplateConfig that the controller runs.
 config:
-  # false = you bring one of this name yourself.
+  # Set false to provide the HAProxyTemplateConfig yourself. No libraries are installed then.
   create: true
-  # "" = the release's full name
+  # Name of the HAProxyTemplateConfig. Defaults to NAME.
   name: ""
-  # Laid over the spec of the bundled ingress example: maps are merged, lists and single values replaced.
+  # Deprecated: use controller.config. If set, it is merged over the single-file Ingress example and no libraries are installed.
   spec: {}
 
-# Served to clients that ask for a name without a good certificate of its own.
 defaultCertificate:
-  # false = the Secret (type kubernetes.io/tls) is yours.
+  # Generate a self-signed certificate for hosts without their own. Set false to provide the Secret yourself.
   create: true
-  # "" = FULLNAME-default-certificate
+  # A kubernetes.io/tls Secret in the release's namespace. Defaults to NAME-default-certificate.
   secretName: ""
+  # Names in the generated certificate.
   dnsNames: [default.invalid]
+  # Lifetime of the generated certificate.
   validityDays: 3650
 
 ingressClass:
+  # Create the IngressClass.
   create: true
+  # Its name.
   name: haptic
-  # Ingresses of every IngressClass with this controller are served: another release wants another.
+  # Ingresses of every class with this controller are served. Each release needs its own value.
   controller: haproxy-haptic.org/ingress
+  # Make it the cluster's default class.
   default: false
+  # Ingresses without a class: serve, ignore, or auto (serve unless the default class belongs to another controller).
+  classless: auto
+
+gatewayClass:
+  # Let the controller create the GatewayClass once the Gateway API CRDs exist.
+  enabled: true
+  # Defaults to ingressClass.name.
+  name: ""
+  # Defaults to haproxy-haptic.org/controller, or to ingressClass.controller if you changed that.
+  controllerName: ""
 
 haproxy:
-  # Deployment or DaemonSet
+  # Deployment or DaemonSet.
   kind: Deployment
-  # Of a Deployment.
+  # Pods of a Deployment.
   replicas: 2
-  # Instead of replicas, by the use that HAProxy's own container makes of its CPU request.
   autoscaling:
+    # Use a HorizontalPodAutoscaler instead of replicas.
     enabled: false
+    # Lower bound.
     minReplicas: 2
+    # Upper bound.
     maxReplicas: 10
-    # In percent; null = only what metrics says
+    # Percentage of the HAProxy container's CPU request. null uses only metrics.
     targetCPUUtilization: 70
-    # Further ones, as in a HorizontalPodAutoscaler.
+    # Further autoscaler metrics.
     metrics: []
+    # Autoscaler behavior.
     behavior: {}
+  # Resources of the HAProxy container.
   resources:
     requests: {cpu: 250m, memory: 256Mi}
     limits: {memory: 1Gi}
-  # HAProxy's folder, in memory: files, sockets, and what the agent remembers.
+  # Client connections per pod. 0 allows one per 128 KiB of the memory limit, or 8,192 without a limit.
+  maxconn: 0
   tree:
+    # Size of the in-memory volume with HAProxy's files. Its contents count against the agent's memory limit.
     sizeLimit: 256Mi
-  ports:
-    http: 8080
-    https: 8443
-    status: 8404
-  # Ports of the node that lead to the pod; 0 = none. For a DaemonSet without a load balancer.
+  # Ports that HAProxy binds.
+  ports: {http: 8080, https: 8443, status: 8404}
+  # Node ports forwarded to the pod; 0 means none. The baseline and restricted Pod Security Standards forbid them.
   hostPorts: {http: 0, https: 0}
   service:
-    # LoadBalancer, NodePort or ClusterIP
+    # LoadBalancer, NodePort or ClusterIP.
     type: LoadBalancer
+    # Service annotations.
     annotations: {}
+    # Service labels.
     labels: {}
+    # Load balancer implementation.
     loadBalancerClass: ""
+    # Requested load balancer address.
+    loadBalancerIP: ""
+    # CIDRs that the load balancer admits.
     loadBalancerSourceRanges: []
-    # Local keeps clients' addresses.
+    # Further addresses on which the nodes accept traffic.
+    externalIPs: []
+    # Local preserves client addresses.
     externalTrafficPolicy: ""
+    # Cluster or Local.
     internalTrafficPolicy: ""
-    # "" = the cluster's own choice
+    # SingleStack, PreferDualStack or RequireDualStack.
     ipFamilyPolicy: ""
+    # IP families, the primary one first.
+    ipFamilies: []
+    # The HTTP port. With nodePort 0 the cluster chooses one.
     http: {enabled: true, port: 80, nodePort: 0}
+    # The HTTPS port. With HTTP/3 it is also opened for UDP.
     https: {enabled: true, port: 443, nodePort: 0}
-  # How a pod goes: it serves on until no new connection came for quietPeriod, or maxWait is over; then HAProxy takes
-  # none and ends those that are there, until gracePeriodSeconds after the pod was told to go.
+    # Service ports for your own frontends or sidecars.
+    extraPorts: []
   drain:
+    # A terminating pod keeps accepting connections until none has arrived for this long.
     quietPeriod: 5s
+    # Upper bound of that wait. At most gracePeriodSeconds.
     maxWait: 45s
-    # Frontends whose connections do not count: those of probes.
+    # Frontends whose connections do not count, such as those of probes.
     ignoreFrontends: [status]
+  # Time to drain and finish all connections. Raise it for long WebSockets.
   gracePeriodSeconds: 120
-  # Of a Deployment: {} = one more pod, then one less. Of a DaemonSet: {} = one pod after another.
+  # If empty, a Deployment adds a pod before it removes one, and a DaemonSet replaces one pod at a time.
   updateStrategy: {}
+  # Gives an external load balancer time to discover a new pod.
   minReadySeconds: 0
+  # Variables that haproxy.cfg can use. The configuration check gets them too.
   extraEnv: []
-  # What HAProxy's configuration reads beside its folder: Lua files, databases. The controllers, which have it checked, get the same.
+  # Volumes with files that haproxy.cfg reads, such as Lua scripts. The configuration check gets them too.
   extraVolumes: []
+  # Mounts of those volumes.
   extraVolumeMounts: []
+  # An existing ServiceAccount for the pods. Its token is not mounted.
+  serviceAccountName: ""
+  # Containers added to the HAProxy pods.
+  sidecars: []
+  # Init containers added to the pods.
+  initContainers: []
+  # Pod security context. On OpenShift, ids left at 65532 are omitted so that the cluster assigns them.
+  podSecurityContext:
+    runAsNonRoot: true
+    runAsUser: 65532
+    runAsGroup: 65532
+    fsGroup: 65532
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: {type: RuntimeDefault}
+  # Security context of the chart's own containers.
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    capabilities: {drop: [ALL]}
+  # Pod annotations.
   podAnnotations: {}
+  # Pod labels.
   podLabels: {}
+  # Node selector.
   nodeSelector: {}
+  # Tolerations.
   tolerations: []
+  # Affinity rules.
   affinity: {}
-  # Empty = spread over nodes where that is possible.
+  # Topology spread constraints. If empty, the pods prefer different nodes.
   topologySpreadConstraints: []
+  # Priority class.
   priorityClassName: ""
+  # Further pod spec fields: hostNetwork, dnsPolicy, dnsConfig, hostAliases, runtimeClassName, schedulerName, readinessGates.
+  podSpec: {}
   podDisruptionBudget:
+    # Applies with two or more replicas. A DaemonSet gets a budget only with an integer minAvailable.
     enabled: true
-    # Exactly one of both; the other null.
+    # Takes precedence over maxUnavailable.
     minAvailable: null
+    # Pods that may be evicted at once.
     maxUnavailable: 1
   agent:
+    # Port of the agent API.
     port: 5555
+    # Port of /metrics.
     metricsPort: 5557
+    # debug, info, warn or error.
     logLevel: info
-    # Least time between two reloads of a pod, to 60s.
+    # Minimum time between two reloads of a pod, at most 60s.
     reloadInterval: 5s
-    # HAProxy's old workers, which end their connections, stretch it to this; where one more would make them hold more than
-    # oldWorkersMemory, at once.
+    # The interval grows up to this value while old workers still serve connections.
     reloadIntervalMax: 10m
+    # If another old worker would exceed this total, the interval goes straight to reloadIntervalMax.
     oldWorkersMemory: 512Mi
+    # Resources of the agent container.
     resources:
       requests: {cpu: 50m, memory: 128Mi}
       limits: {memory: 512Mi}
+    # Further flags of `haptic agent`.
     extraArgs: []
 
-# Mutual TLS between controller and agents.
 tls:
-  # helm: made at the first installation and kept. certManager: by Certificates. existing: your two Secrets.
+  # Source of the certificates for mutual TLS between controllers and agents: helm, certManager or existing.
   source: helm
+  # Lifetime of the certificates that Helm generates.
   validityDays: 3650
-  # Secrets with tls.crt, tls.key and ca.crt. "" = FULLNAME-controller-tls, FULLNAME-agent-tls
+  # Secret with tls.crt, tls.key and ca.crt. Defaults to NAME-controller-tls.
   controllerSecret: ""
+  # Defaults to NAME-agent-tls.
   agentSecret: ""
-  # DNS names in the certificates. "" = FULLNAME-controller.NAMESPACE.svc, FULLNAME-agent.NAMESPACE.svc
+  # DNS name in the certificate. Defaults to NAME-controller.NAMESPACE.svc.
   controllerName: ""
+  # Defaults to NAME-agent.NAMESPACE.svc.
   agentName: ""
   certManager:
-    # {} = an authority of the release's own
+    # If empty, the release creates its own CA.
     issuerRef: {}
+    # Certificate lifetime.
     duration: 2160h
+    # How long before expiry to renew.
     renewBefore: 720h
 
 rbac:
+  # Create roles for what the configuration watches and the enabled libraries write.
   create: true
-  # Rights beside those that follow from what the configuration watches: rules of a ClusterRole.
+  # Further ClusterRole rules, for your own k8sResources or with config.create=false.
   extraRules: []
+
+preRolloutValidation:
+  # Run `haptic preflight` in a Job before an install or upgrade changes anything.
+  enabled: true
+  # Retries of the Job.
+  backoffLimit: 0
+  # Time limit of the Job.
+  activeDeadlineSeconds: 600
+  # Resources of the Job.
+  resources:
+    requests: {cpu: 200m, memory: 256Mi}
+    limits: {memory: 1Gi}
+
+crds:
+  upgradeJob:
+    # Apply the image's CRDs in a Job before an install or upgrade. Requires rbac.create.
+    enabled: true
+    # Retries of the Job.
+    backoffLimit: 2
+    # Time limit of the Job.
+    activeDeadlineSeconds: 300
+    # Resources of the Job.
+    resources:
+      requests: {cpu: 50m, memory: 128Mi}
+      limits: {memory: 256Mi}
+
+sizeLimits:
+  # Largest configuration or library, in bytes of JSON. 0 disables the check.
+  object: 1000000
+  # Largest estimated size of Helm's release Secret, in bytes. 0 disables the check.
+  release: 1048576
+
+networkPolicy:
+  # Restrict incoming traffic. Only controllers can reach the agents.
+  enabled: false
+  # Peers that may reach the traffic ports. An empty list admits everyone.
+  trafficFrom: []
+  # Peers that may reach the metrics and status ports.
+  monitoringFrom: []
+  # Peers that may reach the webhook: the API servers' addresses.
+  webhookFrom: []
+  # Further ingress rules for the controller pods.
+  controllerIngress: []
+  # Further ingress rules for the HAProxy pods.
+  haproxyIngress: []
 
 monitoring:
   podMonitor:
+    # Create PodMonitors for controllers, agents and HAProxy.
     enabled: false
+    # Scrape interval.
     interval: 30s
+    # Labels that your Prometheus selects on.
     labels: {}
+    # Target relabeling rules.
+    relabelings: []
+    # Metric relabeling rules.
+    metricRelabelings: []
   serviceMonitor:
+    # Create ServiceMonitors and headless Services instead.
     enabled: false
+    # Scrape interval.
     interval: 30s
+    # Labels that your Prometheus selects on.
     labels: {}
+    # Target relabeling rules.
+    relabelings: []
+    # Metric relabeling rules.
+    metricRelabelings: []
+  prometheusRule:
+    # Create the alerts.
+    enabled: false
+    # Labels that your Prometheus selects on.
+    labels: {}
+    # Names of alerts to omit.
+    disabled: []
+    # Further rules.
+    extraRules: []
+  grafanaDashboard:
+    # Create a ConfigMap with the dashboard.
+    enabled: false
+    # Labels that Grafana's sidecar selects on.
+    labels: {grafana_dashboard: "1"}
+    # ConfigMap annotations, such as the folder.
+    annotations: {}

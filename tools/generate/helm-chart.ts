@@ -1,67 +1,56 @@
 /**
- * The chart's copies of what has its home elsewhere: CRDs and the ingress example (a chart cannot reach out of its folder, and
- * npm packs no links), and that docs/guides/install.md names every value. `npm run chart` renews the copies, `--check` compares.
+ * Generates the values reference and the chart's copies: a chart cannot read outside its folder or its own values.yaml, and npm
+ * packs no symlinks. `--check` only compares.
  */
-import { cpSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { parse } from "yaml";
+import { isMap, type Node, parse, parseDocument, type Scalar, type YAMLMap } from "yaml";
 
 const root = resolve(import.meta.dirname, "../..");
-const chart = join(root, "charts/haptic");
-const copies: readonly (readonly [from: string, to: string])[] = [
-  ...readdirSync(join(root, "crds")).map((name) => [join(root, "crds", name), join(chart, "crds", name)] as const),
-  [join(root, "examples/ingress/config.yaml"), join(chart, "files/ingress.yaml")],
-];
-const faults: string[] = [];
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const errors: string[] = [];
 
-if (process.argv.includes("--check")) {
-  const expected = new Set(copies.map(([, to]) => to));
-  for (const folder of ["crds", "files"])
-    for (const name of readdirSync(join(chart, folder)))
-      if (!expected.has(join(chart, folder, name))) faults.push(`charts/haptic/${folder}/${name} has no original`);
-  for (const [from, to] of copies)
-    if (textOf(from) !== textOf(to)) faults.push(`${to} is not ${from}: \`npm run chart\``);
-} else {
-  rmSync(join(chart, "crds"), { recursive: true });
-  for (const [from, to] of copies) cpSync(from, to);
-}
-
-/** Paths of the values that a user sets: leaves, and maps that are empty or the user's own. */
-function leaves(value: unknown, path = ""): string[] {
-  if (value === null || typeof value !== "object" || Array.isArray(value) || Object.keys(value).length === 0)
-    return [path];
-  return Object.entries(value).flatMap(([key, inner]) => leaves(inner, path === "" ? key : `${path}.${key}`));
-}
-
-const page = /^## Values$([\s\S]*?)^## /m.exec(readFileSync(join(root, "docs/guides/install.md"), "utf8"))?.[1] ?? "";
-const named = new Set([...page.matchAll(/^\| `([^|]+)` \|/gm)].flatMap(([, cell]) => expand(cell!)));
-const values = leaves(parse(readFileSync(join(chart, "values.yaml"), "utf8")));
-for (const path of values) if (!named.has(path)) faults.push(`docs/guides/install.md has no row for the value ${path}`);
-for (const path of named)
-  if (!values.includes(path)) faults.push(`docs/guides/install.md has a row for ${path}, which is no value`);
-
-const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as { version: string };
-const { appVersion } = parse(readFileSync(join(chart, "Chart.yaml"), "utf8")) as { appVersion: string };
-if (appVersion !== version)
-  faults.push(`appVersion of Chart.yaml is ${appVersion}, the version of package.json ${version}`);
-
-for (const fault of faults) process.stderr.write(`${fault.replaceAll(`${root}/`, "")}\n`);
-process.exitCode = faults.length === 0 ? 0 : 1;
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, "utf8");
-  } catch {
-    return "";
-  }
-}
-
-/** `a.{b,c}` stands for `a.b` and `a.c`; several names stand side by side as "`a`, `b`". */
-function expand(cell: string): string[] {
-  return cell.split("`, `").flatMap((text) => {
-    const match = /^(.*)\{([^}]*)\}(.*)$/.exec(text);
-    return match === null
-      ? [text]
-      : match[2]!.split(",").flatMap((part) => expand(`${match[1]}${part.trim()}${match[3]}`));
+/** One table row for each key with a comment. A key without one must be a map of such keys. */
+function buildRows(map: YAMLMap<Scalar<string>, Node>, prefix = ""): { section: string; text: string }[] {
+  return map.items.flatMap(({ key, value }, index) => {
+    const path = prefix + key.value;
+    const comment = (key.commentBefore ?? (index === 0 ? map.commentBefore : undefined))?.split("\n\n").at(-1)?.replace(/\s+/g, " ").trim();
+    if (comment === undefined && isMap<Scalar<string>, Node>(value) && value.items.length > 0) return buildRows(value, `${path}.`);
+    if (comment === undefined) errors.push(`charts/haptic/values.yaml: ${path} needs a comment`);
+    const initial = JSON.stringify(value, null, 1).replace(/\n */g, " ");
+    return [{ section: prefix.split(".")[0] || "General", text: `| \`${path}\` | \`${initial}\` | ${comment} |\n` }];
   });
 }
+
+const values = parseDocument(read("charts/haptic/values.yaml"));
+const sections = Map.groupBy(buildRows(values.contents as YAMLMap<Scalar<string>, Node>), ({ section }) => section);
+const tables = [...sections].map(
+  ([section, rows]) => `## ${section}\n\n| Value | Default | Description |\n|---|---|---|\n${rows.map(({ text }) => text).join("")}`,
+);
+const page = `# Helm values
+
+Generated from [\`values.yaml\`](../../charts/haptic/values.yaml) by \`npm run chart\`. NAME stands for the release's full name.
+The chart rejects unknown values and combinations that cannot work. The keys of \`controller.templateLibraries\` and their defaults
+are in [\`libraries.yaml\`](../../charts/haptic/libraries/libraries.yaml).
+
+${tables.join("\n")}`;
+
+const crds = readdirSync(join(root, "crds"));
+const outputs = new Map([
+  ["docs/reference/helm-values.md", page],
+  ["charts/haptic/files/defaults.yaml", `# Generated from values.yaml by \`npm run chart\`.\n${JSON.stringify(values)}\n`],
+  ...crds.map((name) => [`charts/haptic/crds/${name}`, read(`crds/${name}`)] as const),
+]);
+for (const [path, text] of outputs) {
+  if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);
+  else if (!existsSync(join(root, path)) || read(path) !== text) errors.push(`${path} is out of date: run \`npm run chart\``);
+}
+for (const name of readdirSync(join(root, "charts/haptic/crds")))
+  if (!crds.includes(name)) errors.push(`charts/haptic/crds/${name} is not in crds/: delete it`);
+
+const { version } = JSON.parse(read("package.json")) as { version: string };
+const { appVersion } = parse(read("charts/haptic/Chart.yaml")) as { appVersion: string };
+if (appVersion !== version) errors.push(`Chart.yaml has appVersion ${appVersion}, but package.json has version ${version}`);
+
+for (const error of errors) process.stderr.write(`${error}\n`);
+process.exitCode = errors.length === 0 ? 0 : 1;

@@ -8,8 +8,19 @@
 {{- $sum -}}
 {{- end -}}
 
-{{/* What a schema of single values cannot see: values that do not go together. Called once, gives no text. */}}
+{{/* Rejects combinations of values, which the schema cannot express. */}}
 {{- define "haptic.checks" -}}
+{{- $controller := .Values.controller -}}
+{{- if or $controller.config $controller.templateLibraries -}}
+{{- if not .Values.config.create -}}
+{{- fail "controller.config and controller.templateLibraries have no effect with config.create=false. Remove one or the other." -}}
+{{- else if .Values.config.spec -}}
+{{- fail "config.spec cannot be combined with controller.config or controller.templateLibraries. Move its content to controller.config." -}}
+{{- end -}}
+{{- end -}}
+{{- if and $controller.webhook.caBundle ($controller.webhook.certManager).enabled -}}
+{{- fail "controller.webhook.caBundle and controller.webhook.certManager.enabled exclude each other. Remove one." -}}
+{{- end -}}
 {{- $haproxy := .Values.haproxy -}}
 {{- $budget := $haproxy.podDisruptionBudget -}}
 {{- if not (or $haproxy.service.http.enabled $haproxy.service.https.enabled) -}}
@@ -38,16 +49,41 @@
 {{- if gt (include "haptic.seconds" $wait | float64) (float64 $haproxy.gracePeriodSeconds) -}}
 {{- fail (printf "haproxy.drain.maxWait is %s and haproxy.gracePeriodSeconds %d: the pod would be killed while it waits; raise the second or lower the first" $wait (int $haproxy.gracePeriodSeconds)) -}}
 {{- end -}}
+{{- include "haptic.checkPorts" (dict "haproxy.ports.http" $haproxy.ports.http "haproxy.ports.https" $haproxy.ports.https "haproxy.ports.status" $haproxy.ports.status "haproxy.agent.port" $haproxy.agent.port "haproxy.agent.metricsPort" $haproxy.agent.metricsPort) -}}
+{{- include "haptic.checkPorts" (dict "controller.healthPort" $controller.healthPort "controller.metricsPort" $controller.metricsPort "controller.webhook.port" (ternary $controller.webhook.port 0 $controller.webhook.enabled)) -}}
+{{- end -}}
+
+{{/* The ports of one pod, by the name of their value. */}}
+{{- define "haptic.checkPorts" -}}
 {{- $names := dict -}}
-{{- $ports := dict "haproxy.ports.http" $haproxy.ports.http "haproxy.ports.https" $haproxy.ports.https "haproxy.ports.status" $haproxy.ports.status "haproxy.agent.port" $haproxy.agent.port "haproxy.agent.metricsPort" $haproxy.agent.metricsPort -}}
-{{- range $name, $port := $ports -}}
+{{- range $name, $port := . -}}
 {{- $key := toString (int $port) -}}
 {{- with get $names $key -}}
-{{- fail (printf "%s and %s are both %s, and share one pod: choose another port" . $name $key) -}}
+{{- fail (printf "%s and %s are both %s in the same pod. Choose another port." . $name $key) -}}
 {{- end -}}
 {{- $_ := set $names $key $name -}}
 {{- end -}}
-{{- if eq (int .Values.controller.healthPort) (int .Values.controller.metricsPort) -}}
-{{- fail (printf "controller.healthPort and controller.metricsPort are both %d: choose another port" (int .Values.controller.healthPort)) -}}
+{{- end -}}
+
+{{/*
+An oversized object would fail an upgrade halfway. Helm stores the chart's files, the manifest and the hooks in one Secret,
+gzipped and in base64. Templates cannot compress, so that size is estimated from ratios measured on the bundled libraries.
+*/}}
+{{- define "haptic.checkSizes" -}}
+{{- $limits := .Values.sizeLimits -}}
+{{- $rendered := 0 -}}
+{{- range .haptic.objects -}}
+  {{- $size := len (toRawJson .) -}}
+  {{- $rendered = add $rendered $size -}}
+  {{- if and $limits.object (gt $size (int $limits.object)) -}}
+    {{- fail (printf "%s %s has %d bytes, more than sizeLimits.object (%d). Move templates or tests into your own HAProxyTemplateLibrary and list it in libraryRefs." .kind .metadata.name $size (int $limits.object)) -}}
+  {{- end -}}
+{{- end -}}
+{{- $files := 0 -}}
+{{- range .Files }}{{ $files = add $files (len .) }}{{ end -}}
+{{- $text := add (mul $rendered (ternary 2 1 .Values.preRolloutValidation.enabled)) (len (toRawJson .Values)) -}}
+{{- $estimate := addf 50000 (mulf $files 0.5) (mulf $text 0.3) | int -}}
+{{- if and $limits.release (gt $estimate (int $limits.release)) -}}
+  {{- fail (printf "The release needs about %d bytes, more than sizeLimits.release (%d). Disable unused libraries or preRolloutValidation, or keep large templates in a HAProxyTemplateLibrary outside the release." $estimate (int $limits.release)) -}}
 {{- end -}}
 {{- end -}}

@@ -35,22 +35,23 @@ helm.sh/chart: {{ printf "%s-%s" $root.Chart.Name $root.Chart.Version | replace 
 {{- end }}
 {{- end -}}
 
-{{/* Name, namespace, labels, annotations. Called with (list . NAME COMPONENT). */}}
-{{- define "haptic.metadata" -}}
-{{- $root := index . 0 -}}
-name: {{ index . 1 }}
-namespace: {{ $root.Release.Namespace }}
-{{ include "haptic.clusterMetadata" . }}
-{{- end -}}
-
+{{/* (list . NAME COMPONENT [EXTRA]). EXTRA may hold further labels and annotations. */}}
 {{- define "haptic.clusterMetadata" -}}
-{{- $root := index . 0 -}}
+{{- $root := first . -}}
+{{- $extra := ternary (last .) dict (eq (len .) 4) -}}
+name: {{ index . 1 | quote }}
 labels:
-  {{- include "haptic.labels" (list $root (index . 2)) | nindent 2 }}
-{{- with $root.Values.commonAnnotations }}
+  {{- merge dict (default dict $extra.labels) (include "haptic.labels" (list $root (index . 2)) | fromYaml) | toYaml | nindent 2 }}
+{{- with merge dict (default dict $extra.annotations) (default dict $root.Values.commonAnnotations) }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end -}}
+
+{{/* The same for a namespaced object. */}}
+{{- define "haptic.metadata" -}}
+{{ include "haptic.clusterMetadata" . }}
+namespace: {{ (first .).Release.Namespace | quote }}
 {{- end -}}
 
 {{- define "haptic.image" -}}
@@ -91,71 +92,19 @@ annotations:
 {{- define "haptic.agentTlsName" -}}
 {{- default (printf "%s-agent.%s.svc" (include "haptic.fullname" .) .Release.Namespace) .Values.tls.agentName -}}
 {{- end -}}
-
-{{/* The name that the configuration gives to the Lease of the election. */}}
-{{- define "haptic.leaseName" -}}
-{{- dig "controller" "leaderElection" "leaseName" (include "haptic.fullname" .) .Values.config.spec -}}
+{{- define "haptic.webhookSecret" -}}
+{{- default (printf "%s-webhook-tls" (include "haptic.fullname" .)) .Values.controller.webhook.secretName -}}
+{{- end -}}
+{{- define "haptic.webhookTlsName" -}}
+{{- printf "%s-webhook.%s.svc" (include "haptic.fullname" .) .Release.Namespace -}}
 {{- end -}}
 
-{{/* The spec of the HAProxyTemplateConfig, as YAML: the bundled example, what this release is, the user's own on top. */}}
-{{- define "haptic.configSpec" -}}
-{{- $bundled := (.Files.Get "files/ingress.yaml" | fromYaml).spec -}}
-{{- $certificate := dict "namespace" .Release.Namespace "name" (include "haptic.defaultCertificate" .) -}}
-{{- $release := dict
-  "podSelector" (dict "matchLabels" (include "haptic.selector" (list . "loadbalancer") | fromYaml))
-  "controller" (dict "leaderElection" (dict "leaseName" (include "haptic.fullname" .)))
-  "dataplane" (dict "port" (int .Values.haproxy.agent.port))
-  "templatingSettings" (dict "extraContext" (dict "defaultCertificate" $certificate "ingressController" .Values.ingressClass.controller)) -}}
-{{- $_ := unset $bundled "podSelector" -}}
-{{- toYaml (mustMergeOverwrite $bundled $release (deepCopy .Values.config.spec)) -}}
+{{/* A common name has at most 64 characters. */}}
+{{- define "haptic.caName" -}}
+{{- printf "%s.%s" (include "haptic.fullname" .) .Release.Namespace | trunc 64 -}}
 {{- end -}}
 
-{{- define "haptic.podSecurity" -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-fsGroup: 65532
-fsGroupChangePolicy: OnRootMismatch
-seccompProfile: {type: RuntimeDefault}
-{{- end -}}
-
-{{- define "haptic.containerSecurity" -}}
-allowPrivilegeEscalation: false
-readOnlyRootFilesystem: true
-capabilities: {drop: [ALL]}
-{{- end -}}
-
-{{/* Where pods go. Called with (list . VALUES COMPONENT). */}}
-{{- define "haptic.scheduling" -}}
-{{- $root := index . 0 -}}{{- $values := index . 1 -}}
-{{- with $root.Values.imagePullSecrets }}
-imagePullSecrets:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with $values.priorityClassName }}
-priorityClassName: {{ . }}
-{{- end }}
-{{- with $values.nodeSelector }}
-nodeSelector:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with $values.tolerations }}
-tolerations:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
-{{- with $values.affinity }}
-affinity:
-  {{- toYaml . | nindent 2 }}
-{{- end }}
-topologySpreadConstraints:
-{{- if $values.topologySpreadConstraints }}
-  {{- toYaml $values.topologySpreadConstraints | nindent 2 }}
-{{- else }}
-  - maxSkew: 1
-    topologyKey: kubernetes.io/hostname
-    whenUnsatisfiable: ScheduleAnyway
-    labelSelector:
-      matchLabels:
-        {{- include "haptic.selector" (list $root (index . 2)) | nindent 8 }}
-{{- end }}
+{{/* PromQL label matchers for the release's pods. */}}
+{{- define "haptic.metricSelector" -}}
+namespace="{{ .Release.Namespace }}", pod=~"{{ include "haptic.fullname" . }}-(controller|haproxy)-.*"
 {{- end -}}

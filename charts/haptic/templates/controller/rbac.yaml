@@ -1,20 +1,14 @@
+{{- include "haptic.init" . }}
 {{- $full := include "haptic.fullname" . }}
 {{- if .Values.controller.serviceAccount.create }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "haptic.serviceAccount" . }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "haptic.labels" (list . "controller") | nindent 4 }}
-  {{- with merge (dict) .Values.controller.serviceAccount.annotations .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "haptic.metadata" (list . (include "haptic.serviceAccount" .) "controller" .Values.controller.serviceAccount) | nindent 2 }}
 {{- end }}
 {{- if .Values.rbac.create }}
 ---
-# In its own namespace: its configuration, HAProxy's pods, the Lease, what it publishes.
+# The configuration, the HAProxy pods, the Lease and the published files.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -51,27 +45,19 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $full }}}
 subjects:
   - {kind: ServiceAccount, name: {{ include "haptic.serviceAccount" . }}, namespace: {{ .Release.Namespace }}}
 ---
-# Everywhere: what the configuration watches, and Events on it.
+# The watched resources, the objects that libraries write, and Events.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ .Release.Namespace }}-{{ $full }}
-  {{- include "haptic.clusterMetadata" (list . "" "controller") | nindent 2 }}
+  {{- include "haptic.clusterMetadata" (list . (printf "%s-%s" .Release.Namespace $full) "controller") | nindent 2 }}
 rules:
-  {{- $groups := dict }}
-  {{- if .Values.config.create }}
-  {{- range $alias, $watched := (include "haptic.configSpec" . | fromYaml).watchedResources }}
-  {{- range $version := default (list $watched.apiVersion) $watched.apiVersions }}
-  {{- $group := contains "/" $version | ternary (splitList "/" $version | first) "core" }}
-  {{- $_ := set $groups $group (append (default list (get $groups $group)) $watched.resources | uniq) }}
+  {{- with .haptic.rules }}
+  {{- toYaml . | nindent 2 }}
   {{- end }}
-  {{- end }}
-  {{- end }}
-  {{- range $group, $resources := $groups }}
-  - apiGroups: [{{ eq $group "core" | ternary "" $group | quote }}]
-    resources: [{{ sortAlpha $resources | join ", " }}]
+  # Optional resources are watched as soon as their CRD appears.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
     verbs: [get, list, watch]
-  {{- end }}
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
@@ -82,8 +68,7 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ .Release.Namespace }}-{{ $full }}
-  {{- include "haptic.clusterMetadata" (list . "" "controller") | nindent 2 }}
+  {{- include "haptic.clusterMetadata" (list . (printf "%s-%s" .Release.Namespace $full) "controller") | nindent 2 }}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ .Release.Namespace }}-{{ $full }}}
 subjects:
   - {kind: ServiceAccount, name: {{ include "haptic.serviceAccount" . }}, namespace: {{ .Release.Namespace }}}

@@ -1,4 +1,4 @@
-{{- include "haptic.checks" . }}
+{{- include "haptic.init" . }}
 {{- $full := include "haptic.fullname" . }}
 {{- $values := .Values.haproxy }}
 {{- $agent := $values.agent }}
@@ -19,6 +19,7 @@ spec:
     {{- toYaml (default (dict "rollingUpdate" (dict "maxUnavailable" 1)) $values.updateStrategy) | nindent 4 }}
   {{- end }}
   minReadySeconds: {{ $values.minReadySeconds }}
+  revisionHistoryLimit: {{ .Values.revisionHistoryLimit }}
   selector:
     matchLabels:
       {{- include "haptic.selector" (list . "loadbalancer") | nindent 6 }}
@@ -35,17 +36,22 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      # Neither HAProxy nor the agent asks the API server anything.
+      # Neither HAProxy nor the agent uses the Kubernetes API.
       automountServiceAccountToken: false
+      {{- with $values.serviceAccountName }}
+      serviceAccountName: {{ . }}
+      {{- end }}
       enableServiceLinks: false
-      # The agent sees what HAProxy's old workers hold, and lets reloads wait for them.
+      # The agent measures the memory of old workers to rate-limit reloads.
       shareProcessNamespace: true
       terminationGracePeriodSeconds: {{ $values.gracePeriodSeconds }}
-      securityContext:
-        {{- include "haptic.podSecurity" . | nindent 8 }}
-      {{- include "haptic.scheduling" (list . $values "loadbalancer") | nindent 6 }}
+      {{- include "haptic.podSettings" (list . $values) | nindent 6 }}
+      {{- include "haptic.topologySpread" (list . $values "loadbalancer") | nindent 6 }}
       initContainers:
-        # A native sidecar: it is there before HAProxy starts and until HAProxy has ended.
+        {{- with $values.initContainers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+        # A native sidecar: it starts before HAProxy and stops after it.
         - name: agent
           restartPolicy: Always
           image: {{ include "haptic.image" . }}
@@ -55,7 +61,7 @@ spec:
             - --listen=:{{ $agent.port }}
             - --tls-client-name={{ include "haptic.controllerTlsName" . }}
             - --metrics-listen=:{{ $agent.metricsPort }}
-            - --reload-interval-min={{ $agent.reloadInterval }}
+            - --reload-interval-min={{ dig "dataplane" "minDeploymentInterval" $agent.reloadInterval .haptic.spec }}
             - --reload-interval-max={{ $agent.reloadIntervalMax }}
             - --old-workers-memory={{ $agent.oldWorkersMemory }}
             - --drain-quiet-period={{ $values.drain.quietPeriod }}
@@ -81,7 +87,6 @@ spec:
             httpGet: {scheme: HTTPS, path: /healthz, port: agent}
             periodSeconds: 10
             timeoutSeconds: 10
-          # Takes applies.
           readinessProbe:
             httpGet: {scheme: HTTPS, path: /readyz, port: agent}
             periodSeconds: 5
@@ -90,7 +95,7 @@ spec:
           resources:
             {{- toYaml $agent.resources | nindent 12 }}
           securityContext:
-            {{- include "haptic.containerSecurity" . | nindent 12 }}
+            {{- toYaml $values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: tree, mountPath: /etc/haproxy}
             - {name: tls, mountPath: /etc/haptic/agent-tls, readOnly: true}
@@ -99,27 +104,33 @@ spec:
         - name: haproxy
           image: {{ include "haptic.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          # Checks the set in force, falls back to the last good one, becomes HAProxy. SIGUSR1, the image's stop signal,
-          # makes HAProxy end its connections before it goes.
+          # `prepare` validates the current files or restores the last good ones. SIGUSR1, the image's stop signal,
+          # is a graceful stop. IPv6 is bound only if the pod has such an address: the kernel may lack it.
           command: [/bin/sh, -c]
           args:
             - >-
               trap 'exit 0' TERM USR1;
+              case "$POD_IPS" in *:*) export HAPTIC_BIND_ADDRESS="${HAPTIC_BIND_ADDRESS:-[::]}";; esac;
               config=$(haptic agent prepare) &&
               exec haproxy -C /etc/haproxy -W -db -S /etc/haproxy/haproxy-master.sock,level,admin -f "$config"
-          {{- with $values.extraEnv }}
           env:
+            - name: POD_IPS
+              valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+            {{- with $values.extraEnv }}
             {{- toYaml . | nindent 12 }}
-          {{- end }}
+            {{- end }}
           ports:
             - {name: http, containerPort: {{ $values.ports.http }}{{ with $values.hostPorts.http }}, hostPort: {{ . }}{{ end }}}
             - {name: https, containerPort: {{ $values.ports.https }}{{ with $values.hostPorts.https }}, hostPort: {{ . }}{{ end }}}
+            {{- if (.haptic.context.http3).enabled }}
+            - {name: http3, protocol: UDP, containerPort: {{ $values.ports.https }}{{ with $values.hostPorts.https }}, hostPort: {{ . }}{{ end }}}
+            {{- end }}
             - {name: status, containerPort: {{ $values.ports.status }}}
           lifecycle:
             preStop:
               exec:
                 command: [haptic, agent, drain]
-          # Serves a rendered configuration: the one before the first apply has no such port.
+          # The bootstrap configuration does not bind this port.
           readinessProbe:
             httpGet: {path: /ready, port: status}
             periodSeconds: 2
@@ -128,13 +139,16 @@ spec:
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           securityContext:
-            {{- include "haptic.containerSecurity" . | nindent 12 }}
+            {{- toYaml $values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: tree, mountPath: /etc/haproxy}
             - {name: tmp, mountPath: /tmp}
             {{- with $values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with $values.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: tree
           emptyDir: {medium: Memory, sizeLimit: {{ $values.tree.sizeLimit }}}
@@ -147,83 +161,3 @@ spec:
         {{- with $values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-{{- if $scales.enabled }}
----
-apiVersion: autoscaling/v2
-kind: HorizontalPodAutoscaler
-metadata:
-  {{- include "haptic.metadata" (list . (printf "%s-haproxy" $full) "loadbalancer") | nindent 2 }}
-spec:
-  scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: {{ $full }}-haproxy}
-  minReplicas: {{ $scales.minReplicas }}
-  maxReplicas: {{ $scales.maxReplicas }}
-  metrics:
-    {{- if not (kindIs "invalid" $scales.targetCPUUtilization) }}
-    # The agent's CPU says nothing about traffic.
-    - type: ContainerResource
-      containerResource:
-        name: cpu
-        container: haproxy
-        target: {type: Utilization, averageUtilization: {{ $scales.targetCPUUtilization }}}
-    {{- end }}
-    {{- with $scales.metrics }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-  {{- with $scales.behavior }}
-  behavior:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-{{- end }}
----
-apiVersion: v1
-kind: Service
-metadata:
-  name: {{ $full }}
-  namespace: {{ .Release.Namespace }}
-  labels:
-    {{- include "haptic.labels" (list . "loadbalancer") | nindent 4 }}
-    {{- with $values.service.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
-  {{- with merge (dict) $values.service.annotations .Values.commonAnnotations }}
-  annotations:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-spec:
-  type: {{ $values.service.type }}
-  {{- range $key := list "loadBalancerClass" "externalTrafficPolicy" "internalTrafficPolicy" "ipFamilyPolicy" }}
-  {{- with get $values.service $key }}
-  {{ $key }}: {{ . }}
-  {{- end }}
-  {{- end }}
-  {{- with $values.service.loadBalancerSourceRanges }}
-  loadBalancerSourceRanges:
-    {{- toYaml . | nindent 4 }}
-  {{- end }}
-  selector:
-    {{- include "haptic.selector" (list . "loadbalancer") | nindent 4 }}
-  ports:
-    {{- range $name := list "http" "https" }}
-    {{- $port := get $values.service $name }}
-    {{- if $port.enabled }}
-    - {name: {{ $name }}, port: {{ $port.port }}, targetPort: {{ $name }}{{ with $port.nodePort }}, nodePort: {{ . }}{{ end }}}
-    {{- end }}
-    {{- end }}
-{{- if and $values.podDisruptionBudget.enabled (or (eq $values.kind "DaemonSet") (gt (int (ternary $scales.minReplicas $values.replicas $scales.enabled)) 1)) }}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  {{- include "haptic.metadata" (list . (printf "%s-haproxy" $full) "loadbalancer") | nindent 2 }}
-spec:
-  {{- if kindIs "invalid" $values.podDisruptionBudget.minAvailable }}
-  maxUnavailable: {{ $values.podDisruptionBudget.maxUnavailable }}
-  {{- else }}
-  minAvailable: {{ $values.podDisruptionBudget.minAvailable }}
-  {{- end }}
-  # A pod that serves nothing holds up no node's drain.
-  unhealthyPodEvictionPolicy: AlwaysAllow
-  selector:
-    matchLabels:
-      {{- include "haptic.selector" (list . "loadbalancer") | nindent 6 }}
-{{- end }}

@@ -1,14 +1,17 @@
+{{- include "haptic.init" . }}
 {{- $full := include "haptic.fullname" . }}
 {{- $values := .Values.controller }}
+{{- $mounts := concat (default list .Values.haproxy.extraVolumeMounts) (default list $values.extraVolumeMounts) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller") | nindent 2 }}
 spec:
   replicas: {{ $values.replicas }}
-  # A new one is ready, as a follower, before an old one goes: there is always one that can lead.
+  # A new follower is ready before an old replica stops, so one can always lead.
   strategy:
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
+  revisionHistoryLimit: {{ .Values.revisionHistoryLimit }}
   selector:
     matchLabels:
       {{- include "haptic.selector" (list . "controller") | nindent 6 }}
@@ -27,9 +30,12 @@ spec:
     spec:
       serviceAccountName: {{ include "haptic.serviceAccount" . }}
       terminationGracePeriodSeconds: {{ $values.terminationGracePeriodSeconds }}
-      securityContext:
-        {{- include "haptic.podSecurity" . | nindent 8 }}
-      {{- include "haptic.scheduling" (list . $values "controller") | nindent 6 }}
+      {{- include "haptic.podSettings" (list . $values) | nindent 6 }}
+      {{- include "haptic.topologySpread" (list . $values "controller") | nindent 6 }}
+      {{- with $values.initContainers }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: controller
           image: {{ include "haptic.image" . }}
@@ -39,10 +45,18 @@ spec:
             - --crd-name={{ include "haptic.configName" . }}
             - --agent-tls-dir=/etc/haptic/controller-tls/..data
             - --agent-tls-name={{ include "haptic.agentTlsName" . }}
-            # The health paths answer everybody, /debug and /live only callers inside the pod (kubectl port-forward).
+            # Probes are open to the network; /debug and /live only to loopback clients.
             - --debug-port={{ $values.healthPort }}
             - --debug-address=
             - --metrics-port={{ $values.metricsPort }}
+            {{- if .haptic.webhook }}
+            - --webhook-cert-dir=/etc/webhook/certs
+            - --webhook-port={{ $values.webhook.port }}
+            - --webhook-resource-admission-timeout={{ sub $values.webhook.timeoutSeconds 1 }}s
+            {{- if $values.webhook.clientCASecret }}
+            - --webhook-client-ca=/etc/webhook/certs/client-ca.crt
+            {{- end }}
+            {{- end }}
             {{- with $values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -53,12 +67,20 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: LOG_LEVEL
               value: {{ $values.logLevel }}
+            {{- include "haptic.checkEnv" . | indent 12 }}
             {{- with $values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
           ports:
             - {name: health, containerPort: {{ $values.healthPort }}}
             - {name: metrics, containerPort: {{ $values.metricsPort }}}
+            {{- if .haptic.webhook }}
+            - {name: webhook, containerPort: {{ $values.webhook.port }}}
+          # The API server keeps sending admission requests until the endpoint is removed.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
+            {{- end }}
           startupProbe:
             httpGet: {path: /livez, port: health}
             periodSeconds: 1
@@ -74,29 +96,54 @@ spec:
           resources:
             {{- toYaml $values.resources | nindent 12 }}
           securityContext:
-            {{- include "haptic.containerSecurity" . | nindent 12 }}
+            {{- toYaml $values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: tls, mountPath: /etc/haptic/controller-tls, readOnly: true}
             - {name: tmp, mountPath: /tmp}
-            {{- with .Values.haproxy.extraVolumeMounts }}
-            # HAProxy judges each configuration here, too.
+            {{- if not (contains `"/dev/shm"` (toJson $mounts)) }}
+            - {name: check-files, mountPath: /dev/shm}
+            {{- end }}
+            - {name: validators, mountPath: /var/run/haptic-validators}
+            {{- if .haptic.webhook }}
+            - {name: webhook-tls, mountPath: /etc/webhook/certs, readOnly: true}
+            {{- end }}
+            {{- with $mounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with $values.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
       volumes:
         - name: tls
           secret: {secretName: {{ include "haptic.controllerSecret" . }}, defaultMode: 0440}
         - name: tmp
           emptyDir: {}
-        {{- with .Values.haproxy.extraVolumes }}
+        # `haproxy -c` reads a copy of all files from here. The runtime's own 64 MiB is too small for 10,000 certificates.
+        - name: check-files
+          emptyDir: {medium: Memory}
+        - name: validators
+          emptyDir: {}
+        {{- if .haptic.webhook }}
+        - name: webhook-tls
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret: {name: {{ include "haptic.webhookSecret" . }}}
+              {{- with $values.webhook.clientCASecret }}
+              - secret: {name: {{ . }}, items: [{key: ca.crt, path: client-ca.crt}]}
+              {{- end }}
+        {{- end }}
+        {{- with concat (default list .Values.haproxy.extraVolumes) (default list $values.extraVolumes) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-{{- if .Values.config.create }}
+{{- $lease := dig "controller" "leaderElection" "leaseName" "" .haptic.spec }}
+{{- if and $lease $values.lease.create }}
 ---
-# Who leads writes it; it is the release's, so that it goes with the release.
+# Part of the release so that uninstalling removes it. The leader writes its spec.
 apiVersion: coordination.k8s.io/v1
 kind: Lease
 metadata:
-  {{- include "haptic.metadata" (list . (include "haptic.leaseName" .) "controller") | nindent 2 }}
+  {{- include "haptic.metadata" (list . $lease "controller") | nindent 2 }}
 {{- end }}
 {{- if and $values.podDisruptionBudget.enabled (gt (int $values.replicas) 1) }}
 ---
@@ -106,7 +153,7 @@ metadata:
   {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller") | nindent 2 }}
 spec:
   minAvailable: {{ $values.podDisruptionBudget.minAvailable }}
-  # A pod that is not well holds up no node's drain.
+  # An unready pod must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

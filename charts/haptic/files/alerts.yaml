@@ -1,0 +1,104 @@
+# RELEASE becomes the selector of the release's pods. Followers report 0 for the leader's gauges, hence max().
+- alert: HAProxyControllerNoLeader
+  expr: absent(haptic_leader_election_is_leader{RELEASE} == 1)
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: No controller is the leader, so changes do not reach HAProxy.
+    description: Check the controller pods and their access to the Lease.
+- alert: HAProxyControllerMultipleLeaders
+  expr: count(max by (pod) (haptic_leader_election_is_leader{RELEASE}) == 1) > 1
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: More than one controller acts as the leader.
+    description: Enable leader election, or run one replica.
+- alert: HAProxyControllerNoHAProxyPods
+  expr: max(haptic_haproxy_fleet_size{RELEASE}) == 0 and max(haptic_leader_election_is_leader{RELEASE}) == 1
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: The leader finds no HAProxy pod.
+    description: Check the pods, the podSelector and the agent certificates.
+- alert: HAProxyFleetDiverged
+  expr: max(haptic_haproxy_fleet_size{RELEASE} - haptic_haproxy_fleet_converged{RELEASE}) > 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Some HAProxy pods lack the current configuration.
+    description: Read status.deployedToPods of the HAProxyCfg.
+- alert: HAProxyControllerDeploymentFailures
+  expr: max(haptic_deployment_consecutive_failures{RELEASE}) > 3
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Deployments keep failing.
+    description: Read status.deployedToPods of the HAProxyCfg.
+- alert: HAProxyControllerReconciliationErrors
+  expr: sum(rate(haptic_reconciliation_errors_total{RELEASE}[5m])) > 0
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: Renders keep failing.
+    description: Read the Events and the log of the leader.
+- alert: HAProxyControllerConfigPinned
+  expr: max(haptic_config_pinned{RELEASE}) == 1
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: HAProxy rejects every new render, so changes are not deployed.
+    description: Read the conditions of the HAProxyCfg.
+- alert: HAProxyRetainedConfigurationActive
+  expr: max(haptic_retained_config_active{RELEASE}) == 1
+  for: 2m
+  labels: {severity: warning}
+  annotations:
+    summary: An older configuration serves because the current one was rejected.
+    description: Read the Validated condition of the HAProxyTemplateConfig.
+- alert: HAProxyControllerPublishingLag
+  expr: max(haptic_publish_lag_seconds{RELEASE}) > 60
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: The deployed configuration is not published.
+    description: Read the Synced condition of the HAProxyCfg.
+- alert: HAProxyAgentNotReady
+  expr: max by (pod) (haptic_agent_ready{RELEASE}) == 0
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: An agent accepts no changes.
+    description: Check whether the HAProxy container of the pod runs.
+- alert: HAProxyAgentApplyRejected
+  expr: sum by (pod) (increase(haptic_agent_rollbacks_total{RELEASE}[15m])) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: A reload failed and the agent restored the previous files.
+    description: Read the log of the agent.
+- alert: HAProxyAgentInvariantViolated
+  expr: sum by (pod) (haptic_agent_invariant_violations_total{RELEASE}) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: An agent detected an internal error.
+    description: Report it with the log of the agent, then delete the pod.
+- alert: HAProxyAgentReloadsDelayed
+  expr: max by (pod) (haptic_agent_reload_pending{RELEASE} * haptic_agent_reload_interval_seconds{RELEASE}) > 60
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: Old workers with long connections delay a reload.
+    description: Lower hardStopAfter, or raise haproxy.agent.oldWorkersMemory.
+- alert: HAProxyAgentCertificateExpiring
+  expr: min(haptic_transport_certificate_expiry_timestamp_seconds{RELEASE}) - time() < 7 * 86400
+  for: 15m
+  labels: {severity: warning}
+  annotations:
+    summary: A controller or agent certificate expires within a week.
+    description: Run helm upgrade, or renew the certificate at its source.
+- alert: HAProxyConnectionsNearLimit
+  expr: max by (pod) (haproxy_process_current_connections{RELEASE} / haproxy_process_max_connections{RELEASE}) > 0.8
+  for: 5m
+  labels: {severity: warning}
+  annotations:
+    summary: A pod uses more than 80% of maxconn.
+    description: Add replicas, or raise the memory limit or haproxy.maxconn.

@@ -1,0 +1,148 @@
+{{/*
+Every template starts with this. It computes .haptic once:
+  objects    the HAProxyTemplateLibraries and the HAProxyTemplateConfig
+  libraries  names of the enabled libraries
+  spec       the HAProxyTemplateConfig's spec
+  context    the effective extraContext
+  rules      ClusterRole rules that follow from the above
+  webhook    webhook rules; empty if there is no webhook
+*/}}
+{{- define "haptic.init" -}}
+{{- if not .haptic -}}
+  {{- $_ := set . "haptic" (dict "objects" list "libraries" list "spec" dict "context" dict "rules" list "webhook" list) -}}
+  {{- include "haptic.fillDefaults" . -}}
+  {{- include "haptic.checks" . -}}
+  {{- if .Values.config.create -}}
+    {{- include "haptic.buildConfig" . -}}
+    {{- include "haptic.checkSizes" . -}}
+  {{- end -}}
+  {{- $webhook := .Values.controller.webhook -}}
+  {{- $_ := set .haptic "webhook" (ternary (concat .haptic.webhook (default list $webhook.extraRules)) list $webhook.enabled) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* `helm upgrade --reuse-values` keeps an older chart's defaults, which lack newer keys. */}}
+{{- define "haptic.fillDefaults" -}}
+{{- if not .Values.sizeLimits -}}
+  {{- range $key, $default := .Files.Get "files/defaults.yaml" | fromYaml -}}
+    {{- if not (hasKey $.Values $key) -}}
+      {{- $_ := set $.Values $key $default -}}
+    {{- else if has $key (list "controller" "haproxy" "ingressClass" "monitoring") -}}
+      {{- range $inner, $value := omit $default "resources" -}}
+        {{- if not (hasKey (get $.Values $key) $inner) }}{{ $_ := set (get $.Values $key) $inner $value }}{{ end -}}
+      {{- end -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* (list TARGET OVERLAY): removes the keys of TARGET that are null in OVERLAY. */}}
+{{- define "haptic.removeNulls" -}}
+{{- $target := first . -}}
+{{- range $key, $value := last . -}}
+  {{- if kindIs "invalid" $value -}}
+    {{- $_ := unset $target $key -}}
+  {{- else if and (kindIs "map" $value) (kindIs "map" (get $target $key)) -}}
+    {{- include "haptic.removeNulls" (list (get $target $key) $value) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{- define "haptic.maxconn" -}}
+{{- $limit := dig "resources" "limits" "memory" "" .Values.haproxy | default "1Gi" | toString -}}
+{{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $unit := regexFind "[A-Za-z]*$" $limit -}}
+{{- $bytes := mulf (trimSuffix $unit $limit) (get $units $unit) -}}
+{{- /* The upper bound keeps HAProxy below the usual open-file limit of 524,288. */ -}}
+{{- .Values.haproxy.maxconn | int | default (divf $bytes 131072 | int | max 256 | min 200000) -}}
+{{- end -}}
+
+{{/* The part of the spec that follows from other values. */}}
+{{- define "haptic.releaseSpec" -}}
+{{- $haproxy := .Values.haproxy -}}
+podSelector:
+  matchLabels:
+    {{- include "haptic.selector" (list . "loadbalancer") | nindent 4 }}
+controller:
+  leaderElection: {leaseName: {{ include "haptic.fullname" . | quote }}}
+dataplane: {port: {{ int $haproxy.agent.port }}}
+templatingSettings:
+  extraContext:
+    controllerNamespace: {{ quote .Release.Namespace }}
+    publishService: {{ include "haptic.fullname" . | quote }}
+    defaultCertificate: {namespace: {{ quote .Release.Namespace }}, name: {{ include "haptic.defaultCertificate" . | quote }}}
+    ingressController: {{ quote .Values.ingressClass.controller }}
+    classlessIngresses: {{ .Values.ingressClass.classless }}
+    maxconn: {{ include "haptic.maxconn" . }}
+    ports: {{ toJson $haproxy.ports }}
+    publicPorts:
+      http: {{ $haproxy.hostPorts.http | default $haproxy.service.http.port }}
+      https: {{ $haproxy.hostPorts.https | default $haproxy.service.https.port }}
+    {{- if has "gateway" .haptic.libraries }}
+    {{- $controller := .Values.ingressClass.controller }}
+    {{- if eq $controller "haproxy-haptic.org/ingress" }}{{ $controller = "haproxy-haptic.org/controller" }}{{ end }}
+    gatewayClass:
+      enabled: {{ .Values.gatewayClass.enabled }}
+      name: {{ .Values.gatewayClass.name | default .Values.ingressClass.name | quote }}
+      controllerName: {{ .Values.gatewayClass.controllerName | default $controller | quote }}
+    {{- end }}
+{{- end -}}
+
+{{/* (list . KIND NAME SPEC) */}}
+{{- define "haptic.addObject" -}}
+{{- $root := first . -}}
+{{- $metadata := include "haptic.metadata" (list $root (index . 2) "configuration") | fromYaml -}}
+{{- $object := dict "apiVersion" "haproxy-haptic.org/v1alpha1" "kind" (index . 1) "metadata" $metadata "spec" (last .) -}}
+{{- $_ := set $root.haptic "objects" (append $root.haptic.objects $object) -}}
+{{- end -}}
+
+{{- define "haptic.buildConfig" -}}
+{{- $spec := .haptic.spec -}}
+{{- $own := .Values.config.spec | default .Values.controller.config | default dict -}}
+{{- if .Values.config.spec -}}
+  {{- $_ := mustMergeOverwrite $spec (.Files.Get "files/legacy-ingress.yaml" | fromYaml) -}}
+{{- else -}}
+  {{- include "haptic.addLibraries" . -}}
+{{- end -}}
+{{- $references := concat (default list $spec.libraryRefs) (default list $own.libraryRefs) -}}
+{{- $_ := mustMergeOverwrite $spec (include "haptic.releaseSpec" . | fromYaml) (deepCopy $own) -}}
+{{- include "haptic.removeNulls" (list $spec $own) -}}
+{{- with $references }}{{ $_ := set $spec "libraryRefs" . }}{{ end -}}
+{{- $settings := default dict $spec.templatingSettings -}}
+{{- $context := default dict $settings.extraContext -}}
+{{- if and .haptic.libraries (not (hasKey $settings "testExtraContext")) -}}
+  {{- /* The bundled tests assert on the libraries' defaults. The user's own snippets still get their keys. */ -}}
+  {{- $forTests := deepCopy $context -}}
+  {{- range keys .haptic.context }}{{ $_ := unset $forTests . }}{{ end -}}
+  {{- $_ := set $settings "testExtraContext" $forTests -}}
+{{- end -}}
+{{- $_ := mustMergeOverwrite .haptic.context (deepCopy $context) -}}
+{{- include "haptic.addWatchRules" . -}}
+{{- include "haptic.addObject" (list . "HAProxyTemplateConfig" (include "haptic.configName" .) $spec) -}}
+{{- end -}}
+
+{{/* RBAC and webhook rules of the watched resources. */}}
+{{- define "haptic.addWatchRules" -}}
+{{- $rules := .haptic.rules -}}
+{{- $webhook := list -}}
+{{- range $alias, $watched := .haptic.spec.watchedResources -}}
+  {{- if not (and $watched.resources (or $watched.apiVersion $watched.apiVersions)) -}}
+    {{- fail (printf "watchedResources.%s needs resources and apiVersion (or apiVersions). Add them, or enable the library that defines it." $alias) -}}
+  {{- end -}}
+  {{- range default (list $watched.apiVersion) $watched.apiVersions -}}
+    {{- $groups := list (ternary (dir .) "" (contains "/" .)) -}}
+    {{- $resources := list $watched.resources -}}
+    {{- $rules = append $rules (dict "apiGroups" $groups "resources" $resources "verbs" (list "get" "list" "watch")) -}}
+    {{- if $watched.statusPatch -}}
+      {{- $rules = append $rules (dict "apiGroups" $groups "resources" (list (print $watched.resources "/status")) "verbs" (list "patch")) -}}
+    {{- end -}}
+    {{- if $watched.enableValidationWebhook -}}
+      {{- $webhook = append $webhook (dict "apiGroups" $groups "apiVersions" (list (base .)) "resources" $resources "operations" (list "CREATE" "UPDATE") "scope" "*") -}}
+    {{- end -}}
+  {{- end -}}
+  {{- /* Only the chart knows this key. */ -}}
+  {{- $_ := unset $watched "statusPatch" -}}
+{{- end -}}
+{{- $_ := set .haptic "rules" (uniq $rules) -}}
+{{- $_ := set .haptic "webhook" (uniq $webhook) -}}
+{{- end -}}

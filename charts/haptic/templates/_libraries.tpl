@@ -1,0 +1,54 @@
+{{/* Adds the enabled entries of libraries/libraries.yaml to .haptic. The controller merges them. */}}
+{{- define "haptic.addLibraries" -}}
+{{- $catalog := (.Files.Get "libraries/libraries.yaml" | fromYaml).libraries -}}
+{{- $switches := default dict .Values.controller.templateLibraries -}}
+{{- $known := list -}}
+{{- $requiredBy := dict -}}
+{{- $enabled := list -}}
+{{- /* Requirements stand earlier in the catalog, so one backward pass finds them all. */ -}}
+{{- range $library := reverse $catalog -}}
+  {{- $known = prepend $known .valuesKey -}}
+  {{- $dependent := get $requiredBy .name -}}
+  {{- if dig .valuesKey "enabled" (or .enabled $dependent) $switches -}}
+    {{- $enabled = prepend $enabled . -}}
+    {{- range .requires }}{{ $_ := set $requiredBy . $library.valuesKey }}{{ end -}}
+  {{- else if $dependent -}}
+    {{- fail (printf "controller.templateLibraries.%s is disabled, but %s requires it. Disable both or neither." .valuesKey $dependent) -}}
+  {{- end -}}
+{{- end -}}
+{{- range keys $switches -}}
+  {{- if not (has . $known) -}}
+    {{- fail (printf "controller.templateLibraries.%s is not a bundled library. Use one of: %s." . (join ", " $known)) -}}
+  {{- end -}}
+{{- end -}}
+{{- range $enabled }}{{ include "haptic.addLibrary" (list $ . (dig .valuesKey "tests" true $switches)) }}{{ end -}}
+{{- end -}}
+
+{{/* (list . CATALOG_ENTRY WITH_TESTS). Reads the files as src/config/bundled.ts does. */}}
+{{- define "haptic.addLibrary" -}}
+{{- $root := first . -}}
+{{- $library := index . 1 -}}
+{{- $state := $root.haptic -}}
+{{- $spec := dict -}}
+{{- range $path, $_ := $root.Files.Glob (printf "libraries/%s/**" $library.name) -}}
+  {{- if hasSuffix ".lua" $path -}}
+    {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" ($root.Files.Get $path)))) -}}
+  {{- else if hasSuffix ".yaml" $path -}}
+    {{- $fragment := $root.Files.Get $path | fromYaml -}}
+    {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
+    {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
+    {{- $_ := mustMergeOverwrite $spec $fragment -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources" "watchedResourcesIgnoreFields") -}}
+{{- $spec = omit $spec "watchedResources" "watchedResourcesIgnoreFields" -}}
+{{- if not (last .) }}{{ $_ := unset $spec "validationTests" }}{{ end -}}
+{{- include "haptic.removeNulls" (list $spec $root.Values.controller.config) -}}
+{{- $_ := mustMergeOverwrite $state.context (dig "templatingSettings" "extraContext" dict $spec | deepCopy) -}}
+{{- $_ := set $spec "revision" (printf "%s-%s" $library.name (toJson $spec | sha256sum | trunc 16)) -}}
+{{- $name := printf "%s-%s" (include "haptic.configName" $root) $library.name -}}
+{{- $_ := set $state.spec "libraryRefs" (append (default list $state.spec.libraryRefs) (dict "name" $name "revision" $spec.revision)) -}}
+{{- $_ := set $state "libraries" (append $state.libraries $library.name) -}}
+{{- $_ := set $state "rules" (concat $state.rules (default list $library.rbac)) -}}
+{{- include "haptic.addObject" (list $root "HAProxyTemplateLibrary" $name $spec) -}}
+{{- end -}}

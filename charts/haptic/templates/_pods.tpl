@@ -1,0 +1,46 @@
+{{/* Pod spec fields shared by workloads and hook Jobs. (list . VALUES) */}}
+{{- define "haptic.podSettings" -}}
+{{- $root := first . -}}
+{{- $values := last . -}}
+{{- $security := deepCopy (default dict $values.podSecurityContext) -}}
+{{- if $root.Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
+  {{- range list "runAsUser" "runAsGroup" "fsGroup" -}}
+    {{- if eq (int (get $security .)) 65532 }}{{ $_ := unset $security . }}{{ end -}}
+  {{- end -}}
+{{- end -}}
+{{- $settings := merge (dict "securityContext" $security) (default dict $values.podSpec) -}}
+{{- range $key, $value := pick $values "priorityClassName" "nodeSelector" "tolerations" "affinity" -}}
+  {{- with $value }}{{ $_ := set $settings $key . }}{{ end -}}
+{{- end -}}
+{{- with $root.Values.imagePullSecrets }}{{ $_ := set $settings "imagePullSecrets" . }}{{ end -}}
+{{- toYaml $settings -}}
+{{- end -}}
+
+{{/* (list . VALUES COMPONENT) */}}
+{{- define "haptic.topologySpread" -}}
+topologySpreadConstraints:
+{{- with (index . 1).topologySpreadConstraints }}
+  {{- toYaml . | nindent 2 }}
+{{- else }}
+  - maxSkew: 1
+    topologyKey: kubernetes.io/hostname
+    whenUnsatisfiable: ScheduleAnyway
+    labelSelector:
+      matchLabels:
+        {{- include "haptic.selector" (list (first .) (last .)) | nindent 8 }}
+{{- end }}
+{{- end -}}
+
+{{/* haproxy.extraEnv under the prefix that the controller passes on to `haproxy -c`. */}}
+{{- define "haptic.checkEnv" -}}
+{{- range $variable := deepCopy (default list .Values.haproxy.extraEnv) }}
+  {{- $_ := set . "name" (print "HAPTIC_HAPROXY_ENV_" .name) }}
+  {{- $_ := unset (dig "valueFrom" "resourceFieldRef" dict .) "containerName" }}
+  {{- if .value }}
+    {{- range $.Values.haproxy.extraEnv }}
+      {{- $_ := set $variable "value" (toString $variable.value | replace (printf "$(%s)" .name) (printf "$(HAPTIC_HAPROXY_ENV_%s)" .name)) }}
+    {{- end }}
+  {{- end }}
+- {{ toJson . }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,73 @@
+{{- include "haptic.init" . }}
+{{- if .haptic.webhook }}
+{{- $values := .Values.controller.webhook }}
+{{- $namespace := .Release.Namespace }}
+{{- $name := printf "%s-webhook" (include "haptic.fullname" .) }}
+{{- $secret := include "haptic.webhookSecret" . }}
+{{- $source := include "haptic.webhookCertificateSource" . }}
+{{- $bundle := ternary (b64enc $values.caBundle) (nospace $values.caBundle) (contains "-----BEGIN" $values.caBundle) }}
+{{- $annotations := dict }}
+{{- if eq $source "certManager" }}
+  {{- $_ := set $annotations "cert-manager.io/inject-ca-from" (printf "%s/%s" $namespace $secret) }}
+{{- else if eq $source "helm" }}
+  {{- $names := list (include "haptic.webhookTlsName" .) }}
+  {{- $days := int $values.selfSigned.certValidityDays }}
+  {{- $stored := lookup "v1" "Secret" $namespace $secret }}
+  {{- $data := default dict $stored.data }}
+  {{- if not (include "haptic.certificateFits" (list $stored $names $days)) }}
+    {{- $issued := genSelfSignedCertWithKey $name nil $names $days (genPrivateKey "ecdsa") }}
+    {{- /* Controllers serve the previous certificate until the kubelet updates their volume, so it stays trusted. */}}
+    {{- $trusted := print $issued.Cert (get $data "tls.crt" | b64dec) }}
+    {{- $data = dict "tls.crt" (b64enc $issued.Cert) "tls.key" (b64enc $issued.Key) "ca.crt" (b64enc $trusted) }}
+  {{- end }}
+  {{- $bundle = get $data "ca.crt" }}
+{{ include "haptic.certificateSecret" (list . $secret "webhook" $names $data) }}
+{{- end }}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  {{- include "haptic.metadata" (list . $name "webhook") | nindent 2 }}
+spec:
+  selector:
+    {{- include "haptic.selector" (list . "controller") | nindent 4 }}
+  ports:
+    - {name: https, port: 443, targetPort: webhook}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  {{- include "haptic.clusterMetadata" (list . (printf "%s-%s" $namespace $name) "webhook" (dict "annotations" $annotations)) | nindent 2 }}
+webhooks:
+  - name: validate.haproxy-haptic.org
+    admissionReviewVersions: [v1]
+    sideEffects: None
+    matchPolicy: Equivalent
+    failurePolicy: {{ $values.failurePolicy }}
+    timeoutSeconds: {{ $values.timeoutSeconds }}
+    clientConfig:
+      service: {namespace: {{ $namespace }}, name: {{ $name }}, path: /validate, port: 443}
+      {{- with $bundle }}
+      caBundle: {{ . }}
+      {{- end }}
+    rules:
+      {{- toYaml .haptic.webhook | nindent 6 }}
+    {{- range $key, $selector := pick $values "namespaceSelector" "objectSelector" }}
+    {{- with $selector }}
+    {{ $key }}: {{ toJson . }}
+    {{- end }}
+    {{- end }}
+    # Deletion, rollback and uninstall must work while no controller runs.
+    matchConditions:
+      - name: not-being-deleted
+        expression: oldObject == null || !has(oldObject.metadata.deletionTimestamp)
+      - name: not-part-of-this-release
+        expression: >-
+          !(request.?namespace.orValue('') in ['', '{{ $namespace }}'] && (
+          object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') == '{{ .Release.Name }}' ||
+          object.metadata.?labels[?'app.kubernetes.io/instance'].orValue('') == '{{ .Release.Name }}' ||
+          request.?name.orValue('').startsWith('sh.helm.release.v1.')))
+      {{- with $values.matchConditions }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+{{- end }}

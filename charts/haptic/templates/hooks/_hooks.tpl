@@ -1,0 +1,47 @@
+{{/* (list . NAME COMPONENT WEIGHT) */}}
+{{- define "haptic.hookMetadata" -}}
+{{- $annotations := dict
+  "helm.sh/hook" "pre-install,pre-upgrade"
+  "helm.sh/hook-weight" (toString (last .))
+  "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded"
+  "helm.sh/hook-output-log-policy" "hook-failed" -}}
+{{- include "haptic.metadata" (append (initial .) (dict "annotations" $annotations)) -}}
+{{- end -}}
+
+{{/* A Job that runs the image where controllers may run. (dict root, component, weight, values, account, args, env, mounts, volumes) */}}
+{{- define "haptic.hookJob" -}}
+{{- $root := .root -}}
+{{- $controller := $root.Values.controller -}}
+{{- /* Pod anti-affinity between controllers could leave no node for the Job. */ -}}
+{{- $placement := set (omit $controller "affinity") "affinity" (pick (default dict $controller.affinity) "nodeAffinity") -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "haptic.hookMetadata" (list $root (printf "%s-%s" (include "haptic.fullname" $root) .component) .component .weight) | nindent 2 }}
+spec:
+  backoffLimit: {{ .values.backoffLimit }}
+  activeDeadlineSeconds: {{ .values.activeDeadlineSeconds }}
+  # A failed Job is kept for its log.
+  ttlSecondsAfterFinished: 3600
+  template:
+    metadata:
+      # A service mesh proxy would keep the Job from completing.
+      labels:
+        {{- merge (dict "sidecar.istio.io/inject" "false") (include "haptic.labels" (list $root .component) | fromYaml) (default dict $controller.podLabels) | toYaml | nindent 8 }}
+      annotations: {linkerd.io/inject: disabled}
+    spec:
+      restartPolicy: Never
+      serviceAccountName: {{ .account }}
+      {{- include "haptic.podSettings" (list $root $placement) | nindent 6 }}
+      containers:
+        - name: {{ .component }}
+          image: {{ include "haptic.image" $root }}
+          imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+          args: {{ toJson .args }}
+          env: {{ toJson (default list .env) }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          resources: {{ toJson .values.resources }}
+          securityContext: {{ toJson $controller.securityContext }}
+          volumeMounts: {{ append (default list .mounts) (dict "name" "tmp" "mountPath" "/tmp") | toJson }}
+      volumes: {{ append (default list .volumes) (dict "name" "tmp" "emptyDir" dict) | toJson }}
+{{- end -}}

@@ -1,0 +1,60 @@
+{{- include "haptic.init" . }}
+{{- $values := .Values.networkPolicy }}
+{{- if $values.enabled }}
+{{- $full := include "haptic.fullname" . }}
+{{- $haproxy := .Values.haproxy }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "haptic.metadata" (list . (printf "%s-controller" $full) "controller") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "haptic.selector" (list . "controller") | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from: {{ toJson $values.monitoringFrom }}
+      ports: [{port: {{ .Values.controller.metricsPort }}}, {port: {{ .Values.controller.healthPort }}}]
+    {{- if .haptic.webhook }}
+    - from: {{ toJson $values.webhookFrom }}
+      ports: [{port: {{ .Values.controller.webhook.port }}}]
+    {{- end }}
+    {{- with $values.controllerIngress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "haptic.metadata" (list . (printf "%s-haproxy" $full) "loadbalancer") | nindent 2 }}
+spec:
+  podSelector:
+    matchLabels:
+      {{- include "haptic.selector" (list . "loadbalancer") | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              {{- include "haptic.selector" (list . "controller") | nindent 14 }}
+      ports: [{port: {{ $haproxy.agent.port }}}]
+    - from: {{ toJson $values.monitoringFrom }}
+      ports: [{port: {{ $haproxy.ports.status }}}, {port: {{ $haproxy.agent.metricsPort }}}]
+    - from: {{ toJson $values.trafficFrom }}
+      ports:
+        - {port: {{ $haproxy.ports.http }}}
+        - {port: {{ $haproxy.ports.https }}}
+        {{- if (.haptic.context.http3).enabled }}
+        - {port: {{ $haproxy.ports.https }}, protocol: UDP}
+        {{- end }}
+        {{- if has "gateway" .haptic.libraries }}
+        # Gateway listeners
+        - {port: 20000, endPort: 29999}
+        {{- end }}
+        {{- range $haproxy.service.extraPorts }}
+        - {port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }}}
+        {{- end }}
+    {{- with $values.haproxyIngress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+{{- end }}
