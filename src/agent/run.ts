@@ -240,6 +240,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             await import("./telemetry/metrics-endpoint.ts")
           ).exposeMetrics({
             listen: metricsListen,
+            tlsDir: options.tlsDir,
             holding,
             pacer,
             isReady: () => ready,

@@ -1,5 +1,6 @@
 /** The controller: `startController` connects the charts to Kubernetes, HAProxy and the agents, and serves the debug page's variables. */
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
+import { exportCertificateExpiry } from "../certificate-metric.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.ts";
 import { systemClock } from "../kube/index.ts";
@@ -133,6 +134,8 @@ export async function startController(options: ControllerOptions): Promise<Contr
             live: new LiveServer(core.observation.feed),
           });
     if (server !== undefined) closers.push(() => server.close());
+    if ("tls" in options.agents && "dir" in options.agents.tls)
+      exportCertificateExpiry(core.observation.metrics.registry, options.agents.tls.dir);
     const metrics = await openMetrics(core, options);
     if (metrics !== undefined) closers.push(() => metrics.close());
     log.info(

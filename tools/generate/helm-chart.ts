@@ -14,8 +14,13 @@ const errors: string[] = [];
 function buildRows(map: YAMLMap<Scalar<string>, Node>, prefix = ""): { section: string; text: string }[] {
   return map.items.flatMap(({ key, value }, index) => {
     const path = prefix + key.value;
-    const comment = (key.commentBefore ?? (index === 0 ? map.commentBefore : undefined))?.split("\n\n").at(-1)?.replace(/\s+/g, " ").trim();
-    if (comment === undefined && isMap<Scalar<string>, Node>(value) && value.items.length > 0) return buildRows(value, `${path}.`);
+    const comment = (key.commentBefore ?? (index === 0 ? map.commentBefore : undefined))
+      ?.split("\n\n")
+      .at(-1)
+      ?.replace(/\s+/g, " ")
+      .trim();
+    if (comment === undefined && isMap<Scalar<string>, Node>(value) && value.items.length > 0)
+      return buildRows(value, `${path}.`);
     if (comment === undefined) errors.push(`charts/haptic/values.yaml: ${path} needs a comment`);
     const initial = JSON.stringify(value, null, 1).replace(/\n */g, " ");
     return [{ section: prefix.split(".")[0] || "General", text: `| \`${path}\` | \`${initial}\` | ${comment} |\n` }];
@@ -25,7 +30,8 @@ function buildRows(map: YAMLMap<Scalar<string>, Node>, prefix = ""): { section: 
 const values = parseDocument(read("charts/haptic/values.yaml"));
 const sections = Map.groupBy(buildRows(values.contents as YAMLMap<Scalar<string>, Node>), ({ section }) => section);
 const tables = [...sections].map(
-  ([section, rows]) => `## ${section}\n\n| Value | Default | Description |\n|---|---|---|\n${rows.map(({ text }) => text).join("")}`,
+  ([section, rows]) =>
+    `## ${section}\n\n| Value | Default | Description |\n|---|---|---|\n${rows.map(({ text }) => text).join("")}`,
 );
 const page = `# Helm values
 
@@ -38,19 +44,24 @@ ${tables.join("\n")}`;
 const crds = readdirSync(join(root, "crds"));
 const outputs = new Map([
   ["docs/reference/helm-values.md", page],
-  ["charts/haptic/files/defaults.yaml", `# Generated from values.yaml by \`npm run chart\`.\n${JSON.stringify(values)}\n`],
+  [
+    "charts/haptic/files/defaults.yaml",
+    `# Generated from values.yaml by \`npm run chart\`.\n${JSON.stringify(values)}\n`,
+  ],
   ...crds.map((name) => [`charts/haptic/crds/${name}`, read(`crds/${name}`)] as const),
 ]);
 for (const [path, text] of outputs) {
   if (!process.argv.includes("--check")) writeFileSync(join(root, path), text);
-  else if (!existsSync(join(root, path)) || read(path) !== text) errors.push(`${path} is out of date: run \`npm run chart\``);
+  else if (!existsSync(join(root, path)) || read(path) !== text)
+    errors.push(`${path} is out of date: run \`npm run chart\``);
 }
 for (const name of readdirSync(join(root, "charts/haptic/crds")))
   if (!crds.includes(name)) errors.push(`charts/haptic/crds/${name} is not in crds/: delete it`);
 
 const { version } = JSON.parse(read("package.json")) as { version: string };
 const { appVersion } = parse(read("charts/haptic/Chart.yaml")) as { appVersion: string };
-if (appVersion !== version) errors.push(`Chart.yaml has appVersion ${appVersion}, but package.json has version ${version}`);
+if (appVersion !== version)
+  errors.push(`Chart.yaml has appVersion ${appVersion}, but package.json has version ${version}`);
 
 for (const error of errors) process.stderr.write(`${error}\n`);
 process.exitCode = errors.length === 0 ? 0 : 1;

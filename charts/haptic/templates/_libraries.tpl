@@ -40,7 +40,8 @@
     {{- $_ := mustMergeOverwrite $spec $fragment -}}
   {{- end -}}
 {{- end -}}
-{{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources" "watchedResourcesIgnoreFields") -}}
+{{- $_ := mustMergeOverwrite $state.spec (pick $spec "watchedResources") -}}
+{{- $_ := set $state.spec "watchedResourcesIgnoreFields" (concat (default list $state.spec.watchedResourcesIgnoreFields) (default list $spec.watchedResourcesIgnoreFields)) -}}
 {{- $spec = omit $spec "watchedResources" "watchedResourcesIgnoreFields" -}}
 {{- if not (last .) }}{{ $_ := unset $spec "validationTests" }}{{ end -}}
 {{- include "haptic.removeNulls" (list $spec $root.Values.controller.config) -}}

@@ -47,9 +47,9 @@ spec:
         {{- if (.haptic.context.http3).enabled }}
         - {port: {{ $haproxy.ports.https }}, protocol: UDP}
         {{- end }}
-        {{- if has "gateway" .haptic.libraries }}
+        {{- with (.haptic.context.gateway).podPorts }}
         # Gateway listeners
-        - {port: 20000, endPort: 29999}
+        - {port: {{ .first }}, endPort: {{ .last }}}
         {{- end }}
         {{- range $haproxy.service.extraPorts }}
         - {port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }}}

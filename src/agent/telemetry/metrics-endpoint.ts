@@ -1,5 +1,6 @@
 /** Serves the agent's metrics. The packages that this needs are loaded only where somebody may ask. */
 import type { Logger } from "pino";
+import { exportCertificateExpiry } from "../../certificate-metric.ts";
 import { startMetricsServer } from "../../metrics-server.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { parseListen } from "../http/listen-address.ts";
@@ -8,6 +9,7 @@ import { readOldWorkers, type ReloadLimiter } from "../reload/rate-limit.ts";
 
 export interface MetricsEndpointOptions {
   readonly listen: string;
+  readonly tlsDir: string | undefined;
   readonly holding: StateStore;
   readonly pacer: ReloadLimiter;
   readonly isReady: () => boolean;
@@ -36,6 +38,7 @@ export async function exposeMetrics(options: MetricsEndpointOptions): Promise<Me
     oldWorkers: () => readOldWorkers(holding.options.masterSocket, holding.session?.info.pid).catch(() => undefined),
   });
   metrics.addProcess();
+  if (options.tlsDir !== undefined) exportCertificateExpiry(metrics.registry, options.tlsDir);
   const { host, port } = parseListen("--metrics-listen", options.listen);
   try {
     const server = await startMetricsServer(metrics.registry, { port, ...(host !== "" && { host }) });

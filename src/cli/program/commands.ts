@@ -20,5 +20,7 @@ export const commands: CommandTable = {
     commands: { pull: { summary: "Download schemas from a cluster", load: () => import("../schemas-pull.ts") } },
   },
   completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
+  preflight: { summary: "Check Helm values before an install or upgrade", load: () => import("../preflight.ts") },
+  "apply-crds": { summary: "Install or upgrade the CRDs", load: () => import("../apply-crds.ts") },
   version: { summary: "Print the version", load: () => import("../version.ts") },
 };

@@ -10,10 +10,25 @@ export const foreignKinds: readonly { readonly group: string; readonly kind: str
   { group: "cert-manager.io", kind: "Certificate", version: "v1" },
   { group: "monitoring.coreos.com", kind: "PodMonitor", version: "v1" },
   { group: "monitoring.coreos.com", kind: "ServiceMonitor", version: "v1" },
+  { group: "monitoring.coreos.com", kind: "PrometheusRule", version: "v1" },
 ];
 
 export const variants: readonly Variant[] = [
   { name: "its own values", sets: [] },
+  {
+    name: "network policies, alerts, HTTP/3, sidecars and webhook client verification",
+    sets: [
+      "networkPolicy.enabled=true,networkPolicy.webhookFrom[0].ipBlock.cidr=10.0.0.0/24",
+      "monitoring.prometheusRule.enabled=true,monitoring.grafanaDashboard.enabled=true",
+      "controller.config.templatingSettings.extraContext.http3.enabled=true",
+      "controller.config.libraryRefs[0].name=mine,controller.config.libraryRefs[0].revision=a",
+      "controller.sidecars[0].name=validator,controller.sidecars[0].image=validator",
+      "controller.webhook.enabled=true,controller.webhook.clientCASecret=clients",
+      "haproxy.initContainers[0].name=setup,haproxy.initContainers[0].image=setup",
+      "haproxy.service.extraPorts[0].name=db,haproxy.service.extraPorts[0].port=5432",
+      "haproxy.extraEnv[0].name=A,haproxy.extraEnv[0].value=b,haproxy.podSpec.dnsPolicy=Default",
+    ],
+  },
   {
     name: "as many HAProxy pods as traffic wants, and files of one's own",
     sets: [

@@ -36,7 +36,7 @@ kind: Role
 metadata:
   {{- include "haptic.hookMetadata" (list . $name "preflight" -30) | nindent 2 }}
 rules:
-  - {apiGroups: [haproxy-haptic.org], resources: [haproxytemplatelibraries], verbs: [get]}
+  - {apiGroups: [haproxy-haptic.org], resources: [haproxytemplatelibraries], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

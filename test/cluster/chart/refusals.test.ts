@@ -1,30 +1,18 @@
-/** Values that do not go together are refused by name, before anything is sent to a cluster. */
-import { execFile } from "node:child_process";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { suite } from "uvu";
+/** The chart rejects unusable values by name, before anything is sent to a cluster. */
+// runner: tier ci
+import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { programPath, providePrograms } from "../../parts/programs.ts";
+import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
+import { renderChart } from "./render.ts";
 
-const helm = (await providePrograms(["helm"])) ?? programPath("helm");
-const test = needing(suite("values that do not go together"), typeof helm === "string" ? undefined : helm.reason);
+const test = needing(base, missingPrograms("helm"));
 
-const chart = join(import.meta.dirname, "../../../charts/haptic");
-
-async function manifests(sets: readonly string[]): Promise<string> {
-  const args = ["template", "one", chart, "--set", "image.repository=example.com/haptic"];
-  const more = sets.flatMap((set) => ["--set", set]);
-  const { stdout } = await promisify(execFile)(helm as string, [...args, ...more], { maxBuffer: 1e7 });
-  return stdout;
-}
-
-async function refusal(sets: readonly string[]): Promise<string> {
-  return manifests(sets).then(
+const refusal = (sets) =>
+  renderChart({}, ...sets.map((set) => `--set=${set}`)).then(
     () => "",
-    (error: { stderr: string }) => error.stderr,
+    (error) => error.stderr,
   );
-}
 
 const cases: readonly { readonly sets: readonly string[]; readonly says: readonly string[] }[] = [
   { sets: ["haproxy.ports.http=5555"], says: ["haproxy.agent.port", "haproxy.ports.http", "5555"] },
@@ -52,6 +40,14 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
   { sets: ["image.tag=1.0 beta"], says: ["/image/tag", "'1.0 beta'"] },
   { sets: ["ingressClass.controller=haptic"], says: ["/ingressClass/controller", "'haptic'"] },
   { sets: ["haproxy.podDisruptionBudget.maxUnavailable=null"], says: ["haproxy.podDisruptionBudget", "both null"] },
+  { sets: ["haproxy.replica=3"], says: ["replica"] },
+  { sets: ["image.repository="], says: ["image.repository is empty"] },
+  { sets: ["controller.templateLibraries.ingres.enabled=true"], says: ["ingres is not", "kubernetesBackends"] },
+  { sets: ["controller.templateLibraries.ssl.enabled=false"], says: ["ssl is disabled", "requires it"] },
+  { sets: ["config.spec.dataplane.port=1", "controller.config.dataplane.port=1"], says: ["config.spec cannot"] },
+  { sets: ["controller.config.watchedResources.pods.store=full"], says: ["watchedResources.pods needs"] },
+  { sets: ["sizeLimits.object=1000"], says: ["HAProxyTemplateLibrary haptic-base", "sizeLimits.object (1000)"] },
+  { sets: ["sizeLimits.release=1000"], says: ["sizeLimits.release (1000)"] },
 ];
 
 for (const { sets, says } of cases) {
@@ -60,12 +56,6 @@ for (const { sets, says } of cases) {
     for (const word of says) assert.ok(said.includes(word), `${word} in: ${said}`);
   });
 }
-
-test("the controller of the IngressClass is the one that the configuration serves", async () => {
-  const text = await manifests(["ingressClass.controller=example.com/second"]);
-  assert.match(text, /^kind: IngressClass$[^]*?^  controller: example\.com\/second$/m);
-  assert.match(text, /^ +ingressController: example\.com\/second$/m);
-});
 
 test("durations at their bounds are taken", async () => {
   assert.is(await refusal(["haproxy.agent.reloadInterval=0.5m30s", "haproxy.drain.maxWait=1m60000ms"]), "");

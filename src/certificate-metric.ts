@@ -1,0 +1,21 @@
+/** The expiry metric of the certificate that secures the connection between controller and agent. Both sides export it. */
+import { X509Certificate } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { Gauge, type Registry } from "prom-client";
+
+/** Reads `tls.crt` in `directory` at each scrape, so that a renewal shows at once. An unreadable file gives no sample. */
+export function exportCertificateExpiry(registry: Registry, directory: string): void {
+  const gauge: Gauge = new Gauge({
+    name: "haptic_transport_certificate_expiry_timestamp_seconds",
+    help: "When this process's certificate for mutual TLS expires, in Unix time",
+    registers: [registry],
+    async collect() {
+      try {
+        gauge.set(new X509Certificate(await readFile(join(directory, "tls.crt"))).validToDate.getTime() / 1_000);
+      } catch {
+        gauge.remove({});
+      }
+    },
+  });
+}

@@ -1,0 +1,26 @@
+/** `haptic apply-crds`: Helm installs CRDs but never upgrades them. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { packagePath } from "../package-path.ts";
+import type { KubeObject } from "../stores/types.ts";
+import { withCluster } from "./input/cluster.ts";
+import { defineCommand } from "./program/command.ts";
+import { kubeconfigFlag } from "./program/flags.ts";
+
+const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
+
+export const command = defineCommand({
+  description: "Create or update this version's CRDs with server-side apply.",
+  flags: { kubeconfig: kubeconfigFlag },
+  run: (flags) =>
+    withCluster(flags, async ({ kube }) => {
+      const folder = packagePath("crds");
+      for (const file of readdirSync(folder)) {
+        const crd = parse(readFileSync(join(folder, file), "utf8")) as KubeObject;
+        await kube.apply(CRDS, crd, { force: true, fieldManager: "haptic-crd-installer" });
+        process.stdout.write(`${crd.metadata.name} applied\n`);
+      }
+      return 0;
+    }),
+});

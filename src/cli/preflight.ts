@@ -1,0 +1,76 @@
+/** `haptic preflight`: runs the controller's load checks on a Helm release before it is applied. */
+import { type LoadedFiles, loadFiles } from "../config/index.ts";
+import { UsageError } from "../errors.ts";
+import { withCluster } from "./input/cluster.ts";
+import { loadObjects } from "./input/loading.ts";
+import { listing } from "./output/errors.ts";
+import { say } from "./output/print.ts";
+import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
+import { defineCommand, type FlagValues } from "./program/command.ts";
+import { haproxyFlag, kubeconfigFlag, schemaDirFlag } from "./program/flags.ts";
+import { runTests } from "./validate/run-tests.ts";
+import { formatSummary } from "./validate/summary.ts";
+
+const flagSpecs = {
+  values: { short: "f", value: "file", multiple: true, help: "Helm values file; requires helm on PATH" },
+  set: { value: "key=value", multiple: true, help: "Helm value, as in helm --set" },
+  rendered: {
+    value: "path",
+    multiple: true,
+    help: "Check these rendered manifests instead of running helm; - is standard input",
+  },
+  namespace: { short: "n", value: "name", default: "haptic", help: "Namespace of the release" },
+  release: { value: "name", default: "haptic", help: "Name of the release" },
+  chart: { value: "path", env: "HAPTIC_CHART_DIR", help: "Chart directory or archive; defaults to the bundled chart" },
+  "api-versions": { value: "version", multiple: true, help: "API version that the chart sees as served" },
+  "expect-chart-version": {
+    value: "version",
+    env: "HAPTIC_EXPECT_CHART_VERSION",
+    help: "Fail unless the chart has this version",
+  },
+  kubeconfig: kubeconfigFlag,
+  offline: { help: "Do not read schemas and libraries from the cluster; implied by --schema-dir" },
+  "schema-dir": schemaDirFlag,
+  haproxy: haproxyFlag,
+} as const;
+
+/** The Job has a small memory limit, but sees all CPUs of its node. */
+const WORKERS = 4;
+
+function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles {
+  const hasValues = flags.values.length + flags.set.length > 0;
+  if (hasValues === flags.rendered.length > 0)
+    throw new UsageError("pass either Helm values (-f, --set) or --rendered");
+  return hasValues ? renderRelease(flags) : loadFiles(flags.rendered);
+}
+
+export const command = defineCommand({
+  description:
+    "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests.",
+  flags: flagSpecs,
+  epilog:
+    "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template or a test failed; 2 usage error.",
+  async run(flags) {
+    const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
+    const release = readRelease(flags);
+    const config = findConfig(release, expected);
+    const inputs =
+      flags.offline || schemaDirs.length > 0
+        ? { schemaDirs }
+        : await withCluster({ ...flags, namespace: config.metadata.namespace ?? namespace }, (cluster) =>
+            readClusterInputs(cluster, config, release),
+          );
+    const loaded = loadObjects(release, "the release", { namespace, ...inputs });
+    process.stderr.write(listing(loaded.warnings));
+    // Only a warning: the CRD may be installed together with the release.
+    for (const alias of loaded.resolution.missing)
+      say(`watchedResources.${alias} is not served. Install its CRD, or set optional: true.`);
+    const result = await runTests(loaded, { haproxy: flags.haproxy, workers: WORKERS });
+    process.stdout.write(
+      result.totalTests === 0
+        ? "The templates compile. They have no validation tests.\n"
+        : formatSummary(result, false),
+    );
+    return result.failedTests === 0 ? 0 : 1;
+  },
+});

@@ -1,0 +1,118 @@
+// runner: tier ci
+/** The chart's alerts and dashboard, evaluated by promtool. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { providePromtool } from "../../parts/promtool.ts";
+import { needing } from "../../support/skip.ts";
+import { chart, renderChart } from "./render.ts";
+
+const program = await providePromtool();
+const test = needing(base, program ? missingPrograms("helm") : "needs promtool on PATH, or apt-get");
+
+/** Values of a healthy release, by `pod metric`. controller-b is the follower. */
+const HEALTHY = {
+  "controller-a haptic_leader_election_is_leader": 1,
+  "controller-b haptic_leader_election_is_leader": 0,
+  "controller-a haptic_haproxy_fleet_size": 2,
+  "controller-b haptic_haproxy_fleet_size": 0,
+  "controller-a haptic_haproxy_fleet_converged": 2,
+  "controller-b haptic_haproxy_fleet_converged": 0,
+  "controller-a haptic_reconciliation_errors_total": 3,
+  "haproxy-a haptic_agent_ready": 1,
+  "haproxy-a haptic_agent_rollbacks_total": 1,
+  "haproxy-a haptic_agent_reload_pending": 0,
+  "haproxy-a haptic_agent_reload_interval_seconds": 600,
+  "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 30 * 86_400,
+  "haproxy-a haproxy_process_current_connections": 10,
+  "haproxy-a haproxy_process_max_connections": 100,
+};
+const RISING = "0+1x30";
+const FAULTS = {
+  HAProxyControllerNoLeader: { "controller-a haptic_leader_election_is_leader": 0 },
+  HAProxyControllerMultipleLeaders: { "controller-b haptic_leader_election_is_leader": 1 },
+  HAProxyControllerNoHAProxyPods: { "controller-a haptic_haproxy_fleet_size": 0 },
+  HAProxyFleetDiverged: { "controller-a haptic_haproxy_fleet_converged": 1 },
+  HAProxyControllerDeploymentFailures: { "controller-a haptic_deployment_consecutive_failures": 4 },
+  HAProxyControllerReconciliationErrors: { "controller-a haptic_reconciliation_errors_total": RISING },
+  HAProxyControllerConfigPinned: { "controller-a haptic_config_pinned": 1 },
+  HAProxyRetainedConfigurationActive: { "controller-a haptic_retained_config_active": 1 },
+  HAProxyControllerPublishingLag: { "controller-a haptic_publish_lag_seconds": 90 },
+  HAProxyAgentNotReady: { "haproxy-a haptic_agent_ready": 0 },
+  HAProxyAgentApplyRejected: { "haproxy-a haptic_agent_rollbacks_total": RISING },
+  HAProxyAgentInvariantViolated: { "haproxy-a haptic_agent_invariant_violations_total": 1 },
+  HAProxyAgentReloadsDelayed: { "haproxy-a haptic_agent_reload_pending": 1 },
+  HAProxyAgentCertificateExpiring: { "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 86_400 },
+  HAProxyConnectionsNearLimit: { "haproxy-a haproxy_process_current_connections": 90 },
+};
+
+const seriesOf = (release, values) =>
+  Object.entries(values).map(([key, value]) => {
+    const [pod, metric] = key.split(" ");
+    return {
+      series: `${metric}{namespace="edge",pod="${release}-${pod}"}`,
+      values: value === RISING ? value : `${value}+0x30`,
+    };
+  });
+
+const scenario = (fault, alerts) => ({
+  interval: "1m",
+  input_series: [...seriesOf("haptic", { ...HEALTHY, ...fault }), ...seriesOf("other", HEALTHY)],
+  promql_expr_test: [
+    {
+      expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+      eval_time: "25m",
+      exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+    },
+  ],
+});
+
+function promtool(groups, tests) {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-promtool-"));
+  writeFileSync(join(folder, "rules.json"), JSON.stringify({ groups }));
+  writeFileSync(join(folder, "tests.json"), JSON.stringify({ rule_files: ["rules.json"], tests }));
+  const { status, output } = spawnSync(program, ["test", "rules", "tests.json"], { cwd: folder });
+  rmSync(folder, { recursive: true });
+  assert.equal(status, 0, output.join(""));
+}
+
+let get;
+test.before(async () => {
+  const on = { enabled: true };
+  ({ get } = await renderChart({
+    config: { create: false },
+    monitoring: { prometheusRule: on, grafanaDashboard: on, serviceMonitor: on },
+  }));
+});
+
+test("a healthy release fires nothing, and each fault fires exactly its alert", () => {
+  const { groups } = get("PrometheusRule").spec;
+  assert.deepEqual(
+    groups[0].rules.map(({ alert }) => alert),
+    Object.keys(FAULTS),
+  );
+  promtool(groups, [scenario({}, []), ...Object.entries(FAULTS).map(([name, fault]) => scenario(fault, [name]))]);
+});
+
+test("dashboard queries are valid PromQL, and they and the alerts use documented metrics", () => {
+  const { panels } = JSON.parse(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"]);
+  const rules = panels
+    .flatMap(({ targets }) => targets)
+    .map(({ expr }, i) => ({ record: `query${i}`, expr: expr.replaceAll("$__rate_interval", "5m") }));
+  promtool([{ name: "dashboard", rules }], [scenario({}, [])]);
+  const page = readFileSync(join(chart, "../../docs/reference/metrics.md"), "utf8");
+  for (const name of JSON.stringify([rules, get("PrometheusRule")]).match(/haptic_\w+/g))
+    assert.ok(page.includes(`\`${name.replace(/_bucket$/, "")}\``), name);
+});
+
+test("the agents' metrics Service targets a port number", () => {
+  assert.partialDeepStrictEqual(get("Service", "haptic-haproxy-metrics").spec.ports, [
+    { name: "agent-metrics", targetPort: 5557 },
+  ]);
+});
+
+test.run();

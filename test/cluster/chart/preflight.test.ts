@@ -1,0 +1,73 @@
+// runner: tier ci
+// runner: needs helm, haproxy
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import { kubernetesFolder, missingPrograms } from "../../parts/index.ts";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { chart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm") ?? missingHaproxy("3.4"));
+
+function expectPreflight(values, code, pattern, ...args) {
+  const { status, output } = spawnSync(
+    process.execPath,
+    [
+      join(chart, "../../bin/haptic.mjs"),
+      "preflight",
+      "--offline",
+      "-f",
+      "-",
+      "--set=image.repository=x",
+      `--haproxy=${testHaproxy("3.4")}`,
+      ...args,
+    ],
+    { input: JSON.stringify(values), env: { ...process.env, PATH: `${kubernetesFolder()}:${process.env.PATH}` } },
+  );
+  assert.equal(status, code, output.join(""));
+  assert.match(output.join(""), pattern);
+}
+
+const contains = (pattern, target = "haproxy.cfg") => ({ type: "contains", target, pattern });
+
+test("the bundled tests pass with other ports, classes and settings", () => {
+  const config = { templatingSettings: { extraContext: { sslRedirect: { enabled: true } } } };
+  expectPreflight(
+    { haproxy: { ports: { http: 8000 } }, ingressClass: { controller: "example.com/b" }, controller: { config } },
+    0,
+    /\d+ passed/,
+  );
+});
+
+test("a failing test, a template error, a bad value and another chart version each fail", () => {
+  const validationTests = { mine: { fixtures: {}, assertions: [contains("absent text")] } };
+  expectPreflight({ config: { spec: { validationTests } } }, 1, /mine[^]*absent text/);
+  expectPreflight(
+    { controller: { config: { templateSnippets: { "global-settings-900": { template: "{{ typo }}" } } } } },
+    1,
+    /global-settings-900/,
+  );
+  expectPreflight({ haproxy: { replica: 1 } }, 1, /replica/);
+  expectPreflight({}, 1, /not version 99\.0\.0/, "--expect-chart-version=99.0.0");
+});
+
+test("the config.spec example follows ports and maxconn, and leaves classless Ingresses to another default class", () => {
+  const backend = { service: { name: "web", port: { number: 80 } } };
+  const rules = [{ host: "classless.example", http: { paths: [{ path: "/", pathType: "Prefix", backend }] } }];
+  const ingresses = [{ metadata: { name: "web", namespace: "default" }, spec: { rules } }];
+  const annotations = { "ingressclass.kubernetes.io/is-default-class": "true" };
+  const ingressClasses = [{ metadata: { name: "other", annotations }, spec: { controller: "example.com/other" } }];
+  const routed = contains("classless", "map:path-prefix.map");
+  const validationTests = {
+    alone: {
+      fixtures: { ingresses },
+      assertions: [routed, contains(':8000"'), contains("maxconn 8192"), { type: "haproxy_valid" }],
+    },
+    shared: { fixtures: { ingresses, ingressClasses }, assertions: [{ ...routed, type: "not_contains" }] },
+  };
+  expectPreflight({ haproxy: { ports: { http: 8000 } }, config: { spec: { validationTests } } }, 0, /2 passed/);
+});
+
+test.run();

@@ -1,0 +1,128 @@
+// runner: tier ci
+// runner: needs helm, kubernetes
+// runner: limit 400 s
+/** A release on a real kube-apiserver without a node, so no controller ever runs. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { test as base } from "uvu";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { missingPrograms, programPath } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { startRealPlane } from "../kube/real-plane.ts";
+import { allLibraries, chart, helm } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm", "kubectl", "kube-apiserver", "etcd"));
+let plane;
+
+const run = (program, command, input) =>
+  execFileSync(programPath(program), [`--kubeconfig=${plane.kubeconfig}`, ...command.split(" ")], {
+    input,
+    encoding: "utf8",
+    stdio: "pipe",
+    maxBuffer: 1 << 26,
+  });
+const kubectl = (command, object) => run("kubectl", command, object && JSON.stringify(object));
+const upgrade = (values, ...args) =>
+  helm(
+    [
+      "upgrade",
+      "--install",
+      "haptic",
+      chart,
+      "--no-hooks",
+      `--kubeconfig=${plane.kubeconfig}`,
+      "--set=controller.webhook.enabled=true",
+      ...args,
+    ],
+    values,
+  );
+const secret = (name) => JSON.parse(kubectl(`get secret ${name} -o json`)).data;
+const certificates = () =>
+  ["agent-tls", "controller-tls", "default-certificate", "webhook-tls"].map((name) =>
+    atob(secret(`haptic-${name}`)["tls.crt"]),
+  );
+const ingress = (metadata, number = 80) => ({
+  apiVersion: "networking.k8s.io/v1",
+  kind: "Ingress",
+  metadata,
+  spec: { defaultBackend: { service: { name: "web", port: { number } } } },
+});
+
+test.before(async () => {
+  plane = await startRealPlane("127.98.41.1");
+  kubectl("create -f -", ingress({ name: "guarded", finalizers: ["example.com/guard"] }));
+});
+test.after(() => plane?.close());
+
+test("with every library the release fits into its Secret, and the estimate is close", async () => {
+  const values = { controller: { templateLibraries: allLibraries } };
+  await upgrade(values);
+  const size = atob(secret("sh.helm.release.v1.haptic.v1").release).length;
+  const rejection = await upgrade({ ...values, sizeLimits: { release: 1 } }).catch(({ stderr }) => stderr);
+  const estimate = Number(/about (\d+) bytes/.exec(rejection)[1]);
+  console.log(`\n  note: the release has ${size} bytes, estimated ${estimate}`);
+  assert.ok(size < 950_000 && Math.abs(estimate / size - 1) < 0.15);
+});
+
+test("certificates are kept until their names or lifetime change", async () => {
+  const first = certificates();
+  await upgrade({});
+  assert.deepEqual(certificates(), first);
+  await upgrade({
+    tls: { agentName: "new.example" },
+    defaultCertificate: { dnsNames: ["*.example.com"] },
+    controller: { webhook: { selfSigned: { certValidityDays: 30 } } },
+  });
+  const [agent, controller, fallback, webhook] = certificates().map((pem) => new X509Certificate(pem));
+  assert.deepEqual([agent.subjectAltName, fallback.subjectAltName], ["DNS:new.example", "DNS:*.example.com"]);
+  assert.ok(controller.verify(new X509Certificate(atob(secret("haptic-agent-tls")["ca.crt"])).publicKey));
+  assert.equal(Math.round((webhook.validToDate - webhook.validFromDate) / 86_400_000), 30);
+  const trusted = atob(kubectl("get validatingwebhookconfiguration -o jsonpath={..caBundle}"));
+  assert.equal(trusted, webhook.toString() + first[3]);
+});
+
+test("an expiring certificate is renewed, but a CA-issued default certificate is never replaced", async () => {
+  const authority = await createAuthority("company", new Date(Date.UTC(2001, 0)));
+  const { certificate } = await authority.issue(["haptic-webhook.default.svc"], "server");
+  const { validFromDate, validToDate } = new X509Certificate(certificate);
+  for (const name of ["default-certificate", "webhook-tls"])
+    kubectl(`patch secret haptic-${name} -p ${JSON.stringify({ data: { "tls.crt": btoa(certificate) } })}`);
+  const certValidityDays = Math.floor((validToDate - validFromDate) / 86_400_000);
+  await upgrade({ controller: { webhook: { selfSigned: { certValidityDays } } } }, "--force-conflicts");
+  assert.deepEqual(
+    certificates()
+      .slice(2)
+      .map((pem) => pem === certificate),
+    [true, false],
+  );
+});
+
+test("after kubectl changes a field that Helm owns, an upgrade needs --force-conflicts", async () => {
+  kubectl('patch htplcfg haptic --type=merge -p {"spec":{"dataplane":{"port":5556}}}');
+  await assert.rejects(upgrade({}), /conflict/);
+  await upgrade({}, "--force-conflicts");
+  assert.equal(kubectl("get htplcfg haptic -o jsonpath={.spec.dataplane.port}"), "5555");
+});
+
+test("with all controllers down, writes fail but deletion, rollback and uninstall succeed", async () => {
+  const controller = {
+    config: {
+      watchedResources: {
+        secrets: { enableValidationWebhook: true },
+        ingressClasses: { enableValidationWebhook: true },
+      },
+    },
+  };
+  for (const port of [80, 81])
+    await upgrade({ controller, commonLabels: { port: `${port}` }, extraObjects: [ingress({ name: "own" }, port)] });
+  assert.throws(() => kubectl("create -f -", ingress({ name: "new" })), /failed calling webhook/);
+  kubectl("delete ingress guarded --wait=false");
+  kubectl('patch ingress guarded --type=merge -p {"metadata":{"finalizers":null}}');
+  run("helm", "rollback haptic");
+  assert.equal(kubectl("get ingress -o jsonpath={..number}"), "80");
+  run("helm", "uninstall haptic");
+  assert.equal(kubectl("get ingress,validatingwebhookconfiguration,secret,htplcfg,htpllib -o name"), "");
+});
+
+test.run();

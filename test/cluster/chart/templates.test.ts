@@ -1,0 +1,148 @@
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { withBundledLibraries } from "../../../src/config/bundled.ts";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { allLibraries, catalog, renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const grants = ({ rules }, resource) =>
+  rules.filter(({ resources }) => resources.includes(resource)).flatMap(({ verbs }) => verbs);
+
+test("Helm builds the same libraries and watches as --library does", async () => {
+  const { all, get } = await renderChart({ controller: { templateLibraries: allLibraries } });
+  const expected = withBundledLibraries(catalog.map(({ name }) => name));
+  const { spec } = get("HAProxyTemplateConfig");
+  const libraries = all("HAProxyTemplateLibrary");
+  assert.equal(libraries.length, catalog.length);
+  for (const [index, { object }] of expected.libraries.entries()) {
+    const { name, revision } = spec.libraryRefs[index];
+    assert.deepEqual(libraries.find(({ metadata }) => metadata.name === name).spec, { ...object.spec, revision });
+  }
+  assert.deepEqual(spec.watchedResources, expected.config.spec.watchedResources);
+  assert.deepEqual(grants(get("ClusterRole", "edge-haptic"), "ingresses/status"), ["patch"]);
+});
+
+test("controller.config overrides, removes and extends, and RBAC, ports and the webhook follow", async () => {
+  const routes = { apiVersions: ["example.com/v1"], resources: "routes", enableValidationWebhook: true };
+  const config = {
+    libraryRefs: [{ name: "mine", revision: "1" }],
+    watchedResources: {
+      routes: { ...routes, statusPatch: true },
+      ingressClasses: null,
+      ingresses: { enableValidationWebhook: false },
+    },
+    templateSnippets: { "features-010-check-settings": null },
+    templatingSettings: { extraContext: { http3: { enabled: true }, team: "a" } },
+  };
+  const { get } = await renderChart({
+    controller: { config, webhook: { enabled: true } },
+    haproxy: { ports: { http: 8000 }, resources: { limits: { memory: "0.5Gi" } } },
+    ingressClass: { controller: "example.com/second" },
+    networkPolicy: { enabled: true },
+  });
+  const { spec } = get("HAProxyTemplateConfig");
+  const { extraContext, testExtraContext } = spec.templatingSettings;
+  assert.deepEqual([spec.libraryRefs[0].name, spec.libraryRefs.at(-1).name], ["haptic-base", "mine"]);
+  assert.deepEqual(spec.watchedResources.routes, routes);
+  assert.partialDeepStrictEqual(extraContext, {
+    ports: { http: 8000 },
+    maxconn: 4096,
+    ingressController: "example.com/second",
+  });
+  assert.deepEqual(testExtraContext, { team: "a" });
+  assert.ok(!("features-010-check-settings" in get("HAProxyTemplateLibrary", "haptic-base").spec.templateSnippets));
+  const role = get("ClusterRole", "edge-haptic");
+  assert.deepEqual(
+    ["routes", "routes/status", "ingressclasses"].map((name) => grants(role, name)),
+    [["get", "list", "watch"], ["patch"], []],
+  );
+  const validated = get("ValidatingWebhookConfiguration").webhooks[0].rules.flatMap(({ resources }) => resources);
+  assert.deepEqual(
+    validated.filter((name) => name === "routes" || name === "ingresses"),
+    ["routes"],
+  );
+  assert.partialDeepStrictEqual(get("Service", "haptic").spec.ports, [{ port: 443, protocol: "UDP" }]);
+  const [agent, , traffic] = get("NetworkPolicy", "haptic-haproxy").spec.ingress;
+  assert.partialDeepStrictEqual(agent, {
+    ports: [{ port: 5555 }],
+    from: [{ podSelector: { matchLabels: { "app.kubernetes.io/component": "controller" } } }],
+  });
+  assert.partialDeepStrictEqual(traffic.ports, [{ port: 8000 }, { port: 8443, protocol: "UDP" }]);
+});
+
+test("config.spec is merged over the single-file example, and null removes a key", async () => {
+  const overlay = { files: { "404.http": { template: "mine" } }, watchedResources: { secrets: null } };
+  const { all, get } = await renderChart({ config: { spec: overlay } });
+  const { spec } = get("HAProxyTemplateConfig", "haptic");
+  assert.deepEqual([all("HAProxyTemplateLibrary"), all("ValidatingWebhookConfiguration")], [[], []]);
+  assert.equal(spec.files["404.http"].template, "mine");
+  assert.ok(
+    spec.templateSnippets.routing && spec.watchedResources.tlsIngresses && !("secrets" in spec.watchedResources),
+  );
+});
+
+test("OpenShift assigns the ids of every pod, and the configuration check gets HAProxy's variables", async () => {
+  const extraEnv = [
+    { name: "A", value: "1" },
+    { name: "B", value: "$(A)0" },
+  ];
+  const { all, pod } = await renderChart(
+    { haproxy: { extraEnv, sidecars: [{ name: "spoa", image: "spoa" }] } },
+    "--api-versions=security.openshift.io/v1",
+  );
+  const jobs = all("Job").map(({ spec }) => spec.template.spec);
+  for (const { securityContext } of [...jobs, pod("controller"), pod("haproxy")])
+    assert.deepEqual(Object.keys(securityContext), ["fsGroupChangePolicy", "runAsNonRoot", "seccompProfile"]);
+  for (const { containers } of [pod("controller"), jobs.find((job) => job.containers[0].name === "preflight")])
+    assert.deepEqual(containers[0].env.at(-1), { name: "HAPTIC_HAPROXY_ENV_B", value: "$(HAPTIC_HAPROXY_ENV_A)0" });
+  assert.deepEqual(
+    pod("haproxy").containers.map(({ name }) => name),
+    ["haproxy", "spoa"],
+  );
+});
+
+test("GitOps values render no key, no Lease and a CA name that cert-manager accepts", async () => {
+  const namespace = "n".repeat(63);
+  const { all, get } = await renderChart(
+    {
+      tls: { source: "certManager" },
+      defaultCertificate: { create: false },
+      controller: { lease: { create: false }, webhook: { enabled: true } },
+    },
+    `--namespace=${namespace}`,
+  );
+  assert.deepEqual([all("Secret"), all("Lease")], [[], []]);
+  assert.equal(get("Certificate", "haptic-ca").spec.commonName.length, 64);
+  assert.deepEqual(get("Certificate", "haptic-webhook-tls").spec.dnsNames, [`haptic-webhook.${namespace}.svc`]);
+  assert.equal(
+    get("ValidatingWebhookConfiguration").metadata.annotations["cert-manager.io/inject-ca-from"],
+    `${namespace}/haptic-webhook-tls`,
+  );
+});
+
+test("a provided caBundle replaces the generated webhook certificate", async () => {
+  const caBundle = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+  const { get, pod } = await renderChart({
+    controller: { webhook: { enabled: true, caBundle, clientCASecret: "clients" } },
+  });
+  assert.equal(get("Secret", "haptic-webhook-tls"), undefined);
+  assert.equal(get("ValidatingWebhookConfiguration").webhooks[0].clientConfig.caBundle, btoa(caBundle));
+  assert.ok(pod("controller").containers[0].args.includes("--webhook-client-ca=/etc/webhook/certs/client-ca.crt"));
+});
+
+test("a DaemonSet gets a disruption budget only with an integer minAvailable", async () => {
+  for (const [minAvailable, expected] of [
+    [null, false],
+    ["50%", false],
+    [2, true],
+  ]) {
+    const { get } = await renderChart({
+      config: { create: false },
+      haproxy: { kind: "DaemonSet", podDisruptionBudget: { minAvailable } },
+    });
+    assert.equal(get("PodDisruptionBudget", "haptic-haproxy") !== undefined, expected);
+  }
+});
+
+test.run();

@@ -1,0 +1,104 @@
+/** The release `haptic` on a real node, with the application of web.yaml behind it. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as assert from "uvu/assert";
+import { buildImage, rebuildImage } from "../../parts/images.ts";
+import { realNode } from "../../parts/real-node.ts";
+import { underLoad } from "./load.ts";
+
+export const chart = resolve(import.meta.dirname, "../../../charts/haptic");
+export const NAMESPACE = "haptic-system";
+export const HOST = "web.example.com";
+/** Set by `npm run test:install`: more requests in each step, and the slowest steps too. */
+export const isThorough = process.env.HAPTIC_INSTALL_REQUESTS !== undefined;
+const MIN_REQUESTS = Number(process.env.HAPTIC_INSTALL_REQUESTS ?? 1_000);
+const BASE_VALUES = "--set=image.repository=localhost/haptic,image.tag=test,haproxy.drain.quietPeriod=2s";
+
+export async function until(what, condition, seconds = 90) {
+  const deadline = Date.now() + seconds * 1_000;
+  while (!(await condition())) {
+    if (Date.now() > deadline) throw new Error(`not within ${seconds} s: ${what}`);
+    await sleep(500);
+  }
+}
+
+export class Release {
+  #folder = mkdtempSync(join(tmpdir(), "haptic-install-"));
+  node;
+
+  async start(archives = []) {
+    const image = await (process.env.HAPTIC_QUICK_IMAGE ? rebuildImage : buildImage)(this.#folder);
+    this.node = await realNode([image.archive, ...archives], { loadBalancer: true });
+    await this.node.kubectl("apply", "-f", join(import.meta.dirname, "web.yaml"));
+    await this.node.kubectl("create", "namespace", NAMESPACE);
+    await this.node.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=restricted");
+  }
+
+  async stop() {
+    await this.node?.stop();
+    rmSync(this.#folder, { recursive: true, force: true });
+  }
+
+  kubectl = (...args) => this.node.kubectl("-n", NAMESPACE, ...args);
+  get = (what, jsonPath) => this.kubectl("get", what, `--output=jsonpath=${jsonPath}`);
+  address = () => this.get("service/haptic", "{.spec.clusterIP}");
+  curl = async (host = HOST) =>
+    this.node.exec(["curl", "-si", "-m10", "-H", `Host: ${host}`, `http://${await this.address()}/`]).catch(String);
+
+  /** A failure includes the state of the pods and the controllers' last warnings. */
+  helm = async (verb, ...args) => {
+    try {
+      return await this.node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=150s");
+    } catch (error) {
+      throw new Error(
+        `${error.message}\n${await this.kubectl("get", "pods")}${(await this.warnings()).slice(-5).join("\n")}`,
+        { cause: error },
+      );
+    }
+  };
+
+  upgrade = (values = {}, from = chart, ...args) =>
+    this.helm(
+      "upgrade",
+      from,
+      "--install",
+      BASE_VALUES,
+      ...Object.entries(values).map(([key, value]) => `--set-json=${key}=${JSON.stringify(value)}`),
+      ...args,
+    );
+
+  warnings = async () => {
+    const log = await this.kubectl("logs", "--selector=app.kubernetes.io/component=controller", "--tail=-1").catch(
+      () => "",
+    );
+    return log.split("\n").filter((line) => /"level":[456]0/.test(line));
+  };
+
+  /** Names of a component's pods that are not terminating. */
+  podsOf = async (component) => {
+    const { items } = JSON.parse(
+      await this.kubectl("get", "pods", `--selector=app.kubernetes.io/component=${component}`, "--output=json"),
+    );
+    return items.filter(({ metadata }) => !metadata.deletionTimestamp).map(({ metadata }) => metadata.name);
+  };
+
+  agentState = async (pod) =>
+    JSON.parse(await this.kubectl("exec", pod, "-c", "agent", "--", "haptic", "agent", "state"));
+
+  untilAllPodsRun = (image) =>
+    until(`all pods run ${image}`, async () =>
+      (await this.get("pods", "{.items[*].spec.containers[0].image}")).split(" ").every((each) => each === image),
+    );
+
+  /** Runs `action` under HTTP/1.1 and HTTP/2 load and asserts that no request fails. */
+  withoutLoss = async (action) => {
+    const options = { address: await this.address(), host: HOST, pauseMs: isThorough ? 2 : 25, least: MIN_REQUESTS };
+    const { h1, h2 } = await underLoad(this.node, options, action);
+    console.log(
+      `\n  note: HTTP/1.1: ${h1.requests} requests, ${h1.failed} failed; HTTP/2: ${h2.requests}, ${h2.failed} failed, ${h2.repeated} retried`,
+    );
+    assert.is(h1.failed + h2.failed, 0, [...h1.failures, ...h2.failures].join("\n"));
+  };
+}

@@ -1,0 +1,83 @@
+/** Upgrades from the chart and image of the last release, on a real node and under load. */
+// runner: limit 1800 s
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { buildRelease } from "../../parts/images.ts";
+import { provideNode } from "../../parts/real-node.ts";
+import { needing } from "../../support/skip.ts";
+import { chart, Release, until } from "./release.ts";
+
+const LAST_RELEASE = "cb5d51f";
+const test = needing(base, (await provideNode())?.reason);
+const release = new Release();
+const { kubectl, get, helm, upgrade, curl, withoutLoss, untilAllPodsRun } = release;
+let previous;
+
+const installPrevious = (values) => upgrade(values, previous.chart, `--set=image.tag=${LAST_RELEASE}`);
+const identity = async () => [
+  await get("service/haptic", "{.metadata.uid} {.spec.clusterIP} {.spec.ports} {.status}"),
+  await get("secret/haptic-agent-tls", "{.data}"),
+  await get("secret/haptic-default-certificate", "{.data}"),
+];
+
+test.before(async () => {
+  previous = await buildRelease(LAST_RELEASE);
+  await release.start([previous.archive]);
+  await installPrevious();
+  await until("the Ingress is served", async () => (await curl()).includes("hello"));
+});
+test.after(() => release.stop());
+
+test("a failing embedded test stops the upgrade before anything changes", async () => {
+  const generations = () => get("deployments,htplcfg,htpllib,crds", "{.items[*].metadata.generation}");
+  const before = await generations();
+  const failing = { fixtures: {}, assertions: [{ type: "contains", target: "haproxy.cfg", pattern: "absent text" }] };
+  await assert.rejects(upgrade({ "controller.config.validationTests.mine": failing }), /haptic-preflight/);
+  assert.match(await kubectl("logs", "job/haptic-preflight"), /mine[^]*absent text[^]* 1 failed/);
+  assert.equal(await generations(), before);
+});
+
+test("a new agent takes over the files and the worker of an old one without a reload", async () => {
+  const [pod] = await release.podsOf("loadbalancer");
+  const state = () => release.agentState(pod).catch(() => undefined);
+  await release.node.kubectl("rollout", "status", "deployment/web");
+  const before = await state();
+  await withoutLoss(async () => {
+    await kubectl("set", "image", `pod/${pod}`, "agent=localhost/haptic:test");
+    await until("the new agent is attached", async () => {
+      const now = await state();
+      return now?.features.includes("large_sets") && now.haproxy;
+    });
+  });
+  const after = await state();
+  for (const key of ["applied_plan_id", "applied_plan_proof", "running_plan_id", "files", "haproxy"])
+    assert.deepEqual(after[key], before[key], key);
+});
+
+test("helm upgrade moves to the libraries, loses no request, and keeps the Service and the certificates", async () => {
+  const before = await identity();
+  await withoutLoss(async () => {
+    await upgrade();
+    await untilAllPodsRun("localhost/haptic:test");
+  });
+  assert.deepEqual(await identity(), before);
+  assert.match(await curl(), /^server: haptic/im);
+});
+
+test("helm rollback to the last release loses no request", () =>
+  withoutLoss(async () => {
+    await helm("rollback", "1");
+    await untilAllPodsRun(previous.name);
+  }));
+
+test("a release with config.spec keeps its overlay, also with --reuse-values", async () => {
+  const template = "HTTP/1.1 404 Not Found\nContent-Type: text/plain\n\nmy own page\n";
+  await installPrevious({ "config.spec.files": { "404.http": { template } } });
+  await withoutLoss(async () => {
+    assert.match(await upgrade({}, chart, "--reuse-values"), /move your settings to controller\.config/);
+    await untilAllPodsRun("localhost/haptic:test");
+  });
+  assert.match(await curl("unknown"), /my own page/);
+});
+
+test.run();
