@@ -2,6 +2,7 @@
 import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
 import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
+import { RuntimeError } from "../../errors.ts";
 import { connectWorker, type HaproxySockets } from "../../haproxy/index.ts";
 import { listenPlain } from "../../plain-server.ts";
 import { answerOf } from "../http/server.ts";
@@ -60,6 +61,8 @@ export async function drain(options: DrainOptions): Promise<Drained> {
 async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<DrainReading> {
   const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
   try {
+    // The master still relays to a stopping worker, which cannot exit until the agent disconnects.
+    if (session.info.stopping) throw new RuntimeError("the worker is stopping");
     await session.enableExperimental(LOOK_TIMEOUT_MS);
     await session.command(SAY_NOT_READY, undefined, LOOK_TIMEOUT_MS);
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);

@@ -154,7 +154,7 @@ test("helm upgrade changes a template under load and updates an outdated CRD; he
 test("A HAProxy pod is deleted under load: no request fails, and it is gone long before its grace period", async () => {
   await withoutLoss(async () => {
     const [victim] = await podsOf("loadbalancer");
-    await kubectl("delete", "pod", victim!, "--wait=true", "--timeout=100s");
+    await kubectl("delete", "pod", victim!, "--wait=true", "--timeout=45s");
     await kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=120s");
   });
 });
