@@ -155,7 +155,7 @@ test("After any sequence of writes and relists the store equals a naive model, a
           assert.equal(bareAll(view.fetch(keys)), wanted);
         }
       }
-      // Every pair of snapshots: the change log against a comparison of the two.
+      // Every pair of snapshots: changesSince against a full comparison.
       for (const [i, older] of taken.entries()) {
         for (const newer of taken.slice(i)) {
           const differing = new Set<string>();
