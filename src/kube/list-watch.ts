@@ -150,7 +150,7 @@ class ListWatchSession {
         ? failure
         : new KubeError(
             "HAPTIC_E_KUBE_UNAVAILABLE",
-            `watch ${what}: the server ended the watch after ${Math.round(livedMs)} ms`,
+            `watch ${what}: the server closed the watch after ${Math.round(livedMs)} ms`,
           );
     const retryInMs = Math.max(this.#backoff.next(livedMs), (error as Partial<KubeError>).retryAfterMs ?? 0);
     this.#faulted = true;

@@ -43,8 +43,8 @@ export async function readResourceSchemas(
     if (type !== undefined) return { alias, resource, typed: true, why: "" };
     const known = schemas.resource(apiVersion, resources, "resource") !== undefined;
     const why = known
-      ? "its alias cannot be a name in templates"
-      : (missing.get(apiVersion) ?? `the OpenAPI document of ${apiVersion} describes no fields of ${resources}`);
+      ? "its alias is not a valid template identifier"
+      : (missing.get(apiVersion) ?? `the OpenAPI document of ${apiVersion} has no schema for ${resources}`);
     return { alias, resource, typed: false, why };
   });
   return { schemas, documents, typings };

@@ -41,9 +41,13 @@ export class ConfigWarnings {
     for (const { alias, resource, typed, why } of typings) {
       const old = before.get(alias);
       if (old?.resource === resource && old.typed === typed && old.why === why) continue;
-      if (typed) this.#deps.log.debug({ alias, resource }, "Fields of a watched resource are checked in templates");
+      if (typed)
+        this.#deps.log.debug({ event: "schema.found", alias, resource }, "Found the schema of a watched resource");
       else
-        this.#deps.log.warn({ alias, resource, why }, "Fields of a watched resource are not checked: it has no schema");
+        this.#deps.log.warn(
+          { event: "schema.missing", alias, resource, why },
+          "No schema for a watched resource; its fields are not type-checked",
+        );
     }
   }
 

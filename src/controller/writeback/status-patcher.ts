@@ -93,7 +93,9 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
 
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
     const { kube, fieldManager } = this.#deps;
-    return kube.apply(target, body, { subresource: "status", fieldManager, force: true, signal });
+    // An apply of `status: {}` that removes a custom resource's last field yields `status: null`, which fails validation.
+    const status = sameJson(body["status"], {}) ? undefined : body["status"];
+    return kube.apply(target, { ...body, status }, { subresource: "status", fieldManager, force: true, signal });
   }
 
   owns(live: KubeObject, { ownership = {} }: Scope): boolean {

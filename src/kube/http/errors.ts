@@ -1,4 +1,4 @@
-/** From an answer that is not a success to a KubeError that names object and verb, and no content. */
+/** Turns failed requests into KubeErrors that name the verb and object, but never the object's content. */
 import { errors as undici } from "undici";
 import { HapticError, KubeError, type KubeErrorCode } from "../../errors.ts";
 

@@ -70,7 +70,9 @@ async function setUp(plane: Pick<Plane, "host" | "port" | "scheme" | "close"> & 
   const root = scratch("cluster");
   const identities = await makeIdentities(root);
   const binary = testHaproxy("3.4")!;
-  const pod = await startPod({ binary, address: podAddress, identities, name: "haproxy", reloadIntervalMs: 0 });
+  const pod = await startPod({ binary, address: podAddress, identities, name: "haproxy", withoutAgent: true });
+  await until("HAProxy has started", () => pod.runtime("show version").then(Boolean, () => false));
+  await pod.startAgent();
   const replicas = new Set<ControllerHandle>();
 
   const cluster = {

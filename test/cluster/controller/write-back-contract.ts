@@ -194,6 +194,41 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
     assert.equal(await parents("b"), [FOREIGN]);
   });
 
+  test("withdrawing a custom resource's conditions keeps those of other controllers", async () => {
+    const items = { ...ANY, required: ["type"], properties: { type: { type: "string" } } };
+    const conditions = {
+      type: "array",
+      items,
+      "x-kubernetes-list-type": "map",
+      "x-kubernetes-list-map-keys": ["type"],
+    };
+    await cluster.define("Gadget", ["v1"], { status: { type: "object", properties: { conditions } } });
+    await cluster.put("Gadget", "alone");
+    await cluster.put("Gadget", "shared");
+    await cluster.patch("Gadget", "shared", { status: { conditions: [{ type: "Foreign" }] } }, "status");
+    const hasConditions = (name: string, types: string) =>
+      cluster.until(
+        `Gadget ${name} has conditions "${types}"`,
+        async () =>
+          ((await cluster.get("Gadget", name)).status?.conditions ?? []).map(({ type }) => type).join() === types,
+      );
+    const snippet = statusSnippet(
+      "gadgets",
+      '{{ statusPatch(item, map[string]any{"rendered": map[string]any{"conditions": []any{condition("Ready", "True", "Ready", "", 1, "")}}}) }}',
+    );
+    await cluster.configure({
+      ...SPEC,
+      watchedResources: { ...SPEC.watchedResources, gadgets: watch("Gadget") },
+      templateSnippets: { ...SPEC.templateSnippets, "status-gadgets": snippet },
+      k8sResources: { services, cache: cache("v2") },
+    });
+    await hasConditions("alone", "Ready");
+    await hasConditions("shared", "Foreign,Ready");
+    await configure({ cache: cache("v2") });
+    await hasConditions("alone", "");
+    await hasConditions("shared", "Foreign");
+  });
+
   test("each Ingress gets its address with one write, and loses it when it leaves the class", async () => {
     for (let index = 0; index < INGRESSES; index++) await putIngress(`web-${index}`);
     await hasAddress(`web-${INGRESSES - 1}`, "192.0.2.1");
