@@ -3,11 +3,16 @@ import { KubeError, PublishError } from "../../errors.ts";
 import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import { readPublished } from "../../publish/index.ts";
 import { type DeployedState, deployedStateFromPlan } from "../../render/index.ts";
-import type { ControllerPorts } from "../ports.ts";
+import type { KubeClient } from "../../kube/types.ts";
 import type { Bus } from "../runtime/bus.ts";
 import type { PlanCache } from "./plan-cache.ts";
 
-type Ports = Pick<ControllerPorts, "kube" | "namespace" | "configName" | "log">;
+interface Ports {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  readonly configName: string;
+  readonly log: { warn(fields: object, message: string): void };
+}
 
 /** Errs towards true. Configurations that name neither global cause no API requests. */
 export const mentionsDeployedState = (spec: object): boolean =>

@@ -56,13 +56,31 @@ function applyLineRule(source: string, segments: readonly Segment[], ranges: Ran
     // Text and comments belong to the line on which they end.
     const here = lineAt(text !== undefined || segment.kind === "comment" ? segment.end : segment.at);
     if (line < here || text?.end === source.length) {
-      if (tags.length === 1 && removesLine(tags[0]!)) removeLine(before, text, ranges);
+      const exempt = tags[0] === segments[0] && startsWithTrimmedLoop(segments);
+      if (tags.length === 1 && !exempt && removesLine(tags[0]!)) removeLine(before, text, ranges);
       before = text;
       tags = [];
     }
     if (segment.kind !== "text") tags.push(segment);
     line = lineAt(segment.end);
   }
+}
+
+const OPENS_BLOCK: ReadonlySet<string> = new Set(["if", "for", "switch", "macro", "raw"]);
+
+/** In a template that starts with `{%- for %}…{%- end %}`, the newline after the first tag is all that separates the iterations. */
+function startsWithTrimmedLoop(segments: readonly Segment[]): boolean {
+  const [first] = segments;
+  if (first?.kind !== "statement" || !first.trimLeft || first.tokens[0]?.text !== "for") return false;
+  let depth = 0;
+  for (const segment of segments) {
+    if (segment.kind !== "statement") continue;
+    const { tokens } = segment;
+    const word = tokens[tokens[1]?.text === ":" ? 2 : 0]?.text ?? "";
+    if (OPENS_BLOCK.has(word) || StatementParser.usingAt(tokens) >= 0) depth++;
+    else if (word === "end" && --depth === 0) return segment.trimLeft;
+  }
+  return false;
 }
 
 function removeLine(before: TextSegment | undefined, after: TextSegment | undefined, ranges: Ranges): void {

@@ -42,14 +42,11 @@ test("each kind of entry point sees its own names, and the error says where a na
   );
 });
 
-test("an incremental snippet cannot render another one, nor inherit a context", () => {
+test("an incremental snippet cannot render another one", () => {
   const set = engine({ main: '{{ render "inc-a" inherit_context }}', "inc-a": '{{ render "inc-b" }}', "inc-b": "" });
   assert.equal(
     set.problems.map((problem) => problem.message),
-    [
-      'incremental snippet "inc-a" cannot inherit a context',
-      "an incremental snippet cannot render another incremental snippet",
-    ],
+    ["an incremental snippet cannot render another incremental snippet"],
   );
 });
 

@@ -18,6 +18,16 @@ const cases: readonly (readonly [name: string, template: string, output: string]
   ["case keeps its line and switch does not", "{% switch 1 %}\n{% case 1 %}\none\n{% end %}\n", "\none\n"],
   ["left trim removes all white space before", "a \n\n {{- 1 }}", "a1"],
   ["right trim removes all white space after", "{{ 1 -}} \n\n b", "1b"],
+  [
+    "a leading loop trimmed at both tags keeps one line per iteration",
+    "{%- for i in seq(2) %}\n{% if true %}{{ i }}{% end %}\n{%- end %}",
+    "\n0\n1",
+  ],
+  [
+    "a leading loop whose body ends its line adds no blank lines",
+    "{%- for i in seq(2) %}\n{{ i }}\n{% end %}",
+    "0\n1\n",
+  ],
   ["comments trim too", "a {#- c -#} b", "ab"],
   ["blocks trim too", "a {%%- x := 1 -%%} b{{ x }}", "ab1"],
   ["a dash that touches its operand is minus", "{{-1}}", "-1"],

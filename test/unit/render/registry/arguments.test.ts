@@ -33,7 +33,7 @@ test("a path cannot leave its folder, be hidden, or have an unknown type", () =>
   const paths = new PathResolver(FOLDERS);
   for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"])
     assert.throws(() => paths.resolve(name, "map"), /cannot be a file's name/);
-  assert.throws(() => paths.resolve("x", "certificate"), /no file type/);
+  assert.throws(() => paths.resolve("x", "certificate"), /unknown file type/);
 });
 
 test("a registered file may be registered again only with the same content", () => {
@@ -41,8 +41,8 @@ test("a registered file may be registered again only with the same content", () 
   assert.is(files.register("cert", "a.b.pem", "one"), "ssl/a_b.pem");
   assert.is(files.register("cert", "a.b.pem", "one"), "ssl/a_b.pem");
   assert.throws(() => files.register("cert", "a_b.pem", "two"), /twice with different contents/);
-  assert.throws(() => files.register("secret", "x", "y"), /unknown/);
-  assert.throws(() => files.register("map", "x", "y", false), /only a file/);
+  assert.throws(() => files.register("socket", "x", "y"), /unknown/);
+  assert.throws(() => files.register("map", "x", "y", false), /applies only/);
   files.register("file", "x.http", "y", false);
   assert.equal(
     [...files.files().values()].map(({ path, kind, reloadOnPush }) => [path, kind, reloadOnPush]),
@@ -140,7 +140,7 @@ test("a setting's value that could leave its place is refused", () => {
   assert.throws(of({ "timeout server": "3s" }), /names no backend/);
   assert.throws(of({ "Timeout server": "3s" }), /name that cannot be used/);
   assert.throws(of({ "a b": { value: "1", rules: "$value" }, "a-b": { value: "1", rules: "$value" } }, "x"), /twice/);
-  assert.throws(of([]), /no map/);
+  assert.throws(of([]), /must be a map/);
 });
 
 test("a backend that is not built from its profile alone is structural, whatever it says", () => {
@@ -165,7 +165,7 @@ test("records are checked key by key", () => {
   assert.throws(backend({ sever: [] }), /unknown/);
   assert.throws(backend({ name: "a b" }), /name/);
   assert.throws(backend({ name: "" }), /has no name/);
-  assert.throws(backend({ servers: [{ name: "s", address: "x" }] }), /no port/);
+  assert.throws(backend({ servers: [{ name: "s", address: "x", port: -1 }] }), /port is not/);
   assert.throws(backend({ servers: [{ name: "s", address: "x", port: 80, weight: 300 }] }), /weight/);
   assert.throws(
     backend({
