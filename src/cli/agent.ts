@@ -89,7 +89,7 @@ function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEn
   const { "tls-dir": tlsDir, "tls-client-name": tlsClientName } = flags;
   const isTlsOff = flags["no-tls"];
   if (isTlsOff && (tlsDir ?? tlsClientName) !== undefined)
-    throw new UsageError("--no-tls excludes --tls-dir and --tls-client-name: give one or the other");
+    throw new UsageError("--no-tls excludes --tls-dir and --tls-client-name; use one or the other");
   const basic = chosenBasic(isTlsOff, env, "--no-tls");
   if (basic !== undefined) return { basic };
   if (tlsClientName === undefined)
@@ -100,7 +100,7 @@ function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEn
 async function ask(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
   const answer = await askAgent(paths.localSocket, "GET", target);
   if (answer === undefined) {
-    process.stderr.write(`no agent listens on ${paths.localSocket}\n`);
+    process.stderr.write(`no agent is listening on ${paths.localSocket}\n`);
     return 1;
   }
   process.stdout.write(`${JSON.stringify(answer, undefined, 2)}\n`);
@@ -153,7 +153,7 @@ Socket and state file paths are relative to the base directory.`,
         haproxy: flags.haproxy,
         now: () => performance.timeOrigin + performance.now(),
       });
-      for (const refusal of prepared.refusals) process.stderr.write(`HAProxy refused a set: ${refusal}\n`);
+      for (const refusal of prepared.refusals) process.stderr.write(`HAProxy rejected a file set: ${refusal}\n`);
       process.stdout.write(`${prepared.configPath}\n`);
       return 0;
     }

@@ -1,4 +1,4 @@
-/** `haptic diff`: what a change would ask of HAProxy, before it is made. */
+/** `haptic diff`: shows how HAProxy would apply a change. */
 import { agentOpsBeside, chosenBasic } from "../agent/index.ts";
 import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
@@ -68,16 +68,16 @@ async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
   if (flags.cluster || pod !== undefined) {
     if (words.length > 0)
       throw new UsageError(
-        `${words.join(" ")}: OLD and NEW do not go with --cluster, --state and --agent`,
-        "give the new files with -f",
+        `${words.join(" ")}: OLD and NEW cannot be combined with --cluster, --state or --agent`,
+        "Pass the new files with -f.",
       );
     if (flags.cluster) return clusterSides(flags, options, pod);
-    if (common.length === 0) throw new UsageError("give the new configuration and resources with -f, or --cluster");
+    if (common.length === 0) throw new UsageError("--state and --agent require -f or --cluster");
     return { before: pod!, after: fileSide(common.join(", "), load(common, options)) };
   }
   const [old, now] = words;
   if (old === undefined || now === undefined)
-    throw new UsageError("give two sides, OLD and NEW", "`haptic help diff` shows how; files of both sides go with -f");
+    throw new UsageError("OLD and NEW are required", "Pass files that both sides share with -f.");
   return {
     before: fileSide(old, load([...common, old], options)),
     after: fileSide(now, load([...common, now], options)),
@@ -86,25 +86,26 @@ async function sidesOf(flags: Flags, words: readonly string[]): Promise<Sides> {
 
 async function podOf(flags: Flags): Promise<PodSide | undefined> {
   if (flags.state !== undefined && flags.agent !== undefined)
-    throw new UsageError("--state and --agent are two ways to the same: give one");
+    throw new UsageError("--state and --agent cannot be combined");
   if (flags.state !== undefined) return stateSide(flags.state);
   if (flags.agent === undefined) return undefined;
   // What stands before an @ could be a password.
   if (flags.agent.includes("@"))
     throw new UsageError(
-      "--agent: the address holds an @: a user name or password does not belong into it",
-      "it is like https://10.0.0.7:5555; HTTP Basic takes DATAPLANE_USERNAME and DATAPLANE_PASSWORD",
+      "--agent: the URL must not contain credentials",
+      "For HTTP Basic, set DATAPLANE_USERNAME and DATAPLANE_PASSWORD",
     );
   if (/^http:\/\/[^/]+$/.test(flags.agent)) {
     if ((flags["agent-tls-dir"] ?? flags["agent-tls-name"]) !== undefined)
-      throw new UsageError(
-        "--agent http://… goes without TLS: --agent-tls-dir and --agent-tls-name belong to https://…",
-      );
+      throw new UsageError("--agent-tls-dir and --agent-tls-name require an https:// URL");
     const basic = chosenBasic(true, process.env, "--agent http://…");
     return agentSide({ url: flags.agent, basic: () => basic });
   }
   if (!/^https:\/\/[^/]+$/.test(flags.agent))
-    throw new UsageError(`--agent: ${JSON.stringify(flags.agent)} is no address`, "it is like https://10.0.0.7:5555");
+    throw new UsageError(
+      `--agent: ${JSON.stringify(flags.agent)} is not a valid URL`,
+      "Example: https://10.0.0.7:5555",
+    );
   return agentSide({
     url: flags.agent,
     tls: {
@@ -149,12 +150,12 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
   const own = "state" in before && before.state.haproxyVersion !== "" ? [before.state.haproxyVersion] : VERSIONS;
   for (const version of wanted) {
     if (!/^3\.(0|2|4)(\.\d+)?$/.test(version))
-      throw new UsageError(`--haproxy-version: ${JSON.stringify(version)} is none of ${VERSIONS.join(", ")}`);
+      throw new UsageError(`--haproxy-version: ${JSON.stringify(version)} must be one of ${VERSIONS.join(", ")}`);
   }
   return wanted.length > 0 ? wanted : own;
 }
 
-/** As the controller would see it: a worker that is behind what its pod was given is reloaded in any case. */
+/** As in the controller, a worker that lags behind its pod's files needs a reload. */
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
   const diff = diffPlans(now, old, optionsOf(before, haproxy));
   if (!("state" in before) || diff.verdict === "noop" || before.state.workerOps === before.state.applied) return diff;
@@ -175,7 +176,7 @@ async function compare(flags: Flags, words: readonly string[], json: boolean): P
   }
   if (before.published !== undefined && !rendered.has(before.published)) {
     before.notes.add(
-      `the cluster has published plan ${before.published.slice(0, 12)}, which is not what its configuration gives now`,
+      `the cluster has published plan ${before.published.slice(0, 12)}, which differs from what its configuration renders now`,
     );
   }
   const notes = [...new Set([...before.notes, ...after.notes])];

@@ -61,7 +61,7 @@ const flagSpecs = {
   },
 } as const;
 
-/** `3s,2s,500ms`: how long a Lease lasts, when its holder gives up, how often it is renewed. */
+/** Parses `leaseDuration,renewDeadline,retryPeriod`. */
 function readLeaseTimes(name: string, text: string): LeaseTimes | undefined {
   if (text === "") return undefined;
   const [leaseDuration = "", renewDeadline = "", retryPeriod = "", ...more] = text.split(",");
@@ -69,24 +69,24 @@ function readLeaseTimes(name: string, text: string): LeaseTimes | undefined {
   if (more.length > 0 || !(lease! > deadline! && deadline! > retry! && retry! > 0)) {
     throw new UsageError(
       `${name}: ${JSON.stringify(text)} must be three durations, each shorter than the one before it`,
-      "give leaseDuration,renewDeadline,retryPeriod, as in 30s,20s,5s",
+      "Format: leaseDuration,renewDeadline,retryPeriod, for example 30s,20s,5s",
     );
   }
   return { leaseDuration, renewDeadline, retryPeriod };
 }
 
-/** HTTP Basic towards agents is used only where it was chosen as a whole, and never beside certificates. */
+/** HTTP Basic needs both of its flags and excludes the TLS flags. */
 function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boolean): string | undefined {
   if (!isTlsOff) {
     if (name === undefined || name === "") return undefined;
     throw new UsageError("--secret-name (SECRET_NAME) requires --agent-no-tls", "Remove it to use mutual TLS.");
   }
   if (hasTls)
-    throw new UsageError("--agent-no-tls excludes --agent-tls-dir and --agent-tls-name: give one or the other");
+    throw new UsageError("--agent-no-tls excludes --agent-tls-dir and --agent-tls-name; use one or the other");
   if (name === undefined || name === "")
     throw new UsageError(
       "--agent-no-tls: --secret-name (SECRET_NAME) is missing",
-      "it names a Secret with dataplane_username and dataplane_password, in the controller's namespace",
+      "Name a Secret with dataplane_username and dataplane_password, in the controller's namespace",
     );
   return name;
 }

@@ -38,7 +38,7 @@ const flagSpecs = {
   output: outputFlag,
 } as const;
 
-/** Templates cannot call a value by another name than this. */
+/** Valid template identifiers. */
 const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 
 interface Input {
@@ -71,7 +71,7 @@ function sourcesOf(
   }));
 }
 
-/** The maps of all files, laid over each other. */
+/** Later files override earlier ones, by top-level key. */
 function valuesOf(paths: readonly string[], problems: ReportedProblem[]): Readonly<Record<string, unknown>> {
   const values: Record<string, unknown> = {};
   const files = readDocuments(paths);
@@ -82,15 +82,14 @@ function valuesOf(paths: readonly string[], problems: ReportedProblem[]): Readon
       continue;
     }
     for (const [name, of] of Object.entries(value)) {
-      if (!NAME.test(name))
-        problems.push(ofFile(path, `the key ${JSON.stringify(name)} cannot be a name in a template`));
+      if (!NAME.test(name)) problems.push(ofFile(path, `the key ${JSON.stringify(name)} is not a valid variable name`));
       else Object.defineProperty(values, name, { value: of, enumerable: true, configurable: true, writable: true });
     }
   }
   return values;
 }
 
-/** Types of values that say what they are, where a schema knows it. */
+/** Types of the values whose apiVersion and kind have a schema. */
 function typesOf(values: Readonly<Record<string, unknown>>, schemas: Schemas): Input["types"] {
   const types = new Map<string, { readonly type: ObjectType; readonly list: boolean }>();
   for (const [name, value] of Object.entries(values)) {
@@ -140,7 +139,7 @@ export const command = defineCommand({
     const form = flags.output;
     const files = flags.file;
     if ((flags.expression === undefined) === (files.length === 0))
-      throw new UsageError("give either -e EXPRESSION or -f FILE", "`haptic help template` shows both");
+      throw new UsageError("pass either -e EXPRESSION or -f FILE", "Run `haptic template --help` for usage.");
     const problems: ReportedProblem[] = [];
     const values = valuesOf(flags.values, problems);
     const typed = loadOfflineApi({ schemaDirs: flags["schema-dir"] });

@@ -14,9 +14,9 @@ export type TemplateField = (typeof TEMPLATE_FIELDS)[number];
 export interface Override {
   readonly field: TemplateField;
   readonly name: string;
-  /** Object whose text counts. */
+  /** The object whose template is used. */
   readonly by: string;
-  /** Object whose text does not count any more. */
+  /** The object whose template was replaced. */
   readonly overrode: string;
 }
 
@@ -41,7 +41,7 @@ export interface Assembled {
   readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
 
-/** The set is not complete: the last good configuration goes on. */
+/** A library is missing or has another revision. The last good configuration stays active. */
 export interface Held {
   readonly state: "hold";
   readonly reason: "libraryMissing" | "revisionMismatch";
@@ -64,12 +64,12 @@ export function assemble(
   const members: Member[] = [];
   for (const reference of config.spec.libraryRefs ?? []) {
     const library = byName.get(reference.name);
-    const wanted = `libraryRefs wants HAProxyTemplateLibrary ${reference.name} at revision ${JSON.stringify(reference.revision)}`;
+    const wanted = `libraryRefs requires HAProxyTemplateLibrary ${reference.name} at revision ${JSON.stringify(reference.revision)}`;
     if (library === undefined) {
-      return { state: "hold", reason: "libraryMissing", message: `${wanted}, and there is none of that name` };
+      return { state: "hold", reason: "libraryMissing", message: `${wanted}, but it does not exist` };
     }
     if (library.spec.revision !== reference.revision) {
-      const found = `${wanted}, and that object reports ${JSON.stringify(library.spec.revision)}`;
+      const found = `${wanted}, but its revision is ${JSON.stringify(library.spec.revision)}`;
       return { state: "hold", reason: "revisionMismatch", message: found };
     }
     members.push({ object: objectName(library), spec: pick(library.spec), revision: library.spec.revision });
@@ -85,7 +85,7 @@ interface Member {
   readonly revision: string;
 }
 
-/** A library gives content only; whatever else stands in it does not reach the controller's identity. */
+/** Libraries contribute content only, never operational settings. */
 function pick(spec: object): JsonMap {
   const fields = new Set<string>(LIBRARY_FIELDS);
   return Object.fromEntries(Object.entries(spec as JsonMap).filter(([key]) => fields.has(key)));
@@ -123,7 +123,7 @@ function mergeMembers(members: readonly Member[]): Assembled {
           kind: "conflict",
           object: member.object,
           field: "spec.haproxyConfig",
-          message: `${mainFrom} supplies haproxyConfig too; exactly one object of a merged set may`,
+          message: `${mainFrom} also defines haproxyConfig; only one object may define it`,
           hint: "keep it in one of the two objects",
         });
       }
@@ -140,7 +140,7 @@ function mergeMembers(members: readonly Member[]): Assembled {
           kind: "conflict",
           object: member.object,
           field: fieldPath("spec", "validationTests", name),
-          message: `${before.object} defines a validation test of this name too`,
+          message: `${before.object} also defines a validation test with this name`,
           hint: "rename one of the two tests",
         });
       }

@@ -1,4 +1,4 @@
-/** Values that hold where a specification is silent (CRD reference). */
+/** Default values of a configuration. */
 import { parseDuration } from "../durations.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
@@ -74,7 +74,7 @@ export function leaseNameOf(spec: HAProxyTemplateConfigSpec): string {
 /** Durations as text: `30s`. */
 export type LeaseTimes = Readonly<Record<"leaseDuration" | "renewDeadline" | "retryPeriod", string>>;
 
-/** Times of the election in milliseconds: the specification's, else `defaults`. Times that do not fit together count as the usual ones. */
+/** Election timings in milliseconds. Inconsistent values fall back to the built-in defaults. */
 export function electionTimings(
   spec: HAProxyTemplateConfigSpec,
   defaults: LeaseTimes = LEADER_ELECTION_DEFAULTS,

@@ -1,7 +1,7 @@
-/** What can be wrong with a configuration, in a form that names object, field and, where it is known, file and line. */
+/** Configuration problems, with their object, field and source location. */
 import { ConfigError } from "../errors.ts";
 
-/** Where a value of an object stands in a file on disk; lines are 1-based. */
+/** A location in a file. Lines are 1-based. */
 export interface SourcePosition {
   readonly file: string;
   readonly line: number;

@@ -15,7 +15,7 @@ export interface ConfigTemplate {
     readonly line?: number;
     readonly overrode?: string;
   };
-  /** Where the parameters of the entry's processors stand, by processor. */
+  /** Source locations of each post-processor's parameters. */
   readonly processors?: readonly Readonly<Record<string, SourcePosition>>[];
 }
 

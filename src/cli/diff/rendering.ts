@@ -13,14 +13,14 @@ import type { Loaded } from "../input/loading.ts";
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
 
-/** One side: how it is called, and what it comes to for a version of HAProxy. */
+/** One side of the comparison. */
 export interface Side {
   readonly name: string;
-  /** `former` is the other side, whose plan for this version was asked for before. */
+  /** `former` is the other side, already rendered for this version. */
   readonly plan: (haproxy: string, former?: Side) => Promise<RenderPlan | undefined>;
-  /** What a reader should know of it. */
+  /** Warnings for the user. */
   readonly notes: Set<string>;
-  /** The plan that a cluster has published as the one in force. */
+  /** The ID of the cluster's published plan. */
   published?: string;
 }
 
@@ -81,7 +81,7 @@ export class RenderedSide implements Side {
     return outcome.result.plan;
   };
 
-  /** What this side was rendered with last, where the other's configuration is the same. */
+  /** This side's last render state, if the other side can reuse it. */
   #begun(haproxy: string, configuration: string): Rendering | undefined {
     return this.#configuration === configuration && this.#rendering?.haproxy === haproxy ? this.#rendering : undefined;
   }
@@ -93,7 +93,7 @@ export class RenderedSide implements Side {
     return { haproxy, service, set: createStoreSet(stores), stores };
   }
 
-  /** Gives a store the objects of this side; those that are the same stay. */
+  /** Updates a store to this side's objects. */
   #fill(alias: string, store: ObjectStore, set: StoreSet): void {
     const wanted = this.#content.stores.snapshot().alias(alias)?.list() ?? [];
     const held = set.snapshot().alias(alias);

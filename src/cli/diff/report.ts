@@ -1,4 +1,4 @@
-/** How `haptic diff` tells what a change asks of HAProxy. */
+/** Formats the result of `haptic diff`. */
 import { type Op, tellCause, tellHint, tellReason } from "../../plan/index.ts";
 import type { PlanDiff, PlanFile } from "../../plan/types.ts";
 
@@ -8,7 +8,7 @@ export interface VersionDiff {
   readonly diff: PlanDiff;
 }
 
-/** Operations that are listed on a terminal. */
+/** The maximum number of operations in the text output. */
 const MOST_OPS = 40;
 
 const WORDS: Readonly<Record<PlanDiff["verdict"], string>> = {
@@ -18,7 +18,7 @@ const WORDS: Readonly<Record<PlanDiff["verdict"], string>> = {
   reload: "reloads",
 };
 
-/** Versions for which the same holds stand together. */
+/** Groups versions with the same result. */
 export function diffText(diffs: readonly VersionDiff[]): string {
   const groups = new Map<string, { readonly versions: string[]; readonly text: string }>();
   for (const { haproxy, diff } of diffs) {

@@ -20,7 +20,7 @@ export function fileSide(name: string, loaded: Loaded): Side {
   });
 }
 
-/** A pod as its agent tells of it: the plan that it has applied, and what its worker can and holds. */
+/** A pod's applied plan and worker state, as its agent reports them. */
 export interface PodSide extends Side {
   readonly state: PodState;
 }
@@ -35,9 +35,9 @@ export async function agentSide(options: AgentClientOptions): Promise<PodSide> {
         cause: error,
         hint: `${
           options.tls === undefined
-            ? "over http:// an agent answers only where it was started with --no-tls"
-            : "--agent-tls-dir holds tls.crt, tls.key and ca.crt of a controller"
-        }; \`haptic agent state --plan\` in the pod needs none of it`,
+            ? "http:// requires an agent started with --no-tls"
+            : "--agent-tls-dir must contain a controller's tls.crt, tls.key and ca.crt"
+        }; alternatively, run \`haptic agent state --plan\` in the pod and use --state`,
       });
     throw error;
   } finally {
@@ -54,7 +54,7 @@ export async function stateSide(file: string): Promise<PodSide> {
     throw new UsageError(`--state: ${file} cannot be read: ${(error as Error).message}`);
   }
   if (typeof state.applied_plan_id !== "string" || !Array.isArray(state.agent_ops))
-    throw new UsageError(`--state: ${file} is not what \`haptic agent state --plan\` prints`);
+    throw new UsageError(`--state: ${file} is not the output of \`haptic agent state --plan\``);
   return podSide(`the pod of ${file}`, { worker_ops_plan_id: state.applied_plan_id, ...state } as AgentState);
 }
 
@@ -65,7 +65,7 @@ async function podSide(name: string, state: AgentState): Promise<PodSide> {
     notes.add(
       state.applied_plan_stored
         ? `${name}: its plan is not in the state; print it with \`haptic agent state --plan\``
-        : `${name} has no stored plan: nothing is known of what it runs`,
+        : `${name} has no stored plan, so its configuration is unknown`,
     );
   const plan = blob === undefined ? undefined : await decodePlan(Buffer.from(blob, "base64"), async () => {});
   return { name, plan: async () => plan, notes, state: podStateOf(state) };

@@ -8,7 +8,7 @@ import {
   type HAProxyTemplateConfig,
   type HAProxyTemplateConfigSpec,
   type HAProxyTemplateLibrary,
-  judge,
+  assembleAndCheck,
   LIBRARY_KIND,
   type LoadedFiles,
   type LoadedObject,
@@ -134,7 +134,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
   if (source === undefined) throw new InputError([ofFile(name, `no ${CONFIG_KIND} found`)]);
   const config = source.object as HAProxyTemplateConfig;
   const libraries = members.filter((member) => member !== source).map(({ object }) => object as HAProxyTemplateLibrary);
-  const checked = judge(config, [...(options.clusterLibraries ?? []), ...libraries]);
+  const checked = assembleAndCheck(config, [...(options.clusterLibraries ?? []), ...libraries]);
   if (!("assembled" in checked)) {
     const { file, line } = source.locate("spec.libraryRefs");
     throw new InputError([ofFile(file, checked.message, line)]);

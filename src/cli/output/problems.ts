@@ -5,7 +5,7 @@ import { InputError } from "./errors.ts";
 
 export type OutputForm = "text" | "json";
 
-/** One problem as tools get it. `file` and `fileLine` are where to look; `text` is what a terminal shows. */
+/** A problem in `-o json` output. `text` is its terminal form. */
 export interface ReportedProblem {
   readonly code: string;
   readonly message: string;
@@ -56,7 +56,7 @@ export function ofConfig(problem: ConfigProblem): ReportedProblem {
   };
 }
 
-/** A problem of a file as such, or of the data in it. */
+/** A problem that belongs to a file rather than to an object. */
 export function ofFile(file: string, message: string, fileLine?: number): ReportedProblem {
   return {
     code: "HAPTIC_E_CONFIG_INVALID",

@@ -1,7 +1,4 @@
-/**
- * What asks this process to end. SIGUSR1 is the image's stop signal: HAProxy, which runs from the same image, ends its
- * connections at it before it goes.
- */
+/** SIGUSR1 is the image's stop signal, because HAProxy runs from the same image and stops gracefully on it. */
 const NAMES = ["SIGTERM", "SIGUSR1", "SIGINT", "SIGHUP"] as const;
 
 function endAtOnce(): void {
@@ -9,8 +6,8 @@ function endAtOnce(): void {
 }
 
 /**
- * Until `stopSignal` is called there is nothing to finish. Process 1 of a container must say so: signals that it has no
- * handler for do nothing to it, and a pod that is deleted while it starts would live until its grace period is over.
+ * Exits on a stop signal until `stopSignal` takes over. PID 1 ignores signals that it has no handler for, so a pod
+ * deleted during startup would otherwise run until its grace period ends.
  */
 export function endAtSignals(): void {
   for (const name of NAMES) process.on(name, endAtOnce);

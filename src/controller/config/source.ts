@@ -1,7 +1,7 @@
 /** The configuration object and the libraries of its namespace, folded from two watches; and their assembly. */
 import { fromCallback } from "xstate";
 import type { AssembleReply, ConfigLoaderEvent } from "../../../machines/controller/configLoader.ts";
-import { formatProblem, judge } from "../../config/index.ts";
+import { formatProblem, assembleAndCheck } from "../../config/index.ts";
 import type {
   Assembled,
   ConfigProblem,
@@ -149,7 +149,7 @@ export class ConfigSource {
     if (config === undefined)
       return { kind: "invalid", generation: 0, message: "the configuration object was deleted" };
     const generation = config.metadata.generation ?? 0;
-    const judged = judge(config, [...this.#libraries.values()]);
+    const judged = assembleAndCheck(config, [...this.#libraries.values()]);
     if ("state" in judged) return { kind: "held", generation, message: judged.message };
     const { assembled, problems, warnings } = judged;
     if (problems.length > 0) return { kind: "invalid", generation, message: problems.map(formatProblem).join("\n") };

@@ -149,15 +149,15 @@ test("where there is no answer the exit code is 2: files, templates, the command
   assert.is(broken.code, 2);
   assert.equal([told(broken).ok, told(broken).problems?.[0]?.template], [false, "haproxy.cfg"]);
   for (const [args, says] of [
-    [["old"], /give two sides/],
+    [["old"], /OLD and NEW are required/],
     [["-f", "config.yaml", "old", "nowhere"], /nowhere: cannot be read/],
-    [["-f", "config.yaml", "old", "new", "--haproxy-version", "2.8"], /none of 3\.4, 3\.2, 3\.0/],
-    [["--cluster", "old"], /do not go with/],
+    [["-f", "config.yaml", "old", "new", "--haproxy-version", "2.8"], /one of 3\.4, 3\.2, 3\.0/],
+    [["--cluster", "old"], /cannot be combined with/],
     [["--state", "nothing.json", "-f", "config.yaml"], /cannot be read/],
-    [["--agent", "10.0.0.1", "-f", "config.yaml"], /is no address/],
-    [["--agent", "https://u:pw-secret@10.0.0.1", "-f", "config.yaml"], /does not belong into it/],
-    [["--agent", "https://u:pw-secret@10.0.0.1/x", "-f", "config.yaml"], /does not belong into it/],
-    [["--agent", "http://10.0.0.1", "--agent-tls-dir", ".", "-f", "config.yaml"], /belong to https/],
+    [["--agent", "10.0.0.1", "-f", "config.yaml"], /not a valid URL/],
+    [["--agent", "https://u:pw-secret@10.0.0.1", "-f", "config.yaml"], /must not contain credentials/],
+    [["--agent", "https://u:pw-secret@10.0.0.1/x", "-f", "config.yaml"], /must not contain credentials/],
+    [["--agent", "http://10.0.0.1", "--agent-tls-dir", ".", "-f", "config.yaml"], /require an https/],
     [["--bogus"], /haptic diff --help/],
   ] as const) {
     const { code, err } = await folder.haptic(["diff", ...args]);
@@ -232,7 +232,7 @@ test("an edit against a cluster: both sides see its objects", async () => {
     });
     const older = told(await diff("-f", "other.yaml", "--haproxy-version", "3.4", "--json"));
     assert.equal(older.notes, [
-      "the cluster has published plan 0123456789ab, which is not what its configuration gives now",
+      "the cluster has published plan 0123456789ab, which differs from what its configuration renders now",
     ]);
     const none = await diff("-f", "other.yaml", "--crd-name", "nothing");
     assert.equal([none.code, /not found/.test(none.err)], [2, true], none.err);
@@ -274,7 +274,7 @@ withPod("a running pod, by its agent's URL and by what `haptic agent state --pla
     assert.equal(told(read).versions, told(asked).versions, read.err);
     const nobody = await folder.haptic(["diff", "--agent", "https://127.91.4.3:5555", ...tls, ...files]);
     assert.equal([nobody.code, /HAPTIC_E_AGENT_CLIENT/.test(nobody.err)], [2, true], nobody.err);
-    assert.match(nobody.err, "--agent-tls-dir holds");
+    assert.match(nobody.err, "--agent-tls-dir must contain");
   } finally {
     delete process.env["HAPTIC_WORKER_SOCKET"];
     await pod.close();

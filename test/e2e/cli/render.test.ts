@@ -148,7 +148,7 @@ test("--namespace is that of objects that name none, --snippet renders one alone
   );
   const unknown = await folder.haptic(["render", "-f", "c.yaml", "--snippet", "app"]);
   assert.is(unknown.code, 2);
-  assert.match(unknown.err, "there are apps");
+  assert.match(unknown.err, "snippets: apps");
 });
 
 test("with --schema-dir a misspelt field is an error at its line in the file, and objects have types", async () => {
@@ -271,7 +271,7 @@ checked("--check lets HAProxy judge", async () => {
     "--check",
     `--haproxy=${haproxy}`,
   ]);
-  assert.match(good.err, "HAProxy accepts it");
+  assert.match(good.err, "HAProxy accepted the configuration");
   assert.is(good.code, 0, good.err);
   const bad = await folder.haptic([
     "render",
@@ -284,7 +284,7 @@ checked("--check lets HAProxy judge", async () => {
   ]);
   assert.is(bad.code, 1);
   assert.match(bad.err, "maxcon");
-  assert.match(bad.err, "HAProxy refuses it");
+  assert.match(bad.err, "HAProxy rejected the configuration");
   assert.ok(existsSync(join(folder.path, "refused/haproxy.cfg")), "what was refused can be looked at");
 });
 

@@ -3,7 +3,7 @@ import {
   assertUsable,
   dataplaneOf,
   type HAProxyTemplateLibrary,
-  judge,
+  assembleAndCheck,
   resolveConfig,
   toTemplateSources,
   watchSpecs,
@@ -58,7 +58,7 @@ export class Libraries {
         templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
       },
     });
-    const judged = judge(
+    const judged = assembleAndCheck(
       bundled.config,
       bundled.libraries.map(({ object }) => object as HAProxyTemplateLibrary),
     );

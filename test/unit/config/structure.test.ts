@@ -5,7 +5,7 @@ import {
   assertUsable,
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
-  judge,
+  assembleAndCheck,
 } from "../../../src/config/index.ts";
 
 const ROUTES = {
@@ -30,7 +30,7 @@ function config(overrides: object): HAProxyTemplateConfig {
 }
 
 function fields(overrides: object, libraries: HAProxyTemplateLibrary[] = []): string[] {
-  const judged = judge(config(overrides), libraries);
+  const judged = assembleAndCheck(config(overrides), libraries);
   if (!("assembled" in judged)) throw new Error(judged.message);
   return judged.problems.map((problem) => problem.field);
 }
@@ -154,7 +154,7 @@ for (const [what, overrides, field] of WRONG) {
 }
 
 test("a debounceInterval that cannot be read is a warning, not an error", () => {
-  const judged = judge(config(watch({ debounceInterval: "soon" })));
+  const judged = assembleAndCheck(config(watch({ debounceInterval: "soon" })));
   assert.ok("assembled" in judged);
   assert.equal(judged.problems, []);
   assert.equal(
@@ -181,13 +181,13 @@ test("a rule about a library's template names the library", () => {
     metadata: { name: "l", namespace: "demo" },
     spec: { revision: "1", templateSnippets: { s: { template: "x", requires: ["nope"] } } },
   };
-  const judged = judge(config({ libraryRefs: [{ name: "l", revision: "1" }] }), [library]);
+  const judged = assembleAndCheck(config({ libraryRefs: [{ name: "l", revision: "1" }] }), [library]);
   assert.ok("assembled" in judged);
   assert.is(judged.problems[0]!.object, "HAProxyTemplateLibrary demo/l");
 });
 
 test("assertUsable throws one ConfigError that lists every problem with object and field", () => {
-  const judged = judge(config({ haproxyConfig: undefined, ...watch({ indexBy: [] }) }));
+  const judged = assembleAndCheck(config({ haproxyConfig: undefined, ...watch({ indexBy: [] }) }));
   assert.ok("assembled" in judged);
   try {
     assertUsable(judged.problems);

@@ -4,7 +4,7 @@ import {
   assertUsable,
   dataplaneOf,
   type HAProxyTemplateConfig,
-  judge,
+  assembleAndCheck,
   loadFiles,
   toTemplateSources,
   watchSpecs,
@@ -61,7 +61,7 @@ export class Example {
     const loaded = loadFiles([examplePath(name)]);
     assertUsable(loaded.problems);
     this.config = loaded.objects[0]!.object as HAProxyTemplateConfig;
-    const judged = judge(this.config);
+    const judged = assembleAndCheck(this.config);
     if (!("assembled" in judged)) throw new Error(judged.message);
     assertUsable(judged.problems);
     const { spec } = judged.assembled;

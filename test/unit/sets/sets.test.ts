@@ -14,7 +14,7 @@ import {
   dataplaneOf,
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
-  judge,
+  assembleAndCheck,
   loadFiles,
   toTemplateSources,
   watchSpecs,
@@ -64,7 +64,10 @@ class TemplateSet {
     this.objects = all.filter(({ kind }) => !kind.startsWith("HAProxyTemplate"));
     this.#config = all.find(({ kind }) => kind === "HAProxyTemplateConfig") as HAProxyTemplateConfig;
     const libraries = all.filter(({ kind }) => kind === "HAProxyTemplateLibrary");
-    const judged = judge(this.#config, libraries as readonly KubeObject[] as readonly HAProxyTemplateLibrary[]);
+    const judged = assembleAndCheck(
+      this.#config,
+      libraries as readonly KubeObject[] as readonly HAProxyTemplateLibrary[],
+    );
     if (!("assembled" in judged)) throw new Error(judged.message);
     assertUsable(judged.problems);
     this.lines = readFileSync(join(this.folder, "set.yaml"), "utf8").split("\n").length;

@@ -1,4 +1,4 @@
-/** `haptic render --explain-lines`: beside each line of a rendered file, what made it. */
+/** `haptic render --explain-lines`: prints the origin of each line. */
 import type { ExplainedLine } from "../../templating/index.ts";
 
 export interface ExplainedFile {
@@ -27,7 +27,7 @@ export function explained(text: string, made: readonly ExplainedLine[]): Explain
   });
 }
 
-/** Where each text stands. */
+/** The line indexes of each distinct text. */
 function positions(made: readonly ExplainedLine[], key: (text: string) => string): Map<string, number[]> {
   const found = new Map<string, number[]>();
   made.forEach(({ text }, i) => {
@@ -45,7 +45,7 @@ function left({ origin }: ExplainedLine): readonly [place: string, object: strin
   return [`${template}:${line}:${column}`, object === undefined ? "" : `${object.alias} ${name}`];
 }
 
-/** A file's lines, each behind the place of the template and the object that made it. */
+/** Prefixes each line with its template location and source object. */
 export function explainedText({ lines }: ExplainedFile): string {
   const cells = lines.map(left);
   const widths = [0, 1].map((column) => Math.max(0, ...cells.map((cell) => cell[column]!.length)));

@@ -1,0 +1,80 @@
+/** Prints the result of `haptic render`. */
+import type { CheckVerdict } from "../../haproxy/index.ts";
+import { joinBlocks } from "../../plan/index.ts";
+import type { PlanFile } from "../../plan/types.ts";
+import type { RenderOutcome, RenderResult } from "../../render/index.ts";
+import type { Profile } from "../../templating/index.ts";
+import { listing } from "../output/errors.ts";
+import { printJson, say } from "../output/print.ts";
+import { ofTemplate, type OutputForm, type ReportedProblem } from "../output/problems.ts";
+import { formatProfile } from "../output/profile.ts";
+import { type ExplainedFile, explainedText } from "./explain-lines.ts";
+
+function print(files: readonly PlanFile[], single: boolean, explained: readonly ExplainedFile[] | undefined): void {
+  for (const { path, blocks, secret, size } of files) {
+    if (!single) process.stdout.write(`==> ${path} <==\n`);
+    if (secret) process.stdout.write(`(${size} bytes hidden because they may hold a key; use --output-dir)\n`);
+    else {
+      const lines = explained?.find((file) => file.path === path);
+      process.stdout.write(lines === undefined ? joinBlocks(blocks) : explainedText(lines));
+    }
+    if (!single) process.stdout.write("\n");
+  }
+}
+
+interface Report {
+  readonly form: OutputForm;
+  readonly outcome: RenderOutcome;
+  readonly files: readonly PlanFile[];
+  readonly warnings: readonly ReportedProblem[];
+  readonly notes: readonly string[];
+  readonly verdict: CheckVerdict | undefined;
+  readonly profile: Profile | undefined;
+  readonly directory: string | undefined;
+  readonly single: boolean;
+  readonly explained: readonly ExplainedFile[] | undefined;
+}
+
+/** Returns the exit code. */
+export function printReport(report: Report): number {
+  const { form, outcome, files, warnings, notes, verdict, profile, directory, single, explained } = report;
+  const isolated = outcome.isolated.map(({ source, id, problem }) => ({ source, id, problem: ofTemplate(problem) }));
+  const problems = outcome.problems.map(ofTemplate);
+  const rejected = verdict?.accepted === false;
+  const ok = outcome.result !== undefined && isolated.length === 0 && !rejected;
+  const result: RenderResult | undefined = outcome.result;
+  if (form === "json") {
+    printJson({
+      ok,
+      problems,
+      isolated,
+      warnings,
+      notes,
+      files: files.map(({ path, kind, size, secret, blocks }) => ({
+        path,
+        kind,
+        size,
+        ...(directory === undefined && !secret && { text: joinBlocks(blocks).toString("utf8") }),
+        ...(explained !== undefined && { lines: explained.find((file) => file.path === path)?.lines }),
+      })),
+      events: result?.events ?? [],
+      notCarriedOut: result?.notCarriedOut ?? [],
+      ...(verdict !== undefined && { check: { accepted: verdict.accepted, message: verdict.message } }),
+      ...(profile !== undefined && { profile: profile.rows() }),
+    });
+    return ok ? 0 : 1;
+  }
+  if (directory === undefined || explained !== undefined) print(files, single, explained);
+  process.stderr.write(listing([...warnings, ...problems]));
+  for (const note of notes) say(`left out: ${note}`);
+  for (const { source, id, problem } of isolated) say(`not rendered: ${source} ${id}\n${problem.text}\n`);
+  for (const { object, reason, message } of result?.events ?? [])
+    say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
+  for (const { message } of result?.notCarriedOut ?? []) say(message);
+  if (profile !== undefined) process.stderr.write(formatProfile(profile));
+  if (verdict !== undefined && verdict.message !== "") say(verdict.message);
+  if (verdict !== undefined)
+    say(verdict.accepted ? "HAProxy accepted the configuration" : "HAProxy rejected the configuration");
+  if (directory !== undefined && result !== undefined) say(`${files.length} files written to ${directory}`);
+  return ok ? 0 : 1;
+}

@@ -1,0 +1,31 @@
+/** All checks of a configuration that need neither compiled templates nor a cluster. */
+import { type Assembled, assemble, type Held } from "./assemble.ts";
+import type { ConfigProblem } from "./problems.ts";
+import { objectName } from "./problems.ts";
+import { checkStructure } from "./structure.ts";
+import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
+import { notBuiltYet } from "./unbuilt.ts";
+
+export interface CheckedConfig {
+  readonly assembled: Assembled;
+  readonly problems: readonly ConfigProblem[];
+  readonly warnings: readonly ConfigProblem[];
+}
+
+export function assembleAndCheck(
+  config: HAProxyTemplateConfig,
+  libraries: readonly HAProxyTemplateLibrary[] = [],
+): CheckedConfig | Held {
+  const assembled = assemble(config, libraries);
+  if (assembled.state === "hold") return assembled;
+  const all = [
+    ...assembled.problems,
+    ...checkStructure(config, assembled),
+    ...notBuiltYet(assembled.spec, objectName(config)),
+  ];
+  return {
+    assembled,
+    problems: all.filter((problem) => problem.kind !== "ignored"),
+    warnings: all.filter((problem) => problem.kind === "ignored"),
+  };
+}
