@@ -106,10 +106,10 @@ function cleanMetadata(metadata: unknown): Record<string, unknown> {
 
 function findIdentityError(
   { apiVersion, kind }: Record<string, unknown>,
-  { name, namespace = "" }: Record<string, unknown>,
+  { name, namespace = "default" }: Record<string, unknown>,
 ): string | undefined {
   const fields = Object.entries({ apiVersion, kind, "metadata.name": name, "metadata.namespace": namespace });
-  const missing = fields.filter(([, value]) => value === undefined || value === null).map(([field]) => field);
+  const missing = fields.filter(([, value]) => (value ?? "") === "").map(([field]) => field);
   if (missing.length > 0) return `missing ${missing.join(", ")}`;
   const mistyped = fields.find(([, value]) => typeof value !== "string");
   return mistyped && `${mistyped[0]} must be a string; quote the value`;

@@ -7,6 +7,22 @@ import { ParseError } from "./parse-error.ts";
 const REPAIR_BUDGET = 32 * 2 ** 20;
 const PADDING = " ".repeat(16);
 
+/** Copy-and-paste mistakes that the parser reports only as unexpected text, often a little later. */
+const MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/^```/, "remove the Markdown code fence"],
+  [/^ *(?:[^\s:]+:|-)?\u00A0/, "replace the non-breaking space with a space"],
+  [/^\s*\/[/*]/, "JSON has no comments, and YAML comments start with #"],
+];
+
+function explainError(reason: string, source: string, lineIndex: number): ParseError {
+  const lines = source.split("\n", lineIndex + 1);
+  for (let index = Math.max(0, lineIndex - 2); index < lines.length; index++) {
+    const mistake = MISTAKES.find(([pattern]) => pattern.test(lines[index]!));
+    if (mistake !== undefined) return new ParseError(reason, index + 1, mistake[1]);
+  }
+  return new ParseError(reason, lineIndex + 1);
+}
+
 /**
  * Leading spaces mean nothing inside quotes and brackets, so a line that the parser finds under-indented there can be
  * padded. The events' offsets refer to the returned `source`, which has the same line numbers as `text`.
@@ -22,7 +38,8 @@ export function readEvents(text: string): { readonly source: string; readonly ev
       const { reason, mark: { line = 0, position = 0 } = {} } = error;
       if (reason.includes("maxDepth")) throw new ParseError(TOO_DEEP, line + 1);
       if (reason !== "deficient indentation" || reparsed > REPAIR_BUDGET) {
-        if (firstRepair === undefined || !/flow|quoted|deficient/.test(reason)) throw new ParseError(reason, line + 1);
+        if (firstRepair === undefined || !/flow|quoted|deficient/.test(reason))
+          throw explainError(reason, source, line);
         throw new ParseError(reason, firstRepair, "close the quote or bracket, or indent the lines that continue it");
       }
       firstRepair ??= line;

@@ -195,6 +195,13 @@ export abstract class UnitContext {
           ? `${name} is not available in an incremental snippet`
           : `${name} is available in incremental snippets only`;
     }
+    // A global with a longer name, such as `ingresses` for `ingress`, is less likely meant than the caller's variable.
+    const isRendered = this.from !== undefined && this.frame.kind === "main" && this.inlineEnd === undefined;
+    if (
+      isRendered &&
+      (hint === undefined || (near?.startsWith(name) === true && this.scope.lookup(near) === undefined))
+    )
+      hint = `${hint ?? "declare it with var."} To use the caller's variables, render this snippet with inherit_context`;
     this.fail(at, `undefined: ${name}`, hint);
   }
 

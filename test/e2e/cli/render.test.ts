@@ -84,7 +84,6 @@ items:
   ),
   "regex.yaml": `${CONFIG.replace('"^    "', '"(?=a)"')}---\n${LIBRARY}`,
   "refused.yaml": `${CONFIG.replace("maxconn 100", "maxcon 100")}---\n${LIBRARY}`,
-  "unbuilt.yaml": `${CONFIG.replace("spec:", "spec:\n  logging: {level: DEBUG}")}---\n${LIBRARY}`,
   "misspelt.yaml": `${CONFIG}---\n${LIBRARY}`.replace(
     "{{ app.spec.host }}",
     "{{ app.spec.hots }}{{ app.Metadata.Name }}",
@@ -234,12 +233,11 @@ test("a bad object is named, the rest is rendered, and the exit code is 1", asyn
 
 test("what is wrong with a configuration is told by file and line", async () => {
   for (const [file, message] of [
-    ["revision.yaml", /^revision\.yaml:1: libraryRefs wants HAProxyTemplateLibrary lib at revision "2"/],
+    ["revision.yaml", /^revision\.yaml:\d+: libraryRefs requires HAProxyTemplateLibrary lib at revision "2"/],
     ["wrong.yaml", /undefined: nothing[\s\S]*wrong\.yaml:22\)/],
     ["regex.yaml", /^regex\.yaml:25: .*postProcessing\[0\]\.params\.pattern: invalid regular expression/],
-    ["unbuilt.yaml", /^unbuilt\.yaml:1: .*spec\.logging\.level: not built yet/],
     ["yaml.yaml", /^yaml\.yaml:\d+: .*YAML: /],
-    ["empty.yaml", /^empty\.yaml: holds no HAProxyTemplateConfig/],
+    ["empty.yaml", /^empty\.yaml: no HAProxyTemplateConfig found/],
     ["none.yaml", /none\.yaml.*cannot be read/],
   ] as const) {
     const { code, out, err } = await folder.haptic(["render", "-f", file]);

@@ -106,7 +106,7 @@ test("--emit shows the JavaScript", async () => {
 test("values that cannot be used are told by file and line", async () => {
   const broken = await folder.haptic(["template", "-e", "1", "--values", "broken.yaml"]);
   assert.is(broken.code, 1);
-  assert.match(broken.err, /^broken\.yaml:2: YAML: /);
+  assert.match(broken.err, /^broken\.yaml:1: YAML: /);
   assert.match(
     (await folder.haptic(["template", "-e", "1", "--values", "list.yaml"])).err,
     "list.yaml:1: holds no map",
@@ -119,8 +119,8 @@ test("values that cannot be used are told by file and line", async () => {
 
 test("a wrong command line has exit code 2 and names the flag", async () => {
   for (const [args, message] of [
-    [[], "give either -e EXPRESSION or -f FILE"],
-    [["-e", "1", "-f", "bad.tmpl"], "give either"],
+    [[], "pass either -e EXPRESSION or -f FILE"],
+    [["-e", "1", "-f", "bad.tmpl"], "pass either"],
     [["-e", "1", "-o", "xml"], "-o"],
     [["-e", "1", "--vaules", "x"], "--vaules"],
   ] as const) {

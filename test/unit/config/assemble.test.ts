@@ -80,7 +80,7 @@ test("holds while a referred library is missing, in another namespace, or at ano
   const torn = assemble(own, [library("base", { revision: "r2" })]);
   assert.ok(torn.state === "hold");
   assert.is(torn.reason, "revisionMismatch");
-  assert.match(torn.message, /base at revision "r1", and that object reports "r2"/);
+  assert.match(torn.message, /base at revision "r1", but its revision is "r2"/);
 });
 
 test("compares revisions as text and never derives them from the content", () => {
@@ -142,7 +142,7 @@ test("haproxyConfig from two objects is an error that names both", () => {
     problems.map(({ object, field }) => `${object} ${field}`),
     ["HAProxyTemplateConfig demo/edge spec.haproxyConfig"],
   );
-  assert.match(problems[0]!.message, /HAProxyTemplateLibrary demo\/main supplies haproxyConfig too/);
+  assert.match(problems[0]!.message, /HAProxyTemplateLibrary demo\/main also defines haproxyConfig/);
 });
 
 test("top-level keys that begin with an underscore are the author's scratch and are dropped", () => {

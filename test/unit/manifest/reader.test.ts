@@ -93,6 +93,9 @@ for (const [name, text, expected] of [
   ["an unquoted template", "a: {{ x }}", "quote values that start with {{"],
   ["an unclosed quote", 'a: 1\nb: "x\nc: 1\nd: 1\n', /^f\.yaml:2: .*close the quote/],
   ["exponential aliases", levels(12, (alias) => Array(9).fill(alias).join()), "limit of 32 MiB"],
+  ["a code fence", "```yaml\na: 1\n```", "remove the Markdown code fence"],
+  ["a non-breaking space", "a:\u00A01\nb: 2", /^f\.yaml:1: .*non-breaking space/],
+  ["a comment in JSON", '// note\n{\n"a": 1}', /^f\.yaml:1: .*JSON has no comments/],
   ["deep JSON", "[".repeat(1e5) + "]".repeat(1e5), "limit of 200 levels"],
   ["depth built from aliases", levels(300, (alias) => alias), "limit of 200 levels"],
   [
