@@ -9,12 +9,26 @@ const STDIN = "-";
 /** Standard input can be consumed once, but `haptic diff` reads common files for each side. */
 let stdinText: string | undefined;
 
+const POLL_MS = 2;
+
+/** A pipe that another Node process has touched is non-blocking, and fails with EAGAIN until its writer is ready. */
+function readBlocking(descriptor: number, buffer: Buffer): number {
+  for (;;) {
+    try {
+      return readSync(descriptor, buffer);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
+    }
+  }
+}
+
 function readBytes(descriptor: number): Buffer {
   const { size } = fstatSync(descriptor);
   const chunks: Buffer[] = [];
   const buffer = Buffer.allocUnsafe(64 * 1024);
   for (let total = 0; Math.max(size, total) <= MAX_FILE_BYTES;) {
-    const count = readSync(descriptor, buffer);
+    const count = readBlocking(descriptor, buffer);
     if (count === 0) return Buffer.concat(chunks);
     chunks.push(Buffer.from(buffer.subarray(0, count)));
     total += count;

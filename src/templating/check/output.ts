@@ -16,8 +16,6 @@ export interface Jump {
 export abstract class Output extends Assignments {
   /** Loops and switches around the statement, outermost first. */
   protected jumps: Jump[] = [];
-  /** JavaScript label that `return` leaves, while a snippet is compiled in its caller's context. */
-  protected inlineEnd: string | undefined;
   private readonly inlining: string[] = [];
 
   protected abstract block(statements: readonly Statement[]): Steps<Code[]>;

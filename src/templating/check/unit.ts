@@ -79,6 +79,8 @@ export abstract class UnitContext {
   /** The text being read: changes while a snippet is compiled in its caller's context. */
   protected source: TemplateSource;
   protected from: Place | undefined;
+  /** JavaScript label that `return` leaves, while a snippet is compiled in its caller's context. */
+  protected inlineEnd: string | undefined;
   protected scope = new Scope(undefined);
   protected frame: FunctionFrame;
   private counter = 0;
