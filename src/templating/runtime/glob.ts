@@ -57,7 +57,9 @@ function fits(atom: Atom, point: number): boolean {
 export function globMatcher(pattern: string): ((name: string) => boolean) | undefined {
   const atoms = parsePattern(pattern);
   if (atoms === undefined) return undefined;
+  const literalPrefix = pattern.split(/[*?[\\]/, 1)[0]!;
   return (name) => {
+    if (!name.startsWith(literalPrefix)) return false;
     const points = [...name].map((c) => c.codePointAt(0)!);
     let a = 0;
     let p = 0;
