@@ -1,6 +1,6 @@
 /** Chooses how to reach the current worker: its own stats socket, or the master socket, which no template can remove. */
 import { RuntimeError } from "../errors.ts";
-import { masterProcesses } from "./master.ts";
+import { masterCommand, masterProcesses } from "./master.ts";
 import { RuntimeSession } from "./runtime.ts";
 
 export interface HaproxySockets {
@@ -23,10 +23,14 @@ export async function connectWorker(sockets: HaproxySockets, timeoutMs?: number)
     // After a failed reload the serving worker is listed as an old one; the newest has seen the fewest reloads.
     const [worker] = processes.filter(({ type }) => type !== "master").sort((a, b) => a.reloads - b.reloads);
     if (worker === undefined) throw new RuntimeError("HAProxy has no worker process");
-    const relayed = await RuntimeSession.connect(sockets.masterSocket, timeoutMs, worker.pid);
-    // The first attempt may have come before a starting worker had bound its socket.
-    const late = await direct().catch(() => undefined);
-    if (late !== undefined) relayed.close();
-    return late ?? relayed;
+    // The master lists a worker that is still loading its configuration, but does not relay to it.
+    const version = await masterCommand(
+      sockets.masterSocket,
+      `@!${worker.pid} show version`,
+      timeoutMs ?? MASTER_TIMEOUT_MS,
+    );
+    if (!/^\d/.test(version)) throw new RuntimeError("the HAProxy worker is still starting");
+    // The first attempt may have come before the worker had bound its socket.
+    return direct().catch(() => RuntimeSession.connect(sockets.masterSocket, timeoutMs, worker.pid));
   }
 }
