@@ -196,7 +196,20 @@ export interface PodsListed {
   readonly candidates: readonly PodCandidate[];
 }
 
+export type IsolatorEmitted =
+  | { readonly type: "QUARANTINE.CHANGED" }
+  /** No valid plan replaces this rejected one soon, so pods that run it revert. */
+  | { readonly type: "PLAN.ABANDONED"; readonly planId: string };
+
+export interface RetainedConfigEmitted {
+  readonly type: "RETAINED.CHANGED";
+  readonly state: "active" | "unavailable" | "inactive";
+  readonly message: string;
+}
+
 export type BusEvent =
+  | IsolatorEmitted
+  | RetainedConfigEmitted
   | ConfigLoaderEmitted
   | ControllerEmitted
   | DiscoveryEmitted

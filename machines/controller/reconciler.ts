@@ -2,7 +2,7 @@
  * Turns what happened into reasons to render.
  *
  * Lives with one iteration (an accepted configuration).
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, DRIFT.FIRED.
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, DRIFT.FIRED.
  * Emits: RECONCILE.TRIGGERED.
  *
  * It fires at once: the only debounce is the watcher's. Changes of aliases that this iteration does not watch are not
@@ -11,6 +11,7 @@
 import { emit, setup } from "xstate";
 import type {
   DriftMonitorEmitted,
+  IsolatorEmitted,
   LeaderElectionEmitted,
   PodsChanged,
   ReconcilerEmitted,
@@ -21,6 +22,7 @@ import type {
 export type ReconcilerEvent =
   | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" | "WATCH.SYNCED" }>
   | PodsChanged
+  | Extract<IsolatorEmitted, { type: "QUARANTINE.CHANGED" }>
   | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" }>
   | DriftMonitorEmitted;
 
@@ -29,6 +31,7 @@ export const reconcilerReads = [
   "WATCH.SYNCED",
   "PODS.CHANGED",
   "TERM.BEGAN",
+  "QUARANTINE.CHANGED",
   "DRIFT.FIRED",
 ] as const;
 
@@ -68,6 +71,9 @@ export const reconcilerMachine = setup({
           actions: { type: "trigger", params: { reason: "resync", coalescible: true } },
         },
         "PODS.CHANGED": { actions: { type: "trigger", params: { reason: "pods_changed", coalescible: false } } },
+        "QUARANTINE.CHANGED": {
+          actions: { type: "trigger", params: { reason: "resource_change", coalescible: true } },
+        },
         "TERM.BEGAN": { actions: { type: "trigger", params: { reason: "became_leader", coalescible: false } } },
         "DRIFT.FIRED": { actions: { type: "trigger", params: { reason: "drift_prevention", coalescible: false } } },
       },

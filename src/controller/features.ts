@@ -1,6 +1,8 @@
 /** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
 import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
+import { retainedConfigFeature } from "./deploy/retained-config.ts";
+import { isolatorFeature } from "./isolation/isolator.ts";
 import type { Feature } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
@@ -11,6 +13,8 @@ import { writeBackFeature } from "./writeback/feature.ts";
 export const features: readonly ((services: ControllerServices) => Feature)[] = [
   apiMonitorFeature,
   logLevelFeature,
+  isolatorFeature,
+  retainedConfigFeature,
   statusWriterFeature,
   eventRecorderFeature,
   publisherFeature,

@@ -21,7 +21,7 @@ modelTests({
     { type: "PODS.CHANGED", pods: [pod("b")] },
     { type: "PODS.CHANGED", pods: [] },
     { type: "PLAN.PASSED", planId: "p1" },
-    { type: "PLAN.REFUSED", planId: "p1", iteration: 1, message: "no" },
+    { type: "PLAN.ABANDONED", planId: "p1", iteration: 1, message: "no" },
     settled("a", "p1", "applied"),
     settled("b", "p1", "failed"),
     settled("b", "p1", "unchanged"),
@@ -63,7 +63,7 @@ modelTests({
     ],
     "verdicts reach the pods": [
       [{ type: "PLAN.PASSED", planId: "p1" }, "idle", "sends POD.PROMOTE planId=p1"],
-      [{ type: "PLAN.REFUSED", planId: "p2" }, "idle", "sends POD.REVERT planId=p2"],
+      [{ type: "PLAN.ABANDONED", planId: "p2" }, "idle", "sends POD.REVERT planId=p2"],
     ],
     "a crashed pod actor counts as failed and is replaced": [
       { type: "DEPLOYMENT.SCHEDULED", planId: "p1" },

@@ -12,6 +12,7 @@ modelTests({
     { type: "PODS.CHANGED", pods: [] },
     { type: "TERM.BEGAN", epoch: 4 },
     { type: "DRIFT.FIRED" },
+    { type: "QUARANTINE.CHANGED" },
   ],
   invariants: {
     "a new configuration is rendered once at the start": exactlyWhen(
@@ -29,6 +30,7 @@ modelTests({
       ],
       [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],
+      ["QUARANTINE.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
       ["TERM.BEGAN", "watching", "emits RECONCILE.TRIGGERED reason=became_leader"],
       ["DRIFT.FIRED", "watching", "emits RECONCILE.TRIGGERED reason=drift_prevention coalescible=false"],
     ],

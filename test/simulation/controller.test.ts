@@ -117,7 +117,7 @@ test("a restarted controller applies and reloads nothing", async () => {
   await world.close();
 });
 
-test("a render that HAProxy refuses is reverted, held, and left behind by the next good one", async () => {
+test("an object that HAProxy rejects is quarantined until it is fixed", async () => {
   const world = await startWorld(6);
   const agent = world.addPod("one");
   world.setObject("a", 1);
@@ -126,7 +126,7 @@ test("a render that HAProxy refuses is reverted, held, and left behind by the ne
   world.setObject("b", "poison");
   await world.advance(2_000);
   assert.is(agent.applied, good, "the refused plan was taken back");
-  assert.is(condition(world)?.reason, "HAProxyValidationFailed");
+  assert.is(condition(world)?.status, "True");
   assert.ok(faultReasons(world).includes("HAProxyValidationFailed"));
   world.setObject("b", "well");
   await world.advance(2_000);
@@ -163,14 +163,14 @@ for (const [kind, template, reason] of [
   });
 }
 
-test("a configuration refused for an object is tried again when the object changes", async () => {
+test("a configuration rejected for most objects is tried again when they change", async () => {
   const world = await startWorld(8, (empty) => {
     empty.addPod("one");
-    empty.setObject("a", "poison");
+    for (const name of "abc") empty.setObject(name, "poison");
   });
   await world.advance(2_000);
   assert.is(world.controller.ready(), false);
-  world.setObject("a", "well");
+  for (const name of "abc") world.setObject(name, "well");
   await world.advance(4_000);
   assert.is(world.controller.ready(), true);
   assert.is([...world.agents.values()][0]?.applied, world.wanted().id);

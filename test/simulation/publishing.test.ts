@@ -1,6 +1,8 @@
 /** The published objects in a simulated world where the API server, the lease and the pods fail as a seed says. */
+import { mock } from "node:test";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { AcceptedInputs } from "../../src/controller/isolation/accepted-inputs.ts";
 import type { HAProxyCfg, HAProxyGeneralFile } from "../../src/config/index.ts";
 import { startWorld, type World } from "./world.ts";
 
@@ -85,10 +87,14 @@ test("the interval of the configuration is kept between two publications", async
 
 test("a refused render leaves what is published, says so, and the next good one heals it", async () => {
   const world = await startWorld(4);
+  // No object is to blame, so isolation cannot repair the render.
+  const failure = { reason: "HAProxyValidationFailed", message: "poison" };
+  const isolate = mock.method(AcceptedInputs.prototype, "isolate", async () => failure);
   world.addPod("one");
   world.setObject("a", 1);
   await world.advance(5_000);
   const good = files(world);
+  const goodPlan = world.wanted().id;
   world.setObject("b", "poison");
   await world.advance(15_000);
   assert.equal(files(world), good);
@@ -96,6 +102,8 @@ test("a refused render leaves what is published, says so, and the next good one 
   world.setObject("c", "poison");
   await world.advance(15_000);
   assert.is(said(world)["ConfigPinned"], "True RefusedRepeatedly");
+  assert.is(world.agents.get("one")?.applied, goodPlan, "the pod was reverted");
+  isolate.mock.restore();
   world.setObject("b", 1);
   world.setObject("c", 1);
   await world.advance(15_000);

@@ -491,7 +491,16 @@ export function makeWorld(seed: number): World {
       const template = assembled.spec.haproxyConfig?.template ?? "";
       if (template.includes("typo")) return { service: undefined, problems: [problem("unknown name")] };
       const profile = () => ({ forMs: 0, rows: [] });
-      return { service: { render: (context) => Promise.resolve(render(template, context)), profile }, problems: [] };
+      const begin = async (context) => ({
+        outcome: render(template, context),
+        begin,
+        locate: () => [],
+        readsOf: () => [],
+      });
+      return {
+        service: { begin, render: (context) => Promise.resolve(render(template, context)), profile },
+        problems: [],
+      };
     },
     check: async (files, signal) => {
       await new Promise<void>((resolve, reject) => {

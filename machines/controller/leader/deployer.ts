@@ -2,24 +2,31 @@
  * Fans a deployment out: one child `podApply` a pod, each with its own newest-wins slot.
  *
  * Lives with a term.
- * Reads: DEPLOYMENT.SCHEDULED, PLAN.PASSED, PLAN.REFUSED, PODS.CHANGED; from its children POD.SETTLED, POD.DEPOSED.
+ * Reads: DEPLOYMENT.SCHEDULED, PLAN.PASSED, PLAN.ABANDONED, PODS.CHANGED; from its children POD.SETTLED, POD.DEPOSED.
  * Emits: DEPLOYMENT.COMPLETED, POD.APPLIED, POD.FAILED, POD.REVERTED, TERM.DEPOSED.
  *
  * A deployment is complete when each pod took the plan or failed; a pod that does neither within `patience` counts as pending: it
  * goes on by itself, and does not keep a newer plan from the others.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
-import type { DeployerEmitted, PodRef, PodsChanged, RenderGateEmitted, SchedulerEmitted } from "../events.ts";
+import type {
+  DeployerEmitted,
+  IsolatorEmitted,
+  PodRef,
+  PodsChanged,
+  RenderGateEmitted,
+  SchedulerEmitted,
+} from "../events.ts";
 import { podApplyMachine } from "./podApply.ts";
 import type { PodApplyReport } from "./podApply.ts";
 
 export type DeployerEvent =
   | SchedulerEmitted
-  | Extract<RenderGateEmitted, { type: "PLAN.PASSED" | "PLAN.REFUSED" }>
+  | Extract<RenderGateEmitted | IsolatorEmitted, { type: "PLAN.PASSED" | "PLAN.ABANDONED" }>
   | PodsChanged
   | PodApplyReport;
 
-export const deployerReads = ["DEPLOYMENT.SCHEDULED", "PLAN.PASSED", "PLAN.REFUSED", "PODS.CHANGED"] as const;
+export const deployerReads = ["DEPLOYMENT.SCHEDULED", "PLAN.PASSED", "PLAN.ABANDONED", "PODS.CHANGED"] as const;
 
 interface DeployerContext {
   readonly deployment: number;
@@ -145,7 +152,7 @@ export const deployerMachine = setup({
   on: {
     "PODS.CHANGED": { actions: { type: "followPods", params: ({ event }) => ({ pods: event.pods }) } },
     "PLAN.PASSED": { actions: { type: "tellPromote", params: ({ event }) => ({ planId: event.planId }) } },
-    "PLAN.REFUSED": { actions: { type: "tellRevert", params: ({ event }) => ({ planId: event.planId }) } },
+    "PLAN.ABANDONED": { actions: { type: "tellRevert", params: ({ event }) => ({ planId: event.planId }) } },
     "POD.SETTLED": { actions: { type: "pass", params: ({ event }) => ({ report: event }) } },
     "POD.DEPOSED": { actions: { type: "announceDeposed", params: ({ event }) => ({ epoch: event.epoch }) } },
     "xstate.error.actor.*": {

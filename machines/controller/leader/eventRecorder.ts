@@ -15,6 +15,7 @@ import type {
   LeaderElectionEmitted,
   PublisherEmitted,
   RenderGateEmitted,
+  RetainedConfigEmitted,
   WatcherEmitted,
 } from "../events.ts";
 
@@ -22,6 +23,7 @@ export type EventRecorderEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.HELD" | "CONFIG.INVALID" }>
   | ControllerEmitted
   | CoordinatorEmitted
+  | RetainedConfigEmitted
   | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" | "POD.FAILED" }>
   | Extract<RenderGateEmitted, { type: "PLAN.REFUSED" | "GATE.RECOVERED" }>
   | Extract<LeaderElectionEmitted, { type: "TERM.UNDISPUTED" }>
@@ -38,6 +40,7 @@ export const eventRecorderReads = [
   "PLAN.REFUSED",
   "DEPLOYMENT.COMPLETED",
   "POD.FAILED",
+  "RETAINED.CHANGED",
   "GATE.RECOVERED",
   "TERM.UNDISPUTED",
   "WATCH.FAULTED",
@@ -89,6 +92,7 @@ export const eventRecorderMachine = setup({
         "RENDER.FAILED": "looking",
         "PLAN.REFUSED": "looking",
         "DEPLOYMENT.COMPLETED": "looking",
+        "RETAINED.CHANGED": "looking",
         "POD.FAILED": "looking",
         "GATE.RECOVERED": "looking",
         "TERM.UNDISPUTED": "looking",

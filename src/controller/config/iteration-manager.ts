@@ -31,7 +31,10 @@ export class IterationManager {
   async try(signal: AbortSignal): Promise<TrialReply> {
     const config = this.#source.loaded;
     if (config === undefined) throw new ControllerError("no configuration is loaded");
-    const { reply, iteration } = await validateConfig(config, this.#deps, signal);
+    const status = this.#source.config?.status;
+    const wasRejected = status?.validationStatus === "Invalid" && status.observedGeneration === config.generation;
+    const history = { previous: this.#serving?.inputs, wasRejected };
+    const { reply, iteration } = await validateConfig(config, this.#deps, history, signal);
     if (signal.aborted) {
       iteration?.release();
       throw new ControllerError("superseded by a newer configuration");

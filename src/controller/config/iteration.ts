@@ -1,11 +1,13 @@
 /** One accepted configuration, or one that is being tried: its watches, its stores and its warm render service. */
-import { dataplaneOf, dataplaneTimings } from "../../config/index.ts";
+import { dataplaneOf, dataplaneTimings, watchSpecs } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
 import type { RenderContext, RenderOutcome, RenderProfile, RenderService } from "../../render/types.ts";
 import { createStoreSet } from "../../stores/index.ts";
 import type { StoreSet } from "../../stores/index.ts";
 import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
+import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
+import { InputCatalog } from "../isolation/inputs.ts";
 import type { ApiResolver } from "./api-resolver.ts";
 import type { EffectiveConfig } from "./source.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
@@ -48,26 +50,41 @@ export interface IterationDeps {
 export class Iteration {
   readonly config: EffectiveConfig;
   readonly agentPort: number;
-  readonly #service: RenderService;
+  readonly service: RenderService;
+  readonly inputs: AcceptedInputs;
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
   readonly #deployed: DeployedStateTracker | undefined;
   #rendering: Promise<void> | undefined;
-  readonly #capabilities: () => Readonly<Record<string, boolean>>;
+  #deployedState: RenderContext["deployed"];
 
   constructor(config: EffectiveConfig, service: RenderService, watches: readonly Acquired[], deps: IterationDeps) {
     this.config = config;
     this.agentPort = dataplaneOf(config.assembled.spec).port;
-    this.#service = service;
+    this.service = service;
     this.#watches = watches;
-    this.#capabilities = deps.capabilities;
     this.#deployed = mentionsDeployedState(config.assembled.spec) ? deps.deployed : undefined;
     const stores = watches.flatMap(({ watch: { value }, requests: asked }) =>
       asked.map((request) => [request.alias, value.store(request)] as const),
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
+    const resources = watchSpecs(config.assembled.spec).map(
+      ({ alias, target }) => [alias, target.apiVersion.replace(/[^/]*$/, target.resource)] as const,
+    );
+    this.inputs = new AcceptedInputs({
+      catalog: new InputCatalog(new Map(resources)),
+      service,
+      check: (plan, signal) => deps.verdicts.judgePlan(plan, signal),
+      observe: () => ({
+        snapshot: this.snapshot(),
+        haproxyPods: this.pods(),
+        capabilities: deps.capabilities(),
+        renderMode: "reconcile",
+        deployed: this.#deployedState,
+      }),
+    });
   }
 
   /** Ids of the watches whose changes ask for a render. */
@@ -87,19 +104,17 @@ export class Iteration {
     return this.#stores.snapshot();
   }
 
+  /** Refreshes `currentConfig` and `currentFiles`, if the templates use them. */
+  async loadDeployedState(signal: AbortSignal): Promise<void> {
+    this.#deployedState = await this.#deployed?.get(signal);
+  }
+
   /** One at a time: a render that was given up may still be at what it must bring to its end. */
   async render(signal: AbortSignal): Promise<RenderOutcome> {
-    const deployed = this.#deployed && (await this.#deployed.get(signal));
+    if (this.#deployed !== undefined) await this.loadDeployedState(signal);
     while (this.#rendering !== undefined) await this.#rendering;
     signal.throwIfAborted();
-    const context: RenderContext = {
-      snapshot: this.snapshot(),
-      haproxyPods: this.pods(),
-      capabilities: this.#capabilities(),
-      renderMode: "reconcile",
-      deployed,
-    };
-    const outcome = this.#service.render(context, signal);
+    const outcome = this.inputs.render(signal);
     const end = (): void => {
       this.#rendering = undefined;
     };
@@ -109,7 +124,7 @@ export class Iteration {
 
   /** What is known of how long templates take; asking begins to measure them. */
   profile(): RenderProfile {
-    return this.#service.profile();
+    return this.service.profile();
   }
 
   release(): void {

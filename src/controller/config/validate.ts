@@ -2,10 +2,13 @@
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RefusalReason } from "../../../machines/controller/events.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
+import { type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { IterationDeps } from "./iteration.ts";
 import type { LoadedConfig } from "./source.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
+
+type History = Pick<FirstRenderOptions, "previous" | "wasRejected">;
 
 export interface Validation {
   readonly reply: TrialReply;
@@ -30,6 +33,7 @@ const describe = (problems: readonly TemplateProblem[]): string =>
 export async function validateConfig(
   loaded: LoadedConfig,
   deps: IterationDeps,
+  history: History,
   signal: AbortSignal,
 ): Promise<Validation> {
   const object = `HAProxyTemplateConfig ${deps.namespace}/${deps.configName}`;
@@ -49,19 +53,26 @@ export async function validateConfig(
       return { reply: rejected("TestsFailed", failure, false), iteration: undefined };
     }
     await waitForSync(watches, object, signal);
-    return { reply: await renderAndCheck(iteration, deps, signal), iteration };
+    return { reply: await renderAndCheck(iteration, deps, history, signal), iteration };
   } catch (error) {
     iteration.release();
     throw error;
   }
 }
 
-async function renderAndCheck(iteration: Iteration, deps: IterationDeps, signal: AbortSignal): Promise<TrialReply> {
-  const outcome = await iteration.render(signal);
-  if (outcome.result === undefined) return rejected("ConfigInvalid", describe(outcome.problems), true);
-  const { plan } = outcome.result;
+async function renderAndCheck(
+  iteration: Iteration,
+  deps: IterationDeps,
+  history: History,
+  signal: AbortSignal,
+): Promise<TrialReply> {
+  await iteration.loadDeployedState(signal);
+  const outcome = await renderFirst(
+    { ...history, inputs: iteration.inputs, check: (plan) => deps.verdicts.judgePlan(plan, signal) },
+    signal,
+  );
+  if ("reason" in outcome) return rejected(outcome.reason, outcome.message, true);
+  const { plan } = outcome;
   deps.plans.put(plan);
-  const verdict = await deps.verdicts.judgePlan(plan, signal);
-  if (!verdict.passed) return rejected("HAProxyValidationFailed", verdict.message, true);
   return { kind: "accepted", planId: plan.id, watches: iteration.watchIds, driftIntervalMs: iteration.driftIntervalMs };
 }

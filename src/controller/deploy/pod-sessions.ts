@@ -110,6 +110,11 @@ export class PodSessions {
     }
   }
 
+  /** This term has written to an agent outside these sessions, so finding its epoch there is no sign of a second leader. */
+  noteEpochUsed(): void {
+    this.#served = this.#deps.epoch();
+  }
+
   view(): readonly PodView[] {
     return [...this.#sessions.values()].map(({ pod, state }) => ({
       id: pod.id,

@@ -37,7 +37,12 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   notes.noteCalls(result.notCarriedOut ?? []);
   const { plan, cacheState, stats } = result;
   const seq = term.nextRender();
-  term.lastRender = { seq, planId: plan.id, effects: result.effects, isComplete: isolated.length === 0 };
+  term.lastRender = {
+    seq,
+    planId: plan.id,
+    effects: result.effects,
+    isComplete: isolated.length + serving.inputs.quarantine.size === 0,
+  };
   plans.put(plan);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
   log.debug({ plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");

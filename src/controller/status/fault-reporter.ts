@@ -284,6 +284,12 @@ export class FaultReporter {
     this.ledger.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
   }
 
+  /** Raises a fault and a Warning Event on the configuration; without a message, resolves those of `source`. */
+  warnOnConfig(source: string, reason: string, message: string | undefined): void {
+    this.#deps.faults.state(source, message === undefined ? [] : [{ object: this.#deps.configName, reason, message }]);
+    this.ledger.state(source, message === undefined ? [] : [this.#warning(reason, message)]);
+  }
+
   noteCheck(passed: boolean): void {
     this.counters.checks += 1;
     if (!passed) this.counters.checksRefused += 1;

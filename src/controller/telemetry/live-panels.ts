@@ -75,8 +75,8 @@ export function livePanels({
     }),
     metrics: {
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
-      rejectedInputs: () => faults.count("objects"),
-      retained: () => iterations.serving !== undefined && faults.count("config") > 0,
+      rejectedInputs: () => faults.count("quarantine") + faults.count("objects"),
+      retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
       validated: () => verdictOf(records.book),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),
       gatePinned: () => gate() === "pinned",

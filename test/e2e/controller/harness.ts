@@ -25,6 +25,8 @@ export interface Stage {
   readonly identities: Identities;
   readonly controller: () => ControllerHandle;
   counters(): Counters;
+  /** Starts another HAProxy pod, with an empty directory. */
+  addPod(): Promise<Pod>;
   /** Ends the controller and starts another one, as a restart does. */
   restartController(): Promise<void>;
   close(): Promise<void>;
@@ -72,14 +74,17 @@ export async function startStage(
   const example = readFileSync(new URL("../../../examples/ingress/config.yaml", import.meta.url), "utf8");
   for (const document of parseAllDocuments(example)) api.objects.apply(document.toJS() as object);
   const pods: Pod[] = [];
-  for (let index = 0; index < podCount; index += 1) {
+  const startNextPod = async (): Promise<Pod> => {
+    const index = pods.length;
     const address = `${prefix}.${11 + index}`;
     const name = `haproxy-${index}`;
     // The example's configuration takes the socket's place from the environment, as a pod gives it.
     process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, name) }).workerSocket;
     pods.push(await startPod({ binary, address, identities, name, ...(legacy && { basic: legacy.credentials }) }));
     addPod(api, `haproxy-${index}`, address);
-  }
+    return pods[index]!;
+  };
+  while (pods.length < podCount) await startNextPod();
   const start = () =>
     startController({
       kube: createKubeClient(directConnection({ server: api.url })),
@@ -98,6 +103,7 @@ export async function startStage(
     api,
     pods,
     identities,
+    addPod: startNextPod,
     controller: () => controller,
     counters: () => controller.variables["counters"]?.() as Counters,
     restartController: async () => {

@@ -1,0 +1,183 @@
+/**
+ * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after changes.
+ *
+ * Lives with the process.
+ * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, ITERATION.ACCEPTED.
+ * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one). Its actors publish QUARANTINE.CHANGED.
+ *
+ * A search cancels a retry. Retries rest for a multiple of their duration, so a bad object cannot take a whole CPU. The sweep retries
+ * everything, because an object can conflict with one that it never read; it runs only after a change, so an idle cluster causes no check.
+ */
+import { assign, enqueueActions, fromPromise, setup } from "xstate";
+import type { BusEventOf, IsolatorEmitted } from "./events.ts";
+
+export const isolatorReads = [
+  "RENDER.FAILED",
+  "GRAPH.FAILED",
+  "PLAN.REFUSED",
+  "POD.FAILED",
+  "PLAN.RENDERED",
+  "GRAPH.WARMED",
+  "RESOURCES.CHANGED",
+  "ITERATION.ACCEPTED",
+] as const;
+
+export interface IsolationReport {
+  /** False: the inputs fail and no object is to blame. */
+  readonly isValid: boolean;
+  readonly tookMs: number;
+}
+
+export interface IsolatorInput {
+  readonly hasRejections: () => boolean;
+}
+
+interface IsolatorContext extends IsolatorInput {
+  readonly isSearchDue: boolean;
+  readonly isRetryDue: boolean;
+  readonly isSweepDue: boolean;
+  /** Rejected plans that pods may still run. */
+  readonly refused: readonly string[];
+  readonly tookMs: number;
+}
+
+const provided = <Input>() =>
+  fromPromise<IsolationReport, Input>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+
+const noteDuration = {
+  type: "noteDuration",
+  params: ({ event }: { event: { output: IsolationReport } }) => event.output,
+} as const;
+const logError = {
+  type: "logError",
+  params: ({ event }: { event: { error: unknown } }) => ({ error: event.error }),
+} as const;
+
+export const isolatorMachine = setup({
+  types: {
+    context: {} as IsolatorContext,
+    events: {} as BusEventOf<(typeof isolatorReads)[number]>,
+    input: {} as IsolatorInput,
+    emitted: {} as IsolatorEmitted,
+  },
+  actors: { isolate: provided<undefined>(), retry: provided<{ all: boolean }>() },
+  actions: {
+    requestSearch: assign({ isSearchDue: true }),
+    requestRetry: assign({ isRetryDue: true }),
+    requestSweep: assign({ isSweepDue: true }),
+    claimSearch: assign({ isSearchDue: false }),
+    claimRetry: assign({ isRetryDue: false }),
+    claimSweep: assign({ isSweepDue: false, isRetryDue: false }),
+    // Only the first can have been deployed: the render gate holds later ones back.
+    noteRefused: assign(({ context }, { planId }: { planId: string }) => ({
+      refused: [...new Set([...context.refused, planId])].slice(0, 2),
+    })),
+    forgetRefused: assign({ refused: [] }),
+    abandonRefused: enqueueActions(({ context, enqueue }) => {
+      for (const planId of context.refused) enqueue.emit({ type: "PLAN.ABANDONED", planId });
+      enqueue.assign({ refused: [] });
+    }),
+    noteDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
+    logError: (_args, _params: { error: unknown }) => {},
+  },
+  guards: {
+    isSearchDue: ({ context }) => context.isSearchDue,
+    isRetryDue: ({ context }) => context.isRetryDue,
+    isSweepDue: ({ context }) => context.isSweepDue,
+    hasRejections: ({ context }) => context.hasRejections(),
+    isValid: (_, report: IsolationReport) => report.isValid,
+    isAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+  },
+  delays: {
+    rest: ({ context }) => Math.min(10_000, Math.max(100, 3 * context.tookMs)),
+    sweep: ({ context }) => Math.max(15_000, 20 * context.tookMs),
+    backoff: ({ context }) => Math.min(30_000, Math.max(2_000, 3 * context.tookMs)),
+    patience: 60_000,
+  },
+}).createMachine({
+  id: "isolator",
+  context: ({ input }) => ({
+    ...input,
+    isSearchDue: false,
+    isRetryDue: false,
+    isSweepDue: false,
+    refused: [],
+    tookMs: 0,
+  }),
+  type: "parallel",
+  on: {
+    "RENDER.FAILED": { actions: "requestSearch" },
+    "GRAPH.FAILED": { actions: "requestSearch" },
+    "PLAN.REFUSED": { actions: ["requestSearch", { type: "noteRefused", params: ({ event }) => event }] },
+    // A pod's reload can reject a plan long before the render gate's next check.
+    "POD.FAILED": { guard: { type: "isAlert", params: ({ event }) => event }, actions: "requestSearch" },
+    "PLAN.RENDERED": { guard: "hasRejections", actions: "requestRetry" },
+    "GRAPH.WARMED": { guard: "hasRejections", actions: "requestRetry" },
+    "ITERATION.ACCEPTED": { guard: "hasRejections", actions: "requestSweep" },
+  },
+  states: {
+    work: {
+      initial: "background",
+      states: {
+        background: {
+          always: { guard: "isSearchDue", target: "searching" },
+          initial: "idle",
+          states: {
+            idle: {
+              always: [
+                { guard: "isSweepDue", target: "sweeping" },
+                { guard: "isRetryDue", target: "retrying" },
+              ],
+            },
+            retrying: {
+              entry: "claimRetry",
+              invoke: {
+                id: "retry",
+                src: "retry",
+                input: { all: false },
+                onDone: { target: "resting", actions: noteDuration },
+                onError: { target: "#isolator.work.backingOff", actions: [logError, "requestRetry"] },
+              },
+            },
+            sweeping: {
+              entry: "claimSweep",
+              invoke: {
+                id: "sweep",
+                src: "retry",
+                input: { all: true },
+                onDone: { target: "resting", actions: noteDuration },
+                onError: { target: "#isolator.work.backingOff", actions: [logError, "requestSweep"] },
+              },
+            },
+            resting: { after: { rest: "idle" } },
+          },
+        },
+        searching: {
+          entry: "claimSearch",
+          after: { patience: { actions: "abandonRefused" } },
+          invoke: {
+            id: "isolate",
+            src: "isolate",
+            onDone: [
+              {
+                guard: { type: "isValid", params: ({ event }) => event.output },
+                target: "background",
+                actions: ["forgetRefused", "requestRetry"],
+              },
+              { target: "backingOff", actions: [noteDuration, "abandonRefused"] },
+            ],
+            onError: { target: "backingOff", actions: [logError, "abandonRefused", "requestSearch"] },
+          },
+        },
+        backingOff: { after: { backoff: "background" } },
+      },
+    },
+    inputs: {
+      initial: "unchanged",
+      states: {
+        unchanged: { on: { "RESOURCES.CHANGED": "changed" } },
+        changed: { after: { sweep: { target: "unchanged", actions: "requestSweep" } } },
+      },
+    },
+  },
+});

@@ -1,0 +1,89 @@
+/**
+ * While the controller has no valid render, gives the last accepted configuration to pods that have none.
+ *
+ * Lives with a term.
+ * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REFUSED, RENDER.FAILED, PLAN.REFUSED.
+ * Emits: RETAINED.CHANGED.
+ *
+ * It polls, because a configuration that does not load has no pod watch.
+ */
+import { emit, fromPromise, setup } from "xstate";
+import type { BusEventOf, RetainedConfigEmitted } from "../events.ts";
+
+export const retainedConfigReads = [
+  "CONFIG.INVALID",
+  "CONFIG.HELD",
+  "ITERATION.REFUSED",
+  "RENDER.FAILED",
+  "PLAN.REFUSED",
+] as const;
+
+export interface RetainedConfigInput {
+  /** The regular deployment has nothing to offer a new pod. */
+  readonly isNeeded: () => boolean;
+}
+
+export const retainedConfigMachine = setup({
+  types: {
+    context: {} as RetainedConfigInput,
+    events: {} as BusEventOf<(typeof retainedConfigReads)[number]>,
+    input: {} as RetainedConfigInput,
+    emitted: {} as RetainedConfigEmitted,
+  },
+  actors: {
+    /** Resolves with the number of pods that it configured. */
+    restore: fromPromise<number>(() => Promise.reject(new Error("the restore actor is provided by the wiring"))),
+  },
+  actions: {
+    announce: emit((_, params: Omit<RetainedConfigEmitted, "type">) => ({ type: "RETAINED.CHANGED", ...params })),
+  },
+  guards: {
+    isNeeded: ({ context }) => context.isNeeded(),
+    restoredSome: (_, { pods }: { pods: number }) => pods > 0,
+  },
+  delays: { poll: 2_000 },
+}).createMachine({
+  id: "retainedConfig",
+  context: ({ input }) => input,
+  initial: "waiting",
+  states: {
+    idle: {
+      on: {
+        "CONFIG.INVALID": "waiting",
+        "CONFIG.HELD": "waiting",
+        "ITERATION.REFUSED": "waiting",
+        "RENDER.FAILED": "waiting",
+        "PLAN.REFUSED": "waiting",
+      },
+    },
+    waiting: {
+      after: {
+        poll: [
+          { guard: "isNeeded", target: "restoring" },
+          { target: "idle", actions: { type: "announce", params: { state: "inactive", message: "" } } },
+        ],
+      },
+    },
+    restoring: {
+      invoke: {
+        id: "restore",
+        src: "restore",
+        onDone: [
+          {
+            guard: { type: "restoredSome", params: ({ event }) => ({ pods: event.output }) },
+            target: "waiting",
+            actions: { type: "announce", params: { state: "active", message: "" } },
+          },
+          { target: "waiting" },
+        ],
+        onError: {
+          target: "waiting",
+          actions: {
+            type: "announce",
+            params: ({ event }) => ({ state: "unavailable" as const, message: String(event.error) }),
+          },
+        },
+      },
+    },
+  },
+});

@@ -1,0 +1,108 @@
+/** Restores the last accepted configuration on empty pods: from memory, or after a restart from the published HAProxyCfg. */
+import { fromPromise } from "xstate";
+import type { RetainedConfigEmitted } from "../../../machines/controller/events.ts";
+import { retainedConfigMachine, retainedConfigReads } from "../../../machines/controller/leader/retainedConfig.ts";
+import { dataplaneOf } from "../../config/index.ts";
+import { ControllerError } from "../../errors.ts";
+import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import { readPublished } from "../../publish/index.ts";
+import { candidatesOf } from "../agents/pod-candidates.ts";
+import { onBus } from "../runtime/component.ts";
+import { component } from "../runtime/feature.ts";
+import type { Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
+import { refusalOf } from "./apply-error.ts";
+import { fullDelivery, podStateOf } from "./apply-request.ts";
+
+/** The published files as a plan without declared structure, so the first regular deployment after it reloads. */
+async function loadPublished({ ports, verdicts }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
+  const published = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
+  if (published === undefined) throw new ControllerError("no configuration has been accepted and published yet");
+  const files = ChunkedTree.from(
+    published.files.map((file) => [file.path, file] as const),
+    fileDigest,
+  );
+  const plan = assemblePlan({ ...emptyTrees(), files });
+  const { passed, message } = await verdicts.judgePlan(plan, signal);
+  if (!passed) throw new ControllerError(`HAProxy rejects the published configuration: ${message}`);
+  return plan;
+}
+
+async function listAgents({ ports, source, iterations }: ControllerServices): Promise<readonly string[]> {
+  const spec = source.config?.spec;
+  const labels = Object.entries(spec?.podSelector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
+  let candidates = iterations.candidates();
+  if (candidates === undefined && spec !== undefined && labels.length > 0) {
+    const pods = { apiVersion: "v1", resource: "pods", namespace: ports.namespace };
+    const { items } = await ports.kube.list(pods, { labelSelector: labels.join(",") });
+    candidates = candidatesOf(items, ports.agentPort ?? dataplaneOf(spec).port);
+  }
+  return candidates?.map(({ address }) => address) ?? [];
+}
+
+/** False when the pod has a configuration or is not up yet. The agent's fencing rejects this if a regular apply comes first. */
+async function restorePod(
+  { ports, term, sessions }: ControllerServices,
+  address: string,
+  load: () => Promise<RenderPlan>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const agent = ports.connect(address);
+  try {
+    const state = await agent.state({ verify: false, plan: false }, signal).catch(() => undefined);
+    if (state?.applied_plan_id !== "" || (state.haproxy?.version ?? "") === "") return false;
+    const plan = await load();
+    const { manifest, parts } = fullDelivery(
+      plan,
+      podStateOf(state),
+      { leader_epoch: term.epoch, render_seq: 0 },
+      [],
+      true,
+    );
+    sessions.noteEpochUsed();
+    const answer = await agent.apply(manifest, parts, signal);
+    if (answer.kind !== "result") return false;
+    if (!answer.result.ok) throw new ControllerError(`pod at ${address}: ${refusalOf(answer.result)}`);
+    return true;
+  } finally {
+    await agent.close();
+  }
+}
+
+function report({ records }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
+  const active = "new pods get the last accepted configuration until the error in the Validated condition is fixed";
+  records.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
+  records.warnOnConfig(
+    "retainedError",
+    "RetainedConfigUnavailable",
+    state === "unavailable" ? `new pods cannot be configured: ${message}` : undefined,
+  );
+}
+
+export function retainedConfigFeature(services: ControllerServices): Feature {
+  const { bus, actors, records, iterations, plans } = services;
+  let retained: RenderPlan | undefined;
+  bus.observe("retained", (event) => {
+    if (event.type === "PLAN.PASSED") retained = plans.get(event.planId) ?? retained;
+    if (event.type === "RETAINED.CHANGED") report(services, event);
+    if (event.type !== "TERM.ENDED") return;
+    // The next leader moves on.
+    retained = undefined;
+    report(services, { state: "inactive", message: "" });
+  });
+  const restore = async (signal: AbortSignal): Promise<number> => {
+    let loading: Promise<RenderPlan> | undefined;
+    const load = async (): Promise<RenderPlan> => (retained ??= await (loading ??= loadPublished(services, signal)));
+    const addresses = await listAgents(services);
+    const results = await Promise.allSettled(addresses.map((address) => restorePod(services, address, load, signal)));
+    for (const result of results) if (result.status === "rejected") throw result.reason;
+    return results.filter((result) => result.status === "fulfilled" && result.value).length;
+  };
+  const isNeeded = (): boolean => {
+    const { config, render, refusal } = records.book;
+    return iterations.serving === undefined ? config?.status === "False" : render !== "" || refusal !== "";
+  };
+  const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });
+  return { components: [component("term", onBus(machine, retainedConfigReads, bus, actors), () => ({ isNeeded }))] };
+}

@@ -1,0 +1,67 @@
+/** The first render of a configuration, which has to tell a bad configuration from bad objects. */
+import type { RefusalReason } from "../../../machines/controller/events.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import type { CheckPlan } from "../../render/index.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
+import type { AcceptedInputs } from "./accepted-inputs.ts";
+import type { Rejection } from "./attribution.ts";
+
+export type FirstRender = { readonly plan: RenderPlan } | { readonly reason: RefusalReason; readonly message: string };
+
+export interface FirstRenderOptions {
+  readonly inputs: AcceptedInputs;
+  /** Of the serving configuration; undefined at a cold start. */
+  readonly previous: AcceptedInputs | undefined;
+  /** The status says that a controller has already rejected this generation. */
+  readonly wasRejected: boolean;
+  readonly check: CheckPlan;
+}
+
+/** Fewer bad objects than this say nothing about the configuration, even if they are all there is. */
+const MIN_EXCESSIVE = 3;
+/** Objects keep changing during a search, so the render after it can fail again. */
+const MAX_SEARCHES = 3;
+
+/** Most objects of one kind are rejected. */
+function isMajority(rejections: readonly Rejection[], snapshot: StoreSnapshot, minimum: number): boolean {
+  return [...Map.groupBy(rejections, ({ input }) => input.fallback[0]?.alias).values()].some((group) => {
+    const total = Math.max(...group[0]!.input.fallback.map(({ alias }) => snapshot.alias(alias)?.size ?? 0));
+    return group.length >= minimum && 2 * group.length > total;
+  });
+}
+
+export async function renderFirst(options: FirstRenderOptions, signal: AbortSignal): Promise<FirstRender> {
+  const { inputs, previous, check } = options;
+  const { snapshot } = inputs.context();
+  if (previous !== undefined) inputs.inherit(previous);
+  const isExcessive = (rejections: readonly Rejection[]): boolean =>
+    isMajority(
+      rejections.filter(({ input }) => previous?.quarantine.get(input.key) === undefined),
+      snapshot,
+      options.wasRejected ? 1 : MIN_EXCESSIVE,
+    );
+  for (let searches = 0; ; searches += 1) {
+    const { result, problems, isolated } = await inputs.render(signal);
+    const rejections = inputs.quarantine.list();
+    if (isExcessive(rejections))
+      return {
+        reason: "ConfigInvalid",
+        message: `the templates fail on most objects of a kind, for example:\n${rejections.at(-1)!.message}`,
+      };
+    const [broken] = isolated;
+    if (broken !== undefined && previous !== undefined && [...inputs.failing].some((key) => !previous.failing.has(key)))
+      return {
+        reason: "ConfigInvalid",
+        message: `${broken.object.kind} ${broken.id}, which is served now, would fail:\n${broken.problem.text}`,
+      };
+    const verdict = result && (await check(result.plan, signal));
+    if (result !== undefined && verdict?.passed === true) {
+      inputs.notePassed(result.plan);
+      return { plan: result.plan };
+    }
+    if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;
+    return verdict === undefined
+      ? { reason: "ConfigInvalid", message: problems.map(({ text }) => text).join("\n") }
+      : { reason: "HAProxyValidationFailed", message: verdict.message };
+  }
+}

@@ -1,0 +1,96 @@
+/** Runs the `isolator` machine on the serving iteration, and reports its quarantine as faults, Events and a debug variable. */
+import { fromPromise } from "xstate";
+import { isolatorMachine, isolatorReads } from "../../../machines/controller/isolator.ts";
+import type { IsolationReport } from "../../../machines/controller/isolator.ts";
+import { onBus } from "../runtime/component.ts";
+import { component } from "../runtime/feature.ts";
+import type { Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
+import type { AcceptedInputs } from "./accepted-inputs.ts";
+import type { Rejection } from "./attribution.ts";
+import type { Quarantine } from "./quarantine.ts";
+import type { Failure } from "./trials.ts";
+
+function describe({ input, reason, message }: Rejection) {
+  const { apiVersion, kind, metadata } = input.object;
+  const isRetained = input.fallback.some(({ object }) => object !== undefined);
+  const object = {
+    apiVersion,
+    kind,
+    namespace: metadata.namespace ?? "",
+    name: metadata.name,
+    uid: metadata.uid ?? "",
+  };
+  return { object, reason, message, serving: isRetained ? "last accepted revision" : "nothing" };
+}
+
+function report({ faults, records }: ControllerServices, quarantine: Quarantine): void {
+  const warnings = quarantine
+    .list()
+    .map(describe)
+    .map(({ object, reason, message, serving }) => ({
+      object,
+      reason,
+      message: `${serving === "nothing" ? "The object is ignored" : "The last accepted revision stays in use"}: ${message}`,
+    }));
+  faults.state(
+    "quarantine",
+    warnings.map((warning) => ({
+      ...warning,
+      object: `${warning.object.kind} ${warning.object.namespace}/${warning.object.name}`,
+    })),
+  );
+  records.ledger.state("quarantine", warnings);
+}
+
+export function isolatorFeature(services: ControllerServices): Feature {
+  const { ports, bus, actors, iterations, plans } = services;
+  let reported: { readonly quarantine: Quarantine; readonly revision: number } | undefined;
+  bus.observe("isolation", (event) => {
+    const inputs = iterations.serving?.inputs;
+    if (inputs === undefined) return;
+    const plan = event.type === "PLAN.PASSED" ? plans.get(event.planId) : undefined;
+    if (plan !== undefined) inputs.notePassed(plan);
+    const { quarantine } = inputs;
+    if (reported?.quarantine === quarantine && reported.revision === quarantine.revision) return;
+    reported = { quarantine, revision: quarantine.revision };
+    report(services, quarantine);
+  });
+
+  const run = async (work: (inputs: AcceptedInputs) => Promise<Failure | void>): Promise<IsolationReport> => {
+    const inputs = iterations.serving?.inputs;
+    const [started, revision] = [ports.clock.now(), inputs?.quarantine.revision];
+    try {
+      const failure = inputs && (await work(inputs));
+      return { isValid: failure === undefined, tookMs: ports.clock.now() - started };
+    } finally {
+      // Also when cancelled: a retry may have released some inputs already.
+      if (inputs?.quarantine.revision !== revision) bus.publish({ type: "QUARANTINE.CHANGED" }, "isolator");
+    }
+  };
+  const machine = isolatorMachine.provide({
+    actors: {
+      isolate: fromPromise(({ signal }) => run((inputs) => inputs.isolate(signal))),
+      retry: fromPromise<IsolationReport, { all: boolean }>(({ input, signal }) =>
+        run(async (inputs) => {
+          // A follower has no render gate. It validates now and then, so that its last accepted revisions are recent at a failover.
+          if (input.all && actors.state("coordinator") === undefined) await inputs.isolate(signal);
+          await inputs.retry(input.all, signal);
+        }),
+      ),
+    },
+    actions: {
+      logError: (_, { error }) =>
+        ports.log.warn({ event: "isolation.error", err: error }, "Failed to validate inputs; retrying"),
+    },
+  });
+  const hasRejections = (): boolean => (iterations.serving?.inputs.quarantine.size ?? 0) > 0;
+  return {
+    components: [
+      component("process", onBus(machine, isolatorReads, bus, actors, { atLeisure: isolatorReads }), () => ({
+        hasRejections,
+      })),
+    ],
+    variables: { inputRejections: () => iterations.serving?.inputs.quarantine.list().map(describe) ?? [] },
+  };
+}

@@ -1,0 +1,52 @@
+/** Uncommitted renders and HAProxy checks of candidate inputs. */
+import { type CheckPlan, dryRun } from "../../render/index.ts";
+import type { RenderContext, RenderService, RenderTransaction } from "../../render/types.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
+
+export interface Failure {
+  /** Also the reason of the Event. */
+  readonly reason: "RenderFailed" | "HAProxyValidationFailed";
+  readonly message: string;
+  readonly transaction: RenderTransaction;
+}
+
+/** A series of trials. Each builds on the one before, so it costs only their difference. */
+export class Trials {
+  #base: Pick<RenderService, "begin">;
+  readonly #context: RenderContext;
+  readonly #check: CheckPlan;
+  readonly #signal: AbortSignal;
+
+  constructor(service: RenderService, context: RenderContext, check: CheckPlan, signal: AbortSignal) {
+    this.#base = service;
+    this.#context = context;
+    this.#check = check;
+    this.#signal = signal;
+  }
+
+  async render(snapshot: StoreSnapshot): Promise<RenderTransaction> {
+    const transaction = await this.#base.begin({ ...this.#context, snapshot }, this.#signal);
+    this.#signal.throwIfAborted();
+    this.#base = transaction;
+    return transaction;
+  }
+
+  /** Undefined when the inputs are valid. With `upTo: "RenderFailed"`, HAProxy is not asked. */
+  async validate(snapshot: StoreSnapshot, upTo?: Failure["reason"]): Promise<Failure | undefined> {
+    const check = upTo === "RenderFailed" ? undefined : this.#check;
+    const { transaction, failure } = await dryRun(this.#base, { ...this.#context, snapshot }, check, this.#signal);
+    this.#base = transaction;
+    return failure && { ...failure, transaction };
+  }
+}
+
+/** The index of the item whose addition makes `holds` true, given that it is false for no items and true for all. */
+export async function bisect(length: number, holds: (count: number) => Promise<boolean>): Promise<number> {
+  let [low, high] = [0, length];
+  while (high - low > 1) {
+    const middle = (low + high) >> 1;
+    if (await holds(middle)) high = middle;
+    else low = middle;
+  }
+  return low;
+}

@@ -1,0 +1,62 @@
+import { isolatorMachine } from "../../machines/controller/isolator.ts";
+import { anyOf, done, failed, modelTests, not, whenever } from "./harness.ts";
+
+const valid = { isValid: true, tookMs: 0 };
+const invalid = { isValid: false, tookMs: 0 };
+const refused = { type: "PLAN.REFUSED", planId: "p" };
+
+modelTests({
+  machine: isolatorMachine,
+  input: { hasRejections: () => true },
+  variants: { rejections: {}, none: { input: { hasRejections: () => false } } },
+  key: ({ isSearchDue, isRetryDue, isSweepDue, refused }) => [isSearchDue, isRetryDue, isSweepDue, refused],
+  events: [
+    ...[
+      "RENDER.FAILED",
+      "GRAPH.FAILED",
+      "PLAN.RENDERED",
+      "GRAPH.WARMED",
+      "RESOURCES.CHANGED",
+      "ITERATION.ACCEPTED",
+    ].map((type) => ({ type })),
+    refused,
+    { type: "POD.FAILED", message: "[ALERT] unknown keyword" },
+    { type: "POD.FAILED", message: "connection refused" },
+    done("isolate", invalid),
+    ...["isolate", "retry", "sweep"].flatMap((actor) => [done(actor, valid), failed(actor)]),
+    { type: "xstate.after.rest.isolator.work.background.resting" },
+    { type: "xstate.after.patience.isolator.work.searching" },
+    { type: "xstate.after.backoff.isolator.work.backingOff" },
+    { type: "xstate.after.sweep.isolator.inputs.changed" },
+  ],
+  invariants: {
+    "a failure preempts background work": whenever(
+      ["from work.background", anyOf("on RENDER.FAILED", "on GRAPH.FAILED", "on PLAN.REFUSED")],
+      "starts isolate",
+    ),
+    "no event interrupts a search": whenever(["on", "from work.searching"], not("stops isolate")),
+    "only a search reverts a plan": whenever("emits PLAN.ABANDONED", "from work.searching"),
+  },
+  scenarios: {
+    "a successful search rolls forward": [
+      [refused, "work.searching", "starts isolate"],
+      [done("isolate", valid), "work.background.retrying", "starts retry all=false"],
+    ],
+    "a failed search reverts the plan and is not repeated": [
+      refused,
+      [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p"],
+      [2_000, "work.background.idle"],
+    ],
+    "a search that could not run is repeated": [
+      "RENDER.FAILED",
+      [failed("isolate"), "work.backingOff", "does logError"],
+      [2_000, "work.searching", "starts isolate"],
+    ],
+    "a change brings one sweep": [
+      "RESOURCES.CHANGED",
+      [15_000, "work.background.sweeping", "starts sweep all=true"],
+      [done("sweep", valid), "work.background.resting"],
+      [600_000, "work.background.idle"],
+    ],
+  },
+});

@@ -1,0 +1,29 @@
+import { retainedConfigMachine, retainedConfigReads } from "../../machines/controller/leader/retainedConfig.ts";
+import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
+
+modelTests({
+  machine: retainedConfigMachine,
+  input: { isNeeded: () => true },
+  variants: { needed: {}, unneeded: { input: { isNeeded: () => false } } },
+  events: [
+    ...retainedConfigReads.map((type) => ({ type })),
+    done("restore", 0),
+    done("restore", 1),
+    failed("restore"),
+    { type: "xstate.after.poll.retainedConfig.waiting" },
+  ],
+  invariants: {
+    "it touches pods only while no valid render exists": whenever("starts restore", ({ after }) =>
+      after.context.isNeeded(),
+    ),
+    "every failure is reported": exactlyWhen("failed restore", "emits RETAINED.CHANGED state=unavailable"),
+  },
+  scenarios: {
+    "it polls, and becomes active with the first restored pod": [
+      [2_000, "restoring", "starts restore"],
+      [done("restore", 0), "waiting"],
+      [2_000, "restoring", "starts restore"],
+      [done("restore", 1), "waiting", "emits RETAINED.CHANGED state=active"],
+    ],
+  },
+});

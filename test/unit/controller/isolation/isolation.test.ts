@@ -1,0 +1,227 @@
+// runner: needs haproxy
+/** Isolation over the real renderer and HAProxy's real check. */
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { dataplaneOf, judge, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
+import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
+import { renderFirst } from "../../../../src/controller/isolation/first-render.ts";
+import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
+import { createChecker, createSpawner } from "../../../../src/haproxy/index.ts";
+import { createRenderService } from "../../../../src/render/index.ts";
+import { createStoreSet, ObjectStore } from "../../../../src/stores/index.ts";
+import { missingHaproxy, testHaproxy } from "../../../support/parts.ts";
+import { needing } from "../../../support/skip.ts";
+import { route, spec } from "./config.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const { signal } = new AbortController();
+const spawner = createSpawner();
+const checker = createChecker({ binary: testHaproxy("3.4")!, spawner, nice: 0 });
+test.after(async () => {
+  await checker.close();
+  await spawner.close();
+});
+
+function cluster(routes: number) {
+  const stores = new Map(
+    watchSpecs(spec).map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]),
+  );
+  const set = createStoreSet([...stores]);
+  const verdicts = new Map();
+  const ages = new Map();
+  const check = async (plan) => {
+    if (world.isCheckBroken) throw new Error("HAProxy did not start");
+    if (!verdicts.has(plan.id)) {
+      world.checks += 1;
+      const { accepted, message } = await checker.check(plan.files.values(), signal);
+      verdicts.set(plan.id, { passed: accepted, message });
+    }
+    return verdicts.get(plan.id);
+  };
+  const world = {
+    checks: 0,
+    isCheckBroken: false,
+    inputs: undefined as unknown as AcceptedInputs,
+    put(name, data = {}) {
+      if (!ages.has(name)) ages.set(name, new Date(ages.size * 1_000).toISOString());
+      const object = route(name, data);
+      stores
+        .get("routes")!
+        .upsert({ ...object, metadata: { ...object.metadata, uid: name, creationTimestamp: ages.get(name) } });
+    },
+    remove: (name) => stores.get("routes")!.remove(route(name)),
+    async load(edit = (text: string) => text, wasRejected = false) {
+      const config = {
+        kind: "HAProxyTemplateConfig",
+        metadata: { name: "test" },
+        spec: JSON.parse(edit(JSON.stringify(spec))),
+      };
+      const { assembled } = judge(config, []);
+      const { service, problems } = createRenderService({
+        spec: assembled.spec,
+        sources: toTemplateSources(assembled),
+        dataplane: dataplaneOf(spec),
+      });
+      assert.equal(problems, []);
+      const inputs = new AcceptedInputs({
+        service,
+        check,
+        catalog: new InputCatalog(new Map([...stores.keys()].map((alias) => [alias, alias]))),
+        observe: () => ({
+          snapshot: set.snapshot(),
+          haproxyPods: undefined,
+          capabilities: {},
+          renderMode: "reconcile",
+        }),
+      });
+      const outcome = await renderFirst({ inputs, previous: world.inputs, wasRejected, check }, signal);
+      if ("plan" in outcome) world.inputs = inputs;
+      return outcome;
+    },
+    /** What the control loop does after a change; returns the valid haproxy.cfg. */
+    async settle(sweep = false) {
+      await world.inputs.render(signal);
+      assert.is((await world.inputs.isolate(signal))?.message, undefined);
+      await world.inputs.retry(sweep, signal);
+      const { plan } = (await world.inputs.render(signal)).result!;
+      assert.is((await check(plan)).passed, true);
+      world.inputs.notePassed(plan);
+      return Buffer.concat(plan.files.get("haproxy.cfg")!.blocks.map(({ bytes }) => bytes)).toString();
+    },
+    rejected: () =>
+      world.inputs.quarantine
+        .list()
+        .map(({ input, reason }) => `${input.object.metadata.name} ${reason}`)
+        .sort(),
+  };
+  for (let index = 0; index < routes; index++) world.put(`r${index}`);
+  return world;
+}
+
+for (const [what, data, reason, most] of [
+  ["a bad line in its snippet", { line: "balanse leastconn" }, "HAProxyValidationFailed", 3],
+  ["a failing snippet", { fail: "yes" }, "TemplateFailed", 1],
+  ["a failing root template", { owner: "sales" }, "RenderFailed", 1],
+  ["a bad line in the root template", { rule: "nonsense" }, "HAProxyValidationFailed", Math.ceil(Math.log2(1_000)) + 3],
+] as const) {
+  test(`among 1,000 new routes, one with ${what} is found within ${most} checks`, async () => {
+    const world = cluster(1_000);
+    world.put("r371", data);
+    assert.ok("plan" in (await world.load()));
+    assert.equal(world.rejected(), [`r371 ${reason}`]);
+    assert.ok(world.checks <= most, `${world.checks} checks`);
+  });
+
+  test(`a route changed to ${what} keeps its last revision until it is fixed or deleted`, async () => {
+    const world = cluster(5);
+    world.put("r2", { line: "retries 7" });
+    await world.load();
+    world.put("r2", data);
+    world.put("late");
+    assert.match(await world.settle(), /backend late[^]*retries 7/);
+    assert.equal(world.rejected(), [`r2 ${reason}`]);
+    world.checks = 0;
+    world.put("later");
+    assert.match(await world.settle(), "backend later");
+    assert.is(world.checks, 1, "an unrelated change costs no extra check");
+    world.put("r2", { line: "retries 8" });
+    assert.match(await world.settle(), "retries 8");
+    world.put("r2", data);
+    assert.match(await world.settle(), "retries 8");
+    world.remove("r2");
+    assert.not.match(await world.settle(), "backend r2");
+    assert.equal(world.rejected(), []);
+  });
+}
+
+test("several bad objects at once each get their own cause", async () => {
+  const world = cluster(20);
+  await world.load();
+  const bad = {
+    a: { line: "first" },
+    b: { line: "second" },
+    c: { owner: "x" },
+    d: { rule: "third" },
+    e: { fail: "y" },
+  };
+  for (const [name, data] of Object.entries(bad)) {
+    world.put(name, data);
+    world.put(`${name}-good`);
+  }
+  assert.is((await world.settle()).match(/backend .-good/g)?.length, 5);
+  assert.equal(
+    world.rejected().map((entry) => entry[0]),
+    Object.keys(bad),
+  );
+  const { message } = world.inputs.quarantine.get("routes default/a")!;
+  assert.match(message, "'first'");
+  assert.not.match(message, "'second'");
+});
+
+test("of two objects that fail only together the newer waits until the older is gone", async () => {
+  const world = cluster(5);
+  world.put("z-older", { host: "same" });
+  world.put("a-newer", { host: "same" });
+  await world.load();
+  assert.equal(world.rejected(), ["a-newer HAProxyValidationFailed"]);
+  world.remove("z-older");
+  assert.match(await world.settle(), "backend same");
+  assert.equal(world.rejected(), []);
+});
+
+test("a deletion that breaks another object is held back until that one changes", async () => {
+  const world = cluster(5);
+  world.put("user", { rule: "use_backend r1 if TRUE" });
+  await world.load();
+  world.remove("r1");
+  assert.match(await world.settle(), "\nbackend r1");
+  world.put("user");
+  assert.not.match(await world.settle(true), "backend r1");
+});
+
+test("a cold start finds the bad object although the templates require a newer one", async () => {
+  const world = cluster(9);
+  world.put("r2", { owner: "sales" });
+  await world.load((text) =>
+    text.replace(
+      "defaults",
+      String.raw`{% if len(resources.routes.Fetch(\"r7\")) == 0 %}{{ fail(\"required\") }}{% end %}defaults`,
+    ),
+  );
+  assert.equal(world.rejected(), ["r2 RenderFailed"]);
+});
+
+test("a bad configuration blames no object", async () => {
+  const breakBackends = (text: string) => text.replace("backend {{", "bakend {{");
+  const breakSnippet = (text: string) => text.replace("!=", "==");
+  for (const edit of [breakBackends, breakSnippet, (text: string) => text.replace("mode http", "mod http")]) {
+    assert.ok("reason" in (await cluster(6).load(edit)), "at a cold start");
+    assert.ok("reason" in (await cluster(1).load(edit, true)), "after a restart");
+    const world = cluster(1);
+    await world.load();
+    assert.ok("reason" in (await world.load(edit)), "as a change");
+  }
+});
+
+test("a configuration change inherits retained revisions and can release them", async () => {
+  const world = cluster(5);
+  await world.load();
+  world.put("r1", { owner: "sales" });
+  await world.settle();
+  assert.ok("plan" in (await world.load((text) => text.replace("5s", "6s"))));
+  assert.match(await world.settle(true), "backend r1");
+  assert.equal(world.rejected(), ["r1 RenderFailed"]);
+  await world.load((text) => text.replace(")[1]", ")[0]"));
+  assert.match(await world.settle(true), "# sales");
+});
+
+test("a check that cannot run quarantines nothing", async () => {
+  const world = cluster(3);
+  await world.load();
+  world.put("new");
+  world.isCheckBroken = true;
+  assert.match(await world.inputs.isolate(signal).catch(String), "HAProxy did not start");
+  assert.equal(world.rejected(), []);
+});
+
+test.run();
