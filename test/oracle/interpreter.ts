@@ -19,15 +19,19 @@ import {
   type Type,
   type Value,
 } from "./values.ts";
+import { assignedNames } from "../../src/templating/syntax/names.ts";
 
 type Signal =
   | { readonly k: "break" | "continue"; readonly label: string | undefined }
   | { readonly k: "return"; readonly values: readonly Value[] }
   | undefined;
 
-function copyScopes(env: Env): Env {
-  const copy = new Env(env.parent && copyScopes(env.parent));
-  for (const [name, variable] of env.names) copy.names.set(name, { ...variable, v: stored(variable.v) });
+function copyAssigned(env: Env, body: readonly Statement[]): Env {
+  const copy = new Env(env);
+  for (const name of assignedNames(body)) {
+    const variable = env.find(name);
+    if (variable !== undefined) copy.names.set(name, { ...variable, v: stored(variable.v) });
+  }
   return copy;
 }
 
@@ -488,7 +492,12 @@ export class Interpreter extends Expressions {
   private renderedFiles(names: readonly string[], inherit: boolean, env: Env): string {
     const out: string[] = [];
     for (const name of names) {
-      if (inherit) this.list(this.program.files.get(name)!, new Env(copyScopes(env)), { out, file: name, results: [] });
+      if (inherit)
+        this.list(this.program.files.get(name)!, new Env(copyAssigned(env, this.program.files.get(name)!)), {
+          out,
+          file: name,
+          results: [],
+        });
       else this.file(name, out);
     }
     return out.join("");

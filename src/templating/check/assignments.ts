@@ -6,6 +6,18 @@ import type { Symbol_, Value } from "./scope.ts";
 import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
 
 export abstract class Assignments extends Calls {
+  /** Copies of the caller's variables that `inherit_context` made. */
+  protected readonly inheritedCopies = new Set<Symbol_>();
+
+  private warnIfInherited(symbol: Symbol_, at: number): void {
+    if (this.inheritedCopies.has(symbol))
+      this.host.warn(
+        this.place(at),
+        `assignment to ${symbol.name} does not reach the caller`,
+        "inherit_context passes copies; store the value in a map that the caller declared",
+      );
+  }
+
   protected bind(symbol: Symbol_, code: Code): Code {
     if (symbol.name === "_") return [code, ";\n"];
     return [`let ${symbol.js} = `, code, () => (symbol.appended ? `, ${symbol.js}$o = false;\n` : ";\n")];
@@ -279,6 +291,7 @@ export abstract class Assignments extends Calls {
     const { type } = this.appendTypes(symbol.type, first.at);
     const parts = this.appended(right, type);
     const items = commas(parts);
+    this.warnIfInherited(symbol, left.at);
     symbol.appended = true;
     const { js } = symbol;
     return [
@@ -312,6 +325,7 @@ export abstract class Assignments extends Calls {
             `cannot assign to ${left.name}`,
             `${left.name} is a ${symbol.kind === "const" ? "constant" : symbol.kind}`,
           );
+        this.warnIfInherited(symbol, left.at);
         const keepsNil = symbol.optional === true && (isNil(value.type) || sameType(value.type, symbol.type));
         const code = keepsNil ? (value.nullable ?? value.code) : this.convert(value, symbol.type, at, "assignment");
         return [`${symbol.js} = `, code, ";", () => (symbol.appended ? ` ${symbol.js}$o = false;\n` : "\n")];

@@ -148,11 +148,13 @@ export abstract class Output extends Assignments {
       this.jumps = [];
       const tree = yield* this.host.tree(source);
       // The snippet gets copies of the caller's variables. Only those that it assigns need one.
+      // A list that it only appends to stays shared: templates collect options such as `verify required` that way.
       const copies = [...assignedNames(tree)].map((assigned) => {
         const symbol = this.scope.lookup(assigned);
         if (symbol?.kind !== "var" || symbol.imported === true) return "";
         return this.bindValue(assigned, this.settled(this.variable(symbol, true), 0), 0);
       });
+      for (const copy of this.scope.names.values()) this.inheritedCopies.add(copy);
       return [`${end}: {\n`, this.covered, copies, yield* this.block(tree), "}\n"];
     } finally {
       [this.source, this.from, this.inlineEnd, this.jumps, this.scope] = outer;

@@ -24,11 +24,22 @@ function assignedBy(node: Node): string[] {
   return targets.flatMap((x) => rootName(x) ?? []);
 }
 
-/** Names of all variables that the statements may assign, in whole or in part. */
+function isSelfAppend(node: Node): boolean {
+  if (node.kind !== "assign" || node.left.length !== 1) return false;
+  const [left, right] = [node.left[0], node.right[0]];
+  return (
+    left?.kind === "name" &&
+    right?.kind === "call" &&
+    rootName(right.fn) === "append" &&
+    rootName(right.args[0]) === left.name
+  );
+}
+
+/** Names of all variables that the statements may assign, in whole or in part, other than by `x = append(x, …)`. */
 export function assignedNames(body: readonly Statement[]): Set<string> {
   const names = new Set<string>();
   visitNodes(body, (node) => {
-    for (const name of assignedBy(node)) names.add(name);
+    if (!isSelfAppend(node)) for (const name of assignedBy(node)) names.add(name);
   });
   return names;
 }

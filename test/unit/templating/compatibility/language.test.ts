@@ -28,6 +28,20 @@ test("constructs that Scriggo rejects render with a warning", () => {
   assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
 });
 
+test("assigning an inherited variable is a warning, changing an inherited map is not", () => {
+  const files = { s: '{% l = nil %}{% m["a"] = 1 %}' };
+  const { warnings } = compile('{% l, m := []int{}, map[string]int{} %}{{ render "s" inherit_context }}', { files });
+  assert.equal(
+    warnings.map(({ message }) => message),
+    ["warning: assignment to l does not reach the caller"],
+  );
+});
+
+test("appending to an inherited list reaches the caller", () => {
+  const files = { s: "{% l = append(l, 2) %}" };
+  assert.is(render('{% l := []int{1} %}{{ render "s" inherit_context }}{{ join(l, "") }}', { files }), "12");
+});
+
 test("a pipe does not hide an error in a callback", () => {
   assert.throws(
     () => render("{{ len([]int{1, 0} | sort_by(func(a, b int) int { return 1 / (a * b) })) }}"),
