@@ -1,6 +1,6 @@
 /** `haptic dev`: the whole product on this machine. */
 import { existsSync, statSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { resolve } from "node:path";
 import {
   type DevCluster,
   demoRoute,
@@ -12,15 +12,17 @@ import {
   startDevCluster,
 } from "../devcluster/index.ts";
 import { HapticError, UsageError } from "../errors.ts";
-import { haproxyFlag, integer } from "./program/flags.ts";
+import { packagePath } from "../package-path.ts";
+import { haproxyFlag, integer, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {
   manifests: {
     value: "dir",
-    help: "Directory of YAML and JSON manifests to serve and watch (default: the ingress example)",
+    help: "Directory of YAML and JSON manifests to serve and watch (default: examples/demo)",
   },
+  library: libraryFlag,
   "crd-name": { value: "name", help: "HAProxyTemplateConfig to use if the directory has several" },
   haproxy: {
     ...haproxyFlag,
@@ -44,17 +46,8 @@ const flagSpecs = {
 /** The proof gives up, with what it has, before the promised 50 s are over. */
 const ONCE_LIMIT_MS = 46_000;
 
-/** examples/ lies beside src/ in the repository and beside dist/ in the package. */
-function exampleFolder(): string {
-  for (let folder = import.meta.dirname; dirname(folder) !== folder; folder = dirname(folder)) {
-    const example = join(folder, "examples", "ingress");
-    if (existsSync(example)) return example;
-  }
-  throw new UsageError("the examples are not beside the program", "give a folder with --manifests");
-}
-
 function manifestFolder(wanted: string | undefined): string {
-  if (wanted === undefined) return exampleFolder();
+  if (wanted === undefined) return packagePath("examples/demo");
   const folder = resolve(wanted);
   if (!existsSync(folder) || !statSync(folder).isDirectory())
     throw new UsageError(`--manifests: ${folder} is no folder`);
@@ -133,6 +126,7 @@ export const command = defineCommand({
     const cluster = startDevCluster(
       {
         manifests: manifestFolder(flags.manifests),
+        libraries: flags.library ?? [],
         pods: flags.pods,
         controllers: flags.controllers,
         haproxy: flags.haproxy,

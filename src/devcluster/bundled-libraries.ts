@@ -1,9 +1,16 @@
 /** Adds the bundled libraries to the manifests of `haptic dev`, as the Helm chart does in a cluster. */
 import { type HAProxyTemplateConfig, withBundledLibraries } from "../config/index.ts";
+import type { KubeObject } from "../stores/index.ts";
 import type { ManifestTransform } from "./api/index.ts";
 
-const isConfig = (object: object): object is HAProxyTemplateConfig =>
-  "kind" in object && object.kind === "HAProxyTemplateConfig" && "spec" in object && Boolean(object.spec);
+const isConfig = ({ kind }: KubeObject): boolean => kind === "HAProxyTemplateConfig";
+
+/** A malformed configuration goes to the API unchanged, which reports what is wrong with it. */
+function isMergeable(object: KubeObject): object is KubeObject & HAProxyTemplateConfig {
+  const { spec } = object as Partial<HAProxyTemplateConfig>;
+  if (!isConfig(object) || !spec) return false;
+  return [spec.libraryRefs, spec.watchedResourcesIgnoreFields].every((list) => Array.isArray(list ?? []));
+}
 
 const hasOwnMainTemplate = ({ spec }: HAProxyTemplateConfig): boolean =>
   spec.haproxyConfig !== undefined || spec.libraryRefs !== undefined;
@@ -13,7 +20,7 @@ const hasOwnMainTemplate = ({ spec }: HAProxyTemplateConfig): boolean =>
  * A folder that starts without a configuration gets the default one.
  */
 export function addBundledLibraries(names: readonly string[], podAddresses: readonly string[]): ManifestTransform {
-  const extend = (own?: HAProxyTemplateConfig): object[] => {
+  const extend = (own?: HAProxyTemplateConfig): KubeObject[] => {
     const { config, libraries } = withBundledLibraries(names, own);
     const settings = config.spec.templatingSettings;
     // There is no load balancer: clients connect to the pods.
@@ -30,10 +37,10 @@ export function addBundledLibraries(names: readonly string[], podAddresses: read
   let startedWithConfig: boolean | undefined;
   return {
     replace: (object) =>
-      isConfig(object) && (names.length > 0 || !hasOwnMainTemplate(object)) ? extend(object) : [object],
+      isMergeable(object) && (names.length > 0 || !hasOwnMainTemplate(object)) ? extend(object) : [object],
     defaults(objects) {
       startedWithConfig ??= objects.some(isConfig);
-      return startedWithConfig ? [] : extend();
+      return startedWithConfig || objects.length === 0 ? [] : extend();
     },
   };
 }

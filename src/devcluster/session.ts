@@ -4,11 +4,13 @@
  */
 import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
 import { DevClusterError } from "../errors.ts";
 import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../kube/index.ts";
+import { packagePath } from "../package-path.ts";
+import { addBundledLibraries } from "./bundled-libraries.ts";
 import { type AddressBlock, takeAddresses } from "./host/addresses.ts";
 import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.ts";
 import { createAuthority, writeIdentity } from "./host/certificates.ts";
@@ -21,6 +23,8 @@ import { Workloads } from "./workloads/deployments.ts";
 export interface DevOptions {
   /** Folder of YAML that is applied and followed. */
   readonly manifests: string;
+  /** `--library`: bundled libraries to load in addition to the default set. */
+  readonly libraries?: readonly string[];
   readonly pods: number;
   readonly controllers: number;
   /** `--haproxy`: a path or a version. */
@@ -60,18 +64,6 @@ function newFolder(): string {
     // No such folder here: the usual one serves, only slower.
   }
   return mkdtempSync(join(tmpdir(), "haptic-dev-"));
-}
-
-/** crds/ lies beside src/ in the repository and beside dist/ in the package. */
-function crdFolder(): string {
-  for (let folder = import.meta.dirname; dirname(folder) !== folder; folder = dirname(folder)) {
-    try {
-      if (readdirSync(join(folder, "crds")).length > 0) return join(folder, "crds");
-    } catch {
-      // Not here: look one folder up.
-    }
-  }
-  throw new DevClusterError("the folder crds/ is not beside the program");
 }
 
 export class DevSession {
@@ -190,7 +182,7 @@ export class DevSession {
 
   async #createObjects(): Promise<void> {
     const { objects } = this.api;
-    const folder = crdFolder();
+    const folder = packagePath("crds");
     for (const file of readdirSync(folder).filter((name) => /\.ya?ml$/.test(name))) {
       for (const document of parseAllDocuments(readFileSync(join(folder, file), "utf8"))) {
         objects.apply(document.toJS() as object);
@@ -198,7 +190,9 @@ export class DevSession {
     }
     // A definition is served a turn of the event loop after it was stored.
     await new Promise((done) => setImmediate(done));
-    await this.api.follow(this.options.manifests);
+    const { manifests, libraries = [], pods } = this.options;
+    const podAddresses = Array.from({ length: pods }, (_, index) => this.#there(this.#addresses).pod(index));
+    await this.api.follow(manifests, addBundledLibraries(libraries, podAddresses));
     const config = this.#chooseConfig();
     const { name, namespace = "default" } = config.metadata;
     this.#config = { name, namespace };

@@ -8,11 +8,12 @@ import { Counters } from "./counters.ts";
 import { Faults } from "./faults/index.ts";
 import { createApiServer } from "./http/server.ts";
 import { Watches } from "./http/watch.ts";
-import { ManifestsFolder } from "./manifests.ts";
+import { ManifestsFolder, type ManifestTransform } from "./manifests.ts";
 import type { ApiObject } from "./objects.ts";
 import { ObjectsApi } from "./objects-api.ts";
 import { newState } from "./state.ts";
 
+export type { ManifestTransform };
 export type { ApiObject } from "./objects.ts";
 export type { ObjectsApi } from "./objects-api.ts";
 export type { Faults } from "./faults/index.ts";
@@ -50,7 +51,7 @@ export interface EmbeddedApi {
   /** Open watches. */
   readonly watches: number;
   /** Applies a folder of YAML files and follows it until the API is closed. Resolves when it was applied once. */
-  follow(folder: string): Promise<void>;
+  follow(folder: string, transform?: ManifestTransform): Promise<void>;
   /** Cuts all connections and refuses new ones for so long; what is stored stays. */
   outage(ms: number): Promise<void>;
   /** Ends everything, open watches included. */
@@ -105,10 +106,10 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
   const objects = new ObjectsApi(state, "haptic-dev");
   const folders: ManifestsFolder[] = [];
   let closed = false;
-  const follow = async (path: string): Promise<void> => {
+  const follow = async (path: string, transform?: ManifestTransform): Promise<void> => {
     // Whoever asked may not have heard yet: a folder that is followed from now on would keep the process alive for ever.
     if (closed) return;
-    const folder = new ManifestsFolder(path, objects, log);
+    const folder = new ManifestsFolder(path, objects, log, transform);
     folders.push(folder);
     await folder.start();
   };

@@ -3,6 +3,7 @@ import { watch } from "node:fs";
 import type { FSWatcher } from "node:fs";
 import { relative } from "node:path";
 import { formatProblem, loadFiles } from "../../config/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import { deepEqual } from "./objects.ts";
 import type { Fields } from "./objects.ts";
 import type { ObjectName, ObjectsApi } from "./objects-api.ts";
@@ -15,6 +16,13 @@ interface Manifest {
   readonly body: Fields;
   /** The file that says it. */
   readonly file: string;
+}
+
+/** Changes what a folder's files say before it is applied. */
+export interface ManifestTransform {
+  replace(object: KubeObject): readonly KubeObject[];
+  /** Objects to add unless a file has them. Called only when every file could be read. */
+  defaults(objects: readonly KubeObject[]): readonly KubeObject[];
 }
 
 const idOf = (target: ObjectName): string =>
@@ -30,6 +38,7 @@ export class ManifestsFolder {
   readonly #folder: string;
   readonly #api: ObjectsApi;
   readonly #log: (text: string) => void;
+  readonly #transform: ManifestTransform | undefined;
   #applied = new Map<string, Manifest>();
   #watcher: FSWatcher | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -37,7 +46,8 @@ export class ManifestsFolder {
   #saved = new Set<string>();
   #running: Promise<void> = Promise.resolve();
 
-  constructor(folder: string, api: ObjectsApi, log: (text: string) => void) {
+  constructor(folder: string, api: ObjectsApi, log: (text: string) => void, transform?: ManifestTransform) {
+    this.#transform = transform;
     this.#folder = folder;
     this.#api = api;
     this.#log = log;
@@ -68,16 +78,22 @@ export class ManifestsFolder {
     const manifests = new Map<string, Manifest>();
     const { objects, problems, notes } = loadFiles([this.#folder], { recursive: true });
     for (const text of [...problems.map(formatProblem), ...notes]) this.#log(`manifests: ${text}`);
-    for (const { object, position } of objects) {
+    const add = (object: KubeObject, file: string): void => {
       const {
         apiVersion,
         kind,
         metadata: { name, namespace },
       } = object;
       const target = { apiVersion, kind, name, ...(namespace !== undefined && { namespace }) };
-      manifests.set(idOf(target), { target, body: object, file: relative(this.#folder, position.file) });
+      manifests.set(idOf(target), { target, body: object, file });
+    };
+    const complete = problems.length === 0;
+    if (complete)
+      for (const each of this.#transform?.defaults(objects.map(({ object }) => object)) ?? []) add(each, "");
+    for (const { object, position } of objects) {
+      for (const each of this.#transform?.replace(object) ?? [object]) add(each, relative(this.#folder, position.file));
     }
-    return { manifests, complete: problems.length === 0 };
+    return { manifests, complete };
   }
 
   async #reload(): Promise<void> {

@@ -54,7 +54,7 @@ export interface Proxy {
   close(): Promise<void>;
 }
 
-async function send(address: string, options: Request): Promise<Response> {
+export async function send(address: string, options: Request): Promise<Response> {
   const { host = "unknown.test", path = "/", method, tls = false, port = tls ? 8443 : 8080 } = options;
   let socket: Socket = connect({ host: options.address ?? address, port, localAddress: options.from });
   try {
