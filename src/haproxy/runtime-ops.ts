@@ -361,7 +361,13 @@ function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | 
 export async function runOps(session: RuntimeSession, ops: readonly Op[], context: OpsContext): Promise<OpOutcome[]> {
   const steps = ops.map((op, at) => loneEntry(ops, at, context) ?? compile(op, context));
   const outcomes: OpOutcome[] = [];
-  for (let at = 0; at < steps.length;) {
+  for (let at = 0, checked = 0; at < steps.length;) {
+    // HAProxy will probably reject the reload too, and its rollback would undo endpoint changes that had just gone live.
+    const hasBadCertificate = outcomes
+      .slice(checked)
+      .some(({ ok }, index) => !ok && LOADS_CERTIFICATE.test(ops[checked + index]!.kind));
+    if (hasBadCertificate && !context.redo) return ops.map((_, index) => outcomes[index] ?? SKIPPED);
+    checked = at;
     const step = steps[at]!;
     if ("talk" in step) {
       const entries = context.redo ? [] : adjacentEntries(ops, at, context);
@@ -382,6 +388,9 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
   }
   return outcomes;
 }
+
+const LOADS_CERTIFICATE = /^(cert_(new|set)|crtlist_add)$/;
+const SKIPPED: OpOutcome = { ok: false, output: "skipped: HAProxy rejected a certificate" };
 
 async function runLines(
   session: RuntimeSession,

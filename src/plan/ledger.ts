@@ -20,11 +20,12 @@ export interface LoadedFiles {
  */
 const STAGES = [
   "certs",
+  // HAProxy validates a certificate only here, and a rejection must come before any endpoint changes.
+  "crtAdd",
   "settings",
   "create",
   "servers",
   "stop",
-  "crtAdd",
   "mapAdd",
   "mapDel",
   "crtDel",

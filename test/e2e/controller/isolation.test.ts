@@ -136,7 +136,13 @@ test("a restarted controller serves everything but the bad objects, and each rec
 test("a restarted controller that cannot render gives a new pod the published configuration", async () => {
   await until(
     "the plan is published",
-    () => JSON.stringify(objects.list(config.apiVersion, "HAProxyCfg")).includes("backend late"),
+    () =>
+      objects
+        .list(config.apiVersion, "HAProxyCfg")
+        .some(
+          ({ spec, status }) =>
+            spec.content.includes("backend late") && status?.metadata?.contentSize === spec.content.length,
+        ),
     60_000,
   );
   configure({ ...spec, haproxyConfig: { template: "{{ typo }}" } });

@@ -201,7 +201,7 @@ test("an object that makes its snippet run away harms itself only, and is named"
   await served(cluster, HOST);
 });
 
-test("an object that makes the main template run away leaves the last good render in force, and is found by its place", async () => {
+test("an object that makes the main template run away is quarantined with the template's location", async () => {
   // Read once: fifty million turns that each read the annotation take a slow processor a minute.
   const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
@@ -211,16 +211,13 @@ test("an object that makes the main template run away leaves the last good rende
   await whileProbed("an object's annotation in the main template", async () => {
     await cluster.kubectl(["annotate", "ingress", "app", "work=1000000000000"]);
     const { message } = await until(
-      "the condition names the place",
-      async () => {
-        const condition = await validated();
-        return condition?.status === "False" && condition;
-      },
+      "the object is quarantined",
+      async () => (await cluster.variable("inputRejections")).find(({ object }) => object.name === "app") ?? false,
       60_000,
     );
     assert.match(message, new RegExp(`^haproxy\\.cfg:${text.split("\n").length}:\\d+: .*fuel limit`));
     await served(cluster, HOST);
-    await served(cluster, "other.example");
+    await othersFlow();
   });
   assert.equal(await cluster.workerPids(), pids);
   await cluster.kubectl(["annotate", "ingress", "app", "work-"]);
