@@ -373,7 +373,7 @@ test("a baseline read back from the pod's stored plan gives the same difference 
   const read = await decodePlan((await encodePlan(plan(before), pause))!, pause);
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
   assert.equal(diffPlans(plan(after), read, options).ops, diff(after, before).ops);
-  assert.equal(kinds(diff(after, before).ops), ["server_set_weight", "crtlist_add", "map_set"]);
+  assert.equal(kinds(diff(after, before).ops), ["crtlist_add", "server_set_weight", "map_set"]);
 });
 
 test("of many reasons seven are told, and how many more there are", () => {
