@@ -16,7 +16,7 @@ spec: {hosts: [www.one.example, one.example], port: 8443}
 ---
 apiVersion: example.org/v1
 kind: App
-metadata: {namespace: a, name: off, annotations: {example.org/disabled: "yes"}}
+metadata: {namespace: a, name: "off", annotations: {example.org/disabled: "yes"}}
 spec: {hosts: [off.example]}
 ---
 apiVersion: example.org/v1

@@ -53,9 +53,9 @@ spec:
       {% for _, app := range resources.apps.List() %}
       {% name := app.metadata.namespace + "." + app.metadata.name %}
       {% serverOpts := map[string]any{"flags": []any{}, "port": 80} %}
-      {% skip := false %}
+      {% guard := map[string]bool{} %}
       {{ render_glob "backend-guard-*" inherit_context -}}
-      {% if skip %}
+      {% if guard.skip %}
       {% continue %}
       {% end %}
       backend {{ name }} from base
@@ -150,7 +150,7 @@ spec:
     backend-guard-100-disabled:
       template: |
         {%- import "util-annotations" for Flag -%}
-        {%- if Flag(app, "disabled") != "" %}{% skip = true %}{% end -%}
+        {%- if Flag(app, "disabled") != "" %}{% guard.skip = true %}{% end -%}
     backend-guard-200-port:
       template: |
         {%- if port := app | dig("spec", "port"); not isNil(port) -%}
@@ -440,7 +440,7 @@ spec:
         {% end %}
     backend-guard-300-name:
       template: |
-        {%- if not regex_search(name, `^[a-z0-9.-]+$`) %}{% skip = true %}{% recordEvent(app, "BadName", "it cannot name a backend") %}{% end -%}
+        {%- if not regex_search(name, `^[a-z0-9.-]+$`) %}{% guard.skip = true %}{% recordEvent(app, "BadName", "it cannot name a backend") %}{% end -%}
     backend-top-200-zone:
       template: |
         {% import "util-names" for Zone %}

@@ -9,5 +9,5 @@ spec:
     c: 255
     d: 2.5
     e: [1, two, true]
-    f: {z: 1, y: 2}
+    f: {z: 1, "y": 2}
     g: null
