@@ -131,7 +131,7 @@ Socket and state file paths are relative to the base directory.`,
     };
     const paths = agentPaths(pathFlags);
     if (verb === "state") {
-      const asked = (["verify", "plan"] as const).filter((name) => flags[name] === true);
+      const asked = (["verify", "plan"] as const).filter((name) => flags[name]);
       return ask(paths, `/state?${asked.map((name) => `${name}=1`).join("&")}`);
     }
     if (verb === "health") return ask(paths, "/health");

@@ -3,7 +3,7 @@ import { type AliasEvent, type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, ty
 import { isMap } from "./fields.ts";
 import { MAX_ALIAS_BYTES, MAX_DEPTH, NODE_BYTES, TOO_DEEP } from "./limits.ts";
 import { lineCounter, ParseError } from "./parse-error.ts";
-import { resolvePlain, resolveTagged } from "./scalars.ts";
+import { resolvePlain, resolveTagged, type Scalar } from "./scalars.ts";
 import { readEvents } from "./yaml-events.ts";
 
 export interface Lines {
@@ -134,7 +134,7 @@ class Builder {
       const { value: rawKey, line } = this.#child(node);
       if (typeof rawKey === "object")
         throw new ParseError("a map key must be a string, number or boolean", line, "quote values that start with {{");
-      const key = String(rawKey as string);
+      const key = (rawKey as NonNullable<Scalar>).toString();
       const { value, valueLine } = this.#child(node);
       if (key === "<<" && isPlain) {
         this.#merge(map, value, line);

@@ -115,11 +115,7 @@ function addBundled(
     names,
     inNamespace(own?.object ?? EMPTY_CONFIG, namespace) as HAProxyTemplateConfig,
   );
-  return [
-    ...libraries,
-    ...members.filter((member) => member !== own),
-    withObject(own ?? libraries[0]!, config as KubeObject),
-  ];
+  return [...libraries, ...members.filter((member) => member !== own), withObject(own ?? libraries[0]!, config)];
 }
 
 /** `name` identifies the input in messages. Throws InputError. */

@@ -48,7 +48,7 @@ export interface Command<F extends Flags = Flags> {
 
 /** Infers the types of the parsed flags from their declarations. */
 export function defineCommand<const F extends Flags>(command: Command<F>): Command {
-  return command as unknown as Command;
+  return command;
 }
 
 /** A lazily loaded command, or a group of commands. */

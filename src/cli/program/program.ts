@@ -23,7 +23,7 @@ function createOption(name: string, flag: Flag): Option {
   if (flag.required) option.makeOptionMandatory();
   if (flag.multiple) {
     const check = option.parseArg;
-    option.argParser((text, previous: string[] = []) => [...previous, check?.(text, "") ?? text]);
+    option.argParser((text, previous: string[] | undefined) => [...(previous ?? []), check?.(text, "") ?? text]);
   }
   return option;
 }

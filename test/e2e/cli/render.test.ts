@@ -132,7 +132,8 @@ odd two
   );
   assert.match(err, "left out: Policy of example.org/v2: spec.watchedResources.others watches example.org/v1 policies");
   assert.match(err, "left out: Thing of v1: not watched by the configuration");
-  assert.is(err.split("left out").length, 3, err);
+  assert.match(err, "does not match spec.watchedResources.others.labelSelector");
+  assert.is(err.split("left out").length, 4, err);
   assert.match(err, "event: OddHost App edge/two: an odd host");
   assert.is(code, 0);
 });
