@@ -81,9 +81,10 @@ async function churn(api: EmbeddedApi, round: number): Promise<void> {
 const readingFaults: readonly (readonly [string, Rule, string?])[] = [
   ["a watch is answered 410", { fault: { type: "status", code: 410 }, verbs: ["watch"], count: 2 }, "RELIST expired"],
   ["lists are answered 410", { fault: { type: "status", code: 410 }, verbs: ["list"], count: 2 }],
+  ["a list is throttled", { fault: { type: "status", code: 429, retryAfter: 1 }, verbs: ["list"], count: 1 }],
   [
-    "429 with Retry-After",
-    { fault: { type: "status", code: 429, retryAfter: 1 }, verbs: ["list", "watch"], count: 2 },
+    "a watch is throttled",
+    { fault: { type: "status", code: 429, retryAfter: 1 }, verbs: ["watch"], count: 1 },
     "FAULT",
   ],
   ["500", { fault: { type: "status", code: 500 }, verbs: ["list", "watch"], count: 4 }, "FAULT"],
