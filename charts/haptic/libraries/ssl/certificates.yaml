@@ -68,7 +68,6 @@ templateSnippets:
   util-serve-certificate:
     template: |
       {%- import "util-certificates" for Certificate -%}
-      {%- import "util-expiry" for ExpiryCell -%}
       {%- import "util-names" for BoundedName -%}
       {%%
         // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant gets its own file.
@@ -77,7 +76,9 @@ templateSnippets:
           // Kubernetes names contain neither "_" nor "..", so these names cannot collide.
           name := tostring(meta.namespace) + "_" + replace(meta.name, ".", "_")
           expiry := map[string]any{"namespace": meta.namespace, "name": meta.name, "uid": meta.uid, "notAfter": certificate.Info.notAfter}
-          shared.Publish(ExpiryCell(expiry.notAfter), name, expiry)
+          day := tostring(expiry.notAfter)[:10]
+          shared.Publish("expiry-days", day, day)
+          shared.Publish("expiry/" + day, name, expiry)
           if variant != "" {
             name += "__" + sha256(variant)[:16]
           }
