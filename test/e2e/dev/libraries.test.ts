@@ -1,10 +1,12 @@
 // runner: tier ci
 /** The bundled libraries through the controller, the agent and HAProxy 3.4. */
+import { once } from "node:events";
+import { connect } from "node:net";
 import { resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { startDevCluster } from "../../../src/devcluster/cluster.ts";
-import { ingress, issue, secret, send, startBackend, workload } from "../../libraries/harness/index.ts";
+import { endpointSlice, ingress, issue, secret, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { until } from "../agent/harness.ts";
@@ -12,7 +14,23 @@ import { until } from "../agent/harness.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const site = (name, service, secretName) => ingress(name, { [`${name}.test/`]: service }, { tls: [{ secretName }] });
 
-test("new hosts, certificates, renewals and rollouts reach traffic without a reload", async () => {
+/** Upgrades a connection to the backend, and returns a function that sends text and reads it back. */
+async function openTunnel(address, { name, server }) {
+  const headers = "Connection: upgrade\r\nUpgrade: echo\r\n\r\n";
+  server.once("upgrade", (_, peer) => {
+    peer.write(`HTTP/1.1 101 Switching Protocols\r\n${headers}`);
+    peer.on("error", () => {}).pipe(peer);
+  });
+  const socket = connect(8080, address).on("error", () => {});
+  const echo = async (text) => {
+    socket.write(text);
+    return String(await once(socket, "data", { signal: AbortSignal.timeout(30_000) }));
+  };
+  assert.match(await echo(`GET / HTTP/1.1\r\nHost: ${name}.test\r\n${headers}`), " 101 ");
+  return echo;
+}
+
+test("new hosts, certificates, renewals and rollouts reach traffic without a reload, and tunnels stay open", async () => {
   const lines = [];
   const manifests = resolve(import.meta.dirname, "../../../examples/demo");
   const options = { manifests, pods: 1, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false };
@@ -44,8 +62,12 @@ test("new hosts, certificates, renewals and rollouts reach traffic without a rel
       /pid = <\/b> (\d+)/.exec((await send(address, { port: 8404, path: "/stats" })).body)[1];
     const pid = await workerPid();
 
-    apply(workload(await startBackend("shop")), site("a", "shop", "shared"));
+    const shop = await startBackend("shop");
+    apply(workload(shop), site("a", "shop", "shared"));
     await expect("a.test", "default.invalid", "shop");
+    apply(endpointSlice("shop", { endpoints: [] }));
+    await expect("a.test", "default.invalid", 503);
+    apply(workload(shop));
     apply(secret("shared", await issue(["first"]), "Opaque"), site("b", "shop", "shared"));
     await expect("a.test", "first", "shop");
     await expect("b.test", "first", "shop");
@@ -70,7 +92,24 @@ test("new hosts, certificates, renewals and rollouts reach traffic without a rel
     );
     await expect("b.test", "long", "grpc");
 
+    const chat = await startBackend("chat");
+    const [chatService, chatSlice] = workload(chat);
+    apply(chatService, chatSlice, site("chat", "chat", longName));
+    await expect("chat.test", "long", "chat");
+    const echo = await openTunnel(address, chat);
+    const conditions = { ready: false, serving: true, terminating: true };
+    const ports = [{ name: "http", port: shop.port }];
+    apply(
+      { ...chatSlice, endpoints: [{ addresses: [chat.address], conditions }] },
+      endpointSlice("chat", { ports, endpoints: [{ addresses: [shop.address] }] }, "2"),
+    );
+    await expect("chat.test", "long", "shop");
+    assert.is(await echo("draining"), "draining");
     assert.is(await workerPid(), pid);
+
+    objects.delete({ apiVersion: "v1", kind: "Secret", namespace: "default", name: "default-certificate" });
+    await until("a reload", async () => (await workerPid()) !== pid, 30_000);
+    assert.is(await echo("reloaded"), "reloaded");
     await until(
       "the Ingress has an address",
       () => objects.get(id("b")).status.loadBalancer.ingress?.[0].ip === address,

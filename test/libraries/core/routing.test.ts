@@ -213,6 +213,11 @@ trafficSuite(
       assert.match(entry.route, /^ingress\/default\/site\/\w{8}$/);
     });
 
+    test("the output is the same without schemas", async ({ rendered }) => {
+      const untyped = await new Libraries({ version: rendered.version, typed: false }).put(...objects).render();
+      assert.equal([untyped.files, untyped.events], [rendered.files, rendered.events]);
+    });
+
     test("error pages and the status port respond", async ({ proxy }) => {
       assert.match((await proxy.request({})).body, "No route matches");
       assert.is((await proxy.request({ port: 8404, path: "/ready" })).status, 200);

@@ -1,5 +1,5 @@
-export { type Backend, type Echo, startBackend } from "./backend.ts";
-export { type Proxy, send, serve } from "./proxy.ts";
+export { startBackend } from "./backend.ts";
+export { send } from "./proxy.ts";
 export { Libraries, type Rendered } from "./render.ts";
 export { endpointSlice, ingress, issue, secret, service, serviceBackend, workload } from "./objects.ts";
 export { assertRoutes, reasons, trafficSuite } from "./suite.ts";

@@ -1,4 +1,5 @@
 /** Renders the bundled libraries in process, over real stores. */
+import { loadOfflineApi } from "../../../src/cli/input/schemas.ts";
 import {
   assertUsable,
   dataplaneOf,
@@ -22,6 +23,8 @@ interface Options {
   /** A user's own snippets, by name. */
   readonly snippets?: Record<string, string>;
   readonly version?: HaproxyVersion;
+  /** Whether built-in kinds have schemas, as they do in a cluster. Default: true. */
+  readonly typed?: boolean;
 }
 
 export interface Rendered {
@@ -39,6 +42,8 @@ export interface Rendered {
   status(kind: string, name: string, namespace?: string): unknown;
 }
 
+const { schemas } = loadOfflineApi({});
+
 const pluralOf = (kind: string) => `${kind.toLowerCase().replace(/s$/, "se").replace(/cy$/, "cie")}s`;
 
 export class Libraries {
@@ -47,7 +52,7 @@ export class Libraries {
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
 
-  constructor({ libraries = [], extraContext = {}, snippets = {}, version = "3.4" }: Options = {}) {
+  constructor({ libraries = [], extraContext = {}, snippets = {}, version = "3.4", typed = true }: Options = {}) {
     this.#version = version;
     const bundled = withBundledLibraries(libraries, {
       apiVersion: "haproxy-haptic.org/v1alpha1",
@@ -73,6 +78,7 @@ export class Libraries {
     const { service, problems } = createRenderService({
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
+      schemas: typed ? schemas : undefined,
       dataplane: dataplaneOf(assembled.spec),
     });
     if (problems.length > 0) throw new Error(problems.map(({ text }) => text).join("\n"));

@@ -1,9 +1,9 @@
 validationTests:
-  kubernetes-backends-unused-service:
-    description: A Service that no route uses gets no backend
+  kubernetes-backends-udp-service:
+    description: A Service without a TCP port gets no backend
     fixtures:
       services:
-        - metadata: {namespace: haptic-test, name: unused}
-          spec: {ports: [{port: 80}]}
+        - metadata: {namespace: haptic-test, name: udp}
+          spec: {ports: [{port: 80, protocol: UDP}]}
     assertions:
-      - {type: not_contains, pattern: "backend haptic-test_unused"}
+      - {type: not_contains, pattern: "backend haptic-test_udp"}
