@@ -156,7 +156,7 @@ export const agentMachine = setup({
       after: { recoverRetry: "recovering" },
     },
     detached: {
-      description: "HAProxy is not there, or its worker is not known. Nothing is folded but for a start.",
+      description: "HAProxy is not running or its worker is unknown. The journal is checkpointed only for a start.",
       entry: [{ type: "refuseWaiting", params: ({ context }) => ({ ids: waiting(context) }) }, "dropApplies"],
       initial: "choosing",
       on: {
@@ -330,8 +330,7 @@ export const agentMachine = setup({
             clean: { on: { "FILES.CHANGED": "dirty" } },
             dirty: { after: { foldDelay: "folding" } },
             folding: {
-              description:
-                "What operations have changed is read back before; where the worker differs, a reload heals it.",
+              description: "Runtime changes are verified first; a reload repairs any difference.",
               exit: "tidyMemory",
               invoke: {
                 id: "fold",
@@ -357,12 +356,11 @@ export const agentMachine = setup({
               },
             },
             unfoldable: {
-              description:
-                "The file system takes no files, full or read-only as it may be. The journal holds what they lack.",
+              description: "The file system is full or read-only. The journal keeps the unwritten changes.",
               after: { foldRetry: "refolding" },
             },
             refolding: {
-              description: "Takes files again? Then a reload that found none to load may be owed still.",
+              description: "Retries the write. A reload may still be pending.",
               invoke: {
                 id: "fold",
                 src: "fold",
@@ -383,13 +381,12 @@ export const agentMachine = setup({
           },
         },
         pacing: {
-          description:
-            "The first reload is immediate; later ones wait for the interval, which old workers stretch, and the newest set wins.",
+          description: "The first reload is immediate. Later ones are rate limited, and the newest file set wins.",
           initial: "open",
           states: {
             open: { on: { "RELOAD.STARTED": "quiet", "RELOAD.WANTED": "due" } },
             quiet: {
-              description: "The interval runs from the last reload on, whenever another one is wanted meanwhile.",
+              description: "The interval starts at the last reload.",
               type: "parallel",
               states: {
                 wish: {
@@ -420,7 +417,7 @@ export const agentMachine = setup({
                       },
                     },
                     stretched: {
-                      description: "Old workers live: together they could fill the pod.",
+                      description: "Old workers could exhaust the pod's memory.",
                       after: { stretch: "weighing" },
                     },
                   },

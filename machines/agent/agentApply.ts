@@ -63,7 +63,7 @@ export const agentApplyMachine = setup({
   },
 }).createMachine({
   id: "agentApply",
-  description: "Old set or new set after a kill at any point: the journal entry is the turning point.",
+  description: "A crash leaves the old or the new file set; the journal entry is the commit point.",
   context: ({ input }) => ({ id: input.id, next: "done" }),
   initial: "staging",
   output: ({ context }) => ({ id: context.id, next: context.next }),

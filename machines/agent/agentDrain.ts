@@ -54,7 +54,7 @@ export const agentDrainMachine = setup({
   },
 }).createMachine({
   id: "agentDrain",
-  description: "HAProxy serves on until no new connection comes; once it is stopped, the agent lets go of it.",
+  description: "HAProxy serves until new connections stop. The agent disconnects once it is stopping.",
   context: ({ input }) => ({ ...input, last: undefined, came: 0 }),
   initial: "draining",
   states: {
@@ -68,7 +68,7 @@ export const agentDrainMachine = setup({
       },
       states: {
         counting: {
-          description: "Entered anew with each connection that comes.",
+          description: "Re-entered on each new connection.",
           initial: "looking",
           after: {
             quietPeriod: {

@@ -70,7 +70,7 @@ export const agentReloadMachine = setup({
   delays: { retryPause: 20 },
 }).createMachine({
   id: "agentReload",
-  description: "HAProxy's verdict decides: the new set, or the former one again.",
+  description: "Loads the new file set, or rolls back if HAProxy rejects it.",
   context: ({ input }) => ({ id: input.id, maxAttempts: input.attempts, attempts: 0, end: "lost", restored: false }),
   initial: "taking",
   output: ({ context }) => ({ id: context.id, end: context.end }),

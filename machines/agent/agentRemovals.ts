@@ -22,12 +22,12 @@ export const agentRemovalsMachine = setup({
   delays: { removalSettle: 100, removalRetry: 2_000 },
 }).createMachine({
   id: "agentRemovals",
-  description: "Running requests may end; those that do not are ended.",
+  description: "Waits for running requests, then closes the remaining ones.",
   initial: "waiting",
   states: {
     idle: { on: { "REMOVALS.QUEUED": "settling" } },
     settling: {
-      description: "Not prolonged by what comes meanwhile.",
+      description: "Later removals do not extend the wait.",
       after: { removalSettle: "waiting" },
     },
     waiting: {

@@ -71,7 +71,10 @@ interface Reply {
 export function createAgentClient(options: AgentClientOptions): AgentClient {
   const { tls, basic } = options;
   if (options.url.startsWith("https:") === (tls === undefined))
-    throw new AgentClientError(`agent ${options.url}: HTTP Basic goes without TLS, certificates with it`, 0);
+    throw new AgentClientError(
+      `agent ${options.url}: HTTP Basic requires http://, and certificates require https://`,
+      0,
+    );
   const directory = tls !== undefined && "dir" in tls ? new CredentialDirectory(tls.dir, tls.onUnusable) : undefined;
   const secure = (): object => {
     if (tls === undefined) return {};

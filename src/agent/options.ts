@@ -64,7 +64,7 @@ function checkStateFile({ stateFile, baseDir, config, ...sockets }: AgentPaths):
   const place = taken.find((path) => stateFile === path || stateFile.startsWith(`${path}/`));
   if (stateFile !== baseDir && place === undefined) return;
   throw new UsageError(
-    `--state-file: ${stateFile} is a place that the agent or HAProxy needs itself${place === undefined ? "" : ` (${place})`}`,
+    `--state-file: ${stateFile} is reserved by the agent or HAProxy${place === undefined ? "" : ` (${place})`}`,
     `name a file of its own, such as ${STATE_FILE}, or "" for none`,
   );
 }

@@ -97,7 +97,11 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     witness.checkMounts(paths.baseDir);
     if (paths.stateFile !== undefined) {
       const why = linkState(paths.baseDir, paths.stateFile);
-      if (why !== undefined) log.warn({ stateFile: paths.stateFile, why }, "no link to the state of the set in force");
+      if (why !== undefined)
+        log.warn(
+          { event: "agent.state_link_failed", stateFile: paths.stateFile, why },
+          "Failed to link the state file",
+        );
     }
     const plans = new PlanStore(holding.tree);
     await plans.load();
@@ -114,7 +118,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       monotonic,
       nextReloadAt: () => now() + pacer.restMs,
       onRemovals: () => actor.send({ type: "REMOVALS.QUEUED" }),
-      onOwnReload: ({ reason, ok }) => log.warn({ reason, ok }, "HAProxy was reloaded though no apply asked for it"),
+      onOwnReload: ({ reason, ok }) =>
+        log.warn({ event: "agent.recovery_reload", reason, ok }, "Reloaded HAProxy to restore its state"),
     });
     const actor = wireAgent({
       holding,
@@ -122,11 +127,12 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       starts,
       reloadIntervalMs: () => pacer.minIntervalMs,
       onReady: () => {
-        if (!ready) log.info({ worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
+        if (!ready)
+          log.info({ event: "agent.ready", worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
         ready = true;
       },
-      onFailure: (what, error) => log.error({ err: error, what }, "step failed"),
-      onHandover: () => log.debug("the old worker closed its connection"),
+      onFailure: (what, error) => log.error({ event: "agent.step_failed", err: error, what }, "step failed"),
+      onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
       tidyMemory: () => memory.tidy(),
       weigh: async () => {
@@ -135,21 +141,29 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         const old = await readOldWorkers(paths.masterSocket, holding.session?.info.pid);
         const restMs = pacer.weigh(old);
         const { intervalMs } = pacer;
-        if (intervalMs !== before) log.info({ ...old, intervalMs }, "old workers stretch the time between reloads");
+        if (intervalMs !== before)
+          log.info(
+            { event: "agent.reload_interval_changed", ...old, intervalMs },
+            "Reload interval adjusted for old workers",
+          );
         if (desk.reloadPendingAt !== undefined) desk.reloadPendingAt = now() + restMs;
         return restMs;
       },
     });
     holding.onWorkerLost = () => {
-      log.warn("HAProxy closed the runtime connection");
+      log.warn({ event: "agent.worker_lost" }, "HAProxy closed the runtime connection");
       actor.send({ type: "WORKER.LOST" });
     };
     const readState = async (query: { verify: boolean; plan: boolean }): Promise<Answer> => {
-      if (!holding.recovered) return { status: 503, body: { error: "the agent has not read its files yet" } };
+      if (!holding.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
         // Until the worker was brought to the claimed set the journal alone says what it lacks.
         if (ready)
-          await holding.fold().catch((error: unknown) => log.error({ err: error, what: "fold" }, "step failed"));
+          await holding
+            .fold()
+            .catch((error: unknown) =>
+              log.error({ event: "agent.step_failed", err: error, what: "fold" }, "step failed"),
+            );
         witness.checkFiles(holding, await holding.checkFiles());
         await holding.checkWorker();
       }
@@ -175,7 +189,11 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       identity: options,
       monotonic,
       ...(options.bodyTimes !== undefined && { bodyTimes: options.bodyTimes }),
-      onUnusable: (error) => log.warn({ err: error }, "new certificates cannot be used; the former ones stay"),
+      onUnusable: (error) =>
+        log.warn(
+          { event: "tls.reload_failed", err: error },
+          "Failed to load new certificates; keeping the previous ones",
+        ),
       handlers: {
         isReady: () => ready,
         state: readState,
@@ -211,9 +229,11 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         await done;
         return { status: 200, body: { ok: true } };
       }
-      return { status: 404, body: { error: "no such thing here" } };
+      return { status: 404, body: { error: "not found" } };
     });
-    actor.subscribe({ error: (error) => log.fatal({ err: error }, "the agent's chart failed") });
+    actor.subscribe({
+      error: (error) => log.fatal({ event: "agent.crashed", err: error }, "Agent state machine crashed"),
+    });
     const { host, port } = parseListen("--listen", options.listen ?? ":5555");
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
@@ -226,7 +246,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             paths.drainSocket,
             { ...drainDefaults, ...options.drain, workerSocket: paths.workerSocket, masterSocket: paths.masterSocket },
             () => {
-              log.info("HAProxy is being stopped: letting go of it");
+              log.info({ event: "agent.detaching" }, "HAProxy is stopping; disconnecting");
               ready = false;
               holding.detach();
               actor.send({ type: "WORKER.LOST" });
@@ -252,11 +272,9 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const bound = server.address() as AddressInfo;
     const scheme = options.basic === undefined ? "https" : "http";
     const url = `${scheme}://${host === "" ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host}:${bound.port}`;
-    log.info({ url, baseDir: paths.baseDir }, "listening");
+    log.info({ event: "agent.listening", url, baseDir: paths.baseDir }, "listening");
     if (options.basic !== undefined)
-      log.warn(
-        "TLS is off: who can listen on the network between controller and agent reads the password, keys and all files",
-      );
+      log.warn({ event: "tls.disabled" }, "TLS is off: the password, keys and files cross the network in clear text");
     return {
       url,
       isReady: () => ready,
@@ -267,7 +285,15 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         await drains?.close();
         server.closeAllConnections();
         await new Promise<void>((resolve) => server.close(() => resolve()));
-        if (ready) await holding.fold().catch((error: unknown) => log.error({ err: error }, "last fold failed"));
+        if (ready)
+          await holding
+            .fold()
+            .catch((error: unknown) =>
+              log.error(
+                { event: "agent.checkpoint_failed", err: error },
+                "Failed to checkpoint the journal at shutdown",
+              ),
+            );
         holding.close();
         await lock.release();
       },

@@ -124,7 +124,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     guards: { isLost: (_, { end }) => end === "lost" || holding.session?.closed !== false },
     actions: {
       refuseBusy: (_, { id }) => desk.refuse([id], "too many applies are waiting"),
-      refuseWaiting: (_, { ids }) => desk.refuse(ids, "HAProxy is not there"),
+      refuseWaiting: (_, { ids }) => desk.refuse(ids, "HAProxy is not running"),
       answerFailure: (_, { id, error }) => {
         desk.fail(id, error);
         if (id !== undefined) starts.fail(id, error);

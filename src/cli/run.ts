@@ -125,6 +125,7 @@ export const command = defineCommand({
     const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: env, say: (line) => log.info(line) });
     log.info(
       {
+        event: "controller.starting",
         server: connection.server,
         proxy: selectProxy(connection, env)?.host ?? null,
         origin: connection.origin,
@@ -168,7 +169,7 @@ export const command = defineCommand({
       compileSooner();
     });
     const signal = await stop;
-    log.info({ signal }, "Stopping");
+    log.info({ event: "controller.stopping", signal }, "Stopping");
     await controller.close();
     await kube.close();
     return 0;

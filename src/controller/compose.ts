@@ -45,7 +45,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
       // A defect that nothing here mends: /healthz says so, and the process is begun anew by whoever looks there.
       const message = error instanceof Error ? error.message : String(error);
       faults.state("component:controller", [{ object: "controller", reason: "ComponentFailed", message }]);
-      log.error({ err: error }, "The controller's root ended");
+      log.error({ event: "controller.crashed", err: error }, "Root state machine crashed");
     },
   });
   const variables = { ...debugVariables(services) };

@@ -28,7 +28,7 @@ export function createRootActor(services: ControllerServices, components: readon
   const openQuotes = new UnclosedQuotes();
   const reportFailure = (component: string, message: string): void => {
     faults.state(`component:${component}`, [{ object: component, reason: "ComponentFailed", message }]);
-    log.error({ component, message }, "Component failed; restarting it");
+    log.error({ event: "component.failed", component, message }, "Component failed; restarting it");
   };
   const featureComponents = (lifetime: Lifetime): AnyActorLogic =>
     supervise(

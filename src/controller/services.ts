@@ -54,8 +54,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const faults = new FaultRegistry(
     () => new Date(ports.wallClock()),
     ({ object, reason, message }, state) => {
-      if (state === "began") log.warn({ object, reason, message }, "Fault");
-      else log.info({ object, reason }, "Fault mended");
+      if (state === "began") log.warn({ event: "fault.raised", object, reason, message }, "Fault");
+      else log.info({ event: "fault.resolved", object, reason }, "Fault resolved");
     },
   );
   // A component that runs again has mended what ended it.
@@ -65,7 +65,10 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const bus = new Bus({
     now: () => clock.now(),
     onFailure: (subscriber, event, error) => {
-      log.error({ subscriber, event: event.type, err: error }, "A bus subscriber failed");
+      log.error(
+        { event: "bus.subscriber_failed", subscriber, event: event.type, err: error },
+        "A bus subscriber failed",
+      );
     },
   });
   const source = new ConfigSource({
@@ -73,7 +76,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     namespace,
     name: configName,
     onWarnings: (warnings) => {
-      for (const { object, field, message } of warnings) log.warn({ object, field, message }, "Configuration warning");
+      for (const { object, field, message } of warnings)
+        log.warn({ event: "config.warning", object, field, message }, "Configuration warning");
     },
     onWatch: (resource, message) => {
       const found = message === undefined ? [] : [{ object: resource, reason: "WatchFailed", message }];
@@ -98,7 +102,10 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const verdicts = new PlanChecker(ports.check, plans, (planId, { passed, tookMs }) => {
     records.noteCheck(passed);
     observation.checked(tookMs);
-    log.info({ plan: planId.slice(0, 12), passed, ms: Math.round(tookMs) }, "HAProxy judged a plan");
+    log.info(
+      { event: "check.completed", plan: planId.slice(0, 12), passed, ms: Math.round(tookMs) },
+      "HAProxy check completed",
+    );
   });
   const pool = new WatchPool({ kube, bus, registry: actors, clock });
   const resolver = new ApiResolver(kube);
@@ -231,7 +238,7 @@ function logApply(log: Log, { pod, planId, mode, ok, isOwn, reasons, message, to
     ms: Math.round(tookMs),
     ...(reasons.length > 0 && { reasons }),
   };
-  if (isOwn === true) log.warn(fields, "An agent reloaded HAProxy by itself");
-  else if (ok) log.info(fields, "Applied");
-  else log.warn({ ...fields, message }, "Apply refused");
+  if (isOwn === true) log.warn({ event: "pod.reloaded", ...fields }, "An agent reloaded HAProxy by itself");
+  else if (ok) log.info({ event: "pod.applied", ...fields }, "Applied");
+  else log.warn({ event: "pod.apply_rejected", ...fields, message }, "Apply rejected");
 }

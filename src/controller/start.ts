@@ -83,7 +83,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
   const closeAll = async (): Promise<void> => {
     for (const close of closers.toReversed()) {
       await close().catch((error: unknown) => {
-        log.warn({ err: error }, "Something did not close");
+        log.warn({ event: "controller.close_failed", err: error }, "Failed to close a resource at shutdown");
       });
     }
   };
@@ -140,6 +140,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
     if (metrics !== undefined) closers.push(() => metrics.close());
     log.info(
       {
+        event: "controller.started",
         haproxy: version,
         namespace: options.namespace,
         config: options.configName,
@@ -174,14 +175,17 @@ function transportOf(
     const onUnusable = (error: Error): void => {
       const obstacle = String(error.cause);
       if (obstacle !== said)
-        log.warn({ err: error }, "New certificates towards agents cannot be used; the former ones stay");
+        log.warn(
+          { event: "tls.reload_failed", err: error },
+          "Failed to load new client certificates; keeping the previous ones",
+        );
       said = obstacle;
     };
     return { tls: { ...agents.tls, onUnusable } };
   }
   log.warn(
-    { secret: `${namespace}/${agents.basicSecret}` },
-    "No TLS towards agents: who can listen on the network between reads the password, keys and all files",
+    { event: "tls.disabled", secret: `${namespace}/${agents.basicSecret}` },
+    "TLS to agents is off: the password, keys and files cross the network in clear text",
   );
   const followed = followCredentials(kube, { namespace, name: agents.basicSecret }, log);
   closers.push(async () => followed.close());
@@ -199,7 +203,7 @@ async function openMetrics(
   try {
     return await startMetricsServer(metrics.registry, { port, ...(host !== undefined && { host }) });
   } catch (error) {
-    log.error({ port, err: error }, "No metrics: their port cannot be had");
+    log.error({ event: "metrics.start_failed", port, err: error }, "Failed to start metrics server");
     return undefined;
   }
 }

@@ -59,7 +59,7 @@ export function createChecker(options: CheckerOptions): Checker {
       await held.close();
       throw new HaproxyBinaryError(`the files to check cannot be written to ${held.directory}`, {
         cause: error,
-        hint: "the folder needs room for a copy of all files",
+        hint: "free enough space there for a copy of all files",
       });
     }
     const flags = options.ignoreResolution === false ? ["-c"] : ["-c", "-dr"];
@@ -74,7 +74,7 @@ export function createChecker(options: CheckerOptions): Checker {
       })
       .catch((error: unknown) => {
         if (signal.aborted || !late.aborted) throw error;
-        throw new HaproxyBinaryError(`${options.binary} gave no verdict within ${limitMs / 1_000} s`);
+        throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
       });
     return { ...judge(code, output.replaceAll(held.directory, baseDir), options.binary), tookMs: now() - started };
   };
@@ -114,17 +114,17 @@ export function judge(code: number, output: string, binary: string): Pick<CheckV
   if (code === 2 && /no listener/.test(output)) {
     return {
       accepted: false,
-      message: "the configuration has no error but no listener either: HAProxy would not start",
+      message: "the configuration has no listener, so HAProxy would not start: add a frontend with a bind line",
     };
   }
   if (code === 126 || code === 127)
     throw new HaproxyBinaryError(`${binary} cannot be started: ${output.trim().slice(0, 200)}`);
   if (code > 128)
-    throw new HaproxyBinaryError(`${binary} was ended by signal ${code - 128} while it judged the configuration`);
+    throw new HaproxyBinaryError(`${binary} was killed by signal ${code - 128} while checking the configuration`);
   const message = refusalWords(output);
   return {
     accepted: false,
-    message: message === "" ? `HAProxy refused the configuration with status ${code}` : message,
+    message: message === "" ? `HAProxy rejected the configuration with status ${code}` : message,
   };
 }
 

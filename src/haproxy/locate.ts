@@ -88,13 +88,13 @@ async function fromCache(version: string, options: LocateOptions): Promise<Locat
   const cached = await versionOf(path);
   if (cached !== undefined) return { path, version: cached, source: "cache" };
   if (options.install === false)
-    throw new HaproxyNotFoundError("there is no HAProxy on this machine", "name one with --haproxy or HAPTIC_HAPROXY");
-  options.say(`no HAProxy ${version} here yet: installing it into ${prefix} (nothing else on the system changes)`);
+    throw new HaproxyNotFoundError("HAProxy was not found", "name one with --haproxy or HAPTIC_HAPROXY");
+  options.say(`installing HAProxy ${version} into ${prefix} (nothing else on the system changes)`);
   const problem = await install(version, prefix, options);
   const installed = await versionOf(path);
   if (installed !== undefined) return { path, version: installed, source: "installed" };
   throw new HaproxyNotFoundError(
-    `HAProxy ${version} is not here and could not be installed: ${problem ?? `${path} does not run`}`,
+    `HAProxy ${version} was not found and could not be installed: ${problem ?? `${path} does not run`}`,
     "install HAProxy 3.0 or newer and name it with --haproxy or HAPTIC_HAPROXY",
   );
 }
@@ -112,7 +112,7 @@ async function named(name: string, source: "flag" | "environment", options: Loca
   const version = await versionOf(path);
   if (version === undefined) {
     throw new HaproxyNotFoundError(
-      `${spelling}: ${path} is no HAProxy that runs here`,
+      `${spelling}: ${path} is not a working HAProxy binary`,
       `name a binary${source === "flag" ? `, or one of the versions ${installableVersions.join(", ")}` : ""}`,
     );
   }

@@ -46,7 +46,8 @@ export function masterCommand(path: string, line: string, timeoutMs: number): Pr
  */
 export async function masterReload(path: string, timeoutMs: number): Promise<ReloadVerdict> {
   const text = await masterCommand(path, "reload", timeoutMs);
-  if (text === "") throw new MasterError("the master closed the connection without a verdict", { retriable: true });
+  if (text === "")
+    throw new MasterError("the master closed the connection without a reload result", { retriable: true });
   return parseReloadVerdict(text);
 }
 

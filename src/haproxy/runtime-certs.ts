@@ -130,6 +130,6 @@ export async function unload(session: RuntimeSession, noun: Noun, name: string):
   // What is in use "can't be deleted!".
   if (/' deleted!/.test(text) || /doesn't exist/.test(text)) return done;
   return /in use/.test(text)
-    ? { ok: true, output: "still in use: it goes with the next reload" }
+    ? { ok: true, output: "still in use: the next reload removes it" }
     : { ok: false, output: text };
 }

@@ -120,7 +120,7 @@ export function tooLong(text: string): RuntimeReply | undefined {
   if (text.length * 3 < LINE_LIMIT) return undefined;
   const bytes = Buffer.byteLength(text);
   if (bytes < LINE_LIMIT) return undefined;
-  return { severity: 3, text: `${bytes} bytes are more than HAProxy takes at run time (${LINE_LIMIT})` };
+  return { severity: 3, text: `${bytes} bytes exceed the runtime API's limit (${LINE_LIMIT})` };
 }
 
 /** Joins commands by `;` into lines below the limit; one command that is longer stands alone. */

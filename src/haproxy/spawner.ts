@@ -82,7 +82,7 @@ export function createSpawner(
     if (shell === child) shell = undefined;
     for (const [id, entry] of running) {
       running.delete(id);
-      entry.failed(new HaproxyBinaryError(`the process that starts children is gone: ${cause}`));
+      entry.failed(new HaproxyBinaryError(`the spawner process exited: ${cause}`));
     }
   };
 

@@ -28,7 +28,7 @@ export async function haproxyVersion(binary: string, spawner: Spawner, signal: A
   const { code, output } = await spawner.run({ command: [binary, "-v"], cwd: "/", signal });
   const version = parseHaproxyVersion(output);
   if (code !== 0 || version === undefined) {
-    throw new HaproxyBinaryError(`${binary} -v ended with ${code} and said ${JSON.stringify(output.slice(0, 200))}`);
+    throw new HaproxyBinaryError(`${binary} -v exited with ${code}: ${JSON.stringify(output.slice(0, 200))}`);
   }
   return version;
 }

@@ -99,7 +99,7 @@ function added(record: BackendRecord, scene: Scene): void {
   const profile = record.profile === undefined ? undefined : next.profiles.get(record.profile);
   const known = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
   if (ledger.version < DYNAMIC_BACKENDS)
-    return notes.reload("backend-version", " is new, which HAProxy before 3.4 takes at a reload only", "");
+    return notes.reload("backend-version", " is new, which requires a reload before HAProxy 3.4", "");
   if (record.shape !== "dynamic") {
     const why = record.shapeReason === undefined ? "" : ` (${record.shapeReason})`;
     return notes.reload("backend-structural", ` is new and structural${why}`, "shape");
@@ -133,7 +133,7 @@ function added(record: BackendRecord, scene: Scene): void {
 function removed(record: BackendRecord, notes: BackendNotes): void {
   const { ledger } = notes;
   if (ledger.version < DYNAMIC_BACKENDS)
-    return notes.reload("backend-version", " is gone, which HAProxy before 3.4 takes at a reload only", "");
+    return notes.reload("backend-version", " is gone, which requires a reload before HAProxy 3.4", "");
   if (record.shape !== "dynamic") return notes.reload("backend-structural", " is gone and was structural", "shape");
   if (!isPlainName(record.name))
     return notes.reload("backend-name", " is gone and its name cannot be used at run time", "name");

@@ -145,7 +145,7 @@ function orderObstacle(
       later.size > 0 &&
       (own === undefined || later.has("*") || own.some((name) => later.has(name)))
     ) {
-      return `the new names of ${entry.cert} are answered for by a later entry too`;
+      return `the new names of ${entry.cert} also match a later entry`;
     }
     if (!isNew(entry)) for (const name of own ?? ["*"]) later.add(name);
     else if (was !== undefined) for (const name of was.filters) later.add(name);

@@ -133,14 +133,14 @@ function changedFile(before: PlanFile, after: PlanFile, { next, makers, ledger }
       if (ledger.version < AUTHORITIES)
         return ledger.reload(
           "ca-version",
-          `CA file ${after.path} changed, which HAProxy before 3.2 takes at a reload only`,
+          `CA file ${after.path} changed, which requires a reload before HAProxy 3.2`,
           details,
         );
       const deaf = deafTo(after.path, next);
       if (deaf !== undefined)
         return ledger.reload(
           "ca-servers",
-          `CA file ${after.path} changed, of which servers hear at a reload only`,
+          `CA file ${after.path} changed, and its servers read it only at a reload`,
           details,
         );
       if (tooLarge(after, makers, ledger)) return;

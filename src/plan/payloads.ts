@@ -23,7 +23,7 @@ export function oversized(file: PlanFile): string | undefined {
   const largest = Math.max(...sizes);
   if (largest < LINE_LIMIT) return undefined;
   const what = file.kind === "ca" ? "one of its blocks" : largest === sizes[1] ? "its key" : "its chain";
-  return `${what} has ${largest} bytes, more than the ${LINE_LIMIT} that HAProxy takes at run time`;
+  return `${what} has ${largest} bytes, more than the runtime API's limit of ${LINE_LIMIT}`;
 }
 
 /** Whether an entry of a map or a crt-list, as a line, can be sent. */

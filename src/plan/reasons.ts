@@ -41,7 +41,7 @@ export function tellCause({ text, change, field, object }: ReloadReason): string
 
 /** What would avoid it, or that nothing does; "" where there is nothing to say. */
 export function tellHint({ hint }: ReloadReason): string {
-  return hint === "" || hint.startsWith("nothing") ? hint : `to avoid it: ${hint}`;
+  return hint === "" || /^(unavoidable|no action)/.test(hint) ? hint : `to avoid it: ${hint}`;
 }
 
 /** One line that holds all of it: for statuses, Events, logs, the live page. */
@@ -66,15 +66,12 @@ export function changeOf(before: string | number | undefined, after: string | nu
   return `${shown(before)} → ${shown(after)}`;
 }
 
-export const UNKNOWN_BASELINE = reloadReason("unknown-baseline", "no plan is known of what this pod runs");
+export const UNKNOWN_BASELINE = reloadReason("unknown-baseline", "the pod's current plan is unknown");
 export const OTHER_SCHEMA = reloadReason("other-schema", "the pod's plan has another schema version");
-export const WORKER_BEHIND = reloadReason("worker-behind", "the worker does not run what is applied");
-export const WHOLE_SET = reloadReason(
-  "whole-set",
-  "the pod's files were not what its plan says, so the whole set was sent",
-);
+export const WORKER_BEHIND = reloadReason("worker-behind", "the worker is behind the applied plan");
+export const WHOLE_SET = reloadReason("whole-set", "the pod's files did not match its plan, so all files were sent");
 export const REFUSED_PLAN = reloadReason(
   "refused-plan",
-  "HAProxy refused the plan, so the pod went back to its last good one",
+  "HAProxy rejected the plan, so the pod reverted to its last good one",
 );
 export const agentVersion = (skew: string): ReloadReason => reloadReason("agent-version", skew);

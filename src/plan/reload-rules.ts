@@ -10,115 +10,115 @@ interface ReloadRule {
 
 export const RELOAD_RULES = {
   "unknown-baseline": {
-    when: "nothing is known of what the pod runs: it is new, or no controller has stored its plan there",
-    hint: "nothing needs to avoid it: the next change of this pod is compared with this one",
+    when: "the pod is new, or has no stored plan",
+    hint: "no action needed: later changes are compared with this plan",
   },
   "other-schema": {
     when: "the pod's stored plan was written by a controller of another version",
-    hint: "nothing needs to avoid it: the next change of this pod is compared with this one",
+    hint: "no action needed: later changes are compared with this plan",
   },
   "agent-version": {
     when: "the pod's agent speaks another version of the API than the controller",
     hint: "run an agent of the controller's version",
   },
   "whole-set": {
-    when: "the pod's files were not what its plan says, or it lacked a file's former content",
-    hint: "let nobody but the agent write into its folder; where nobody does, nothing needs to",
+    when: "the pod's files did not match its plan, or a patch had no base",
+    hint: "make sure that only the agent writes to its directory",
   },
   "worker-behind": {
-    when: "a reload was refused or put off before, so the worker does not run what was applied",
-    hint: "nothing needs to avoid it: this reload makes up for the one before",
+    when: "an earlier reload was rejected or deferred",
+    hint: "no action needed: this reload replaces the earlier one",
   },
   "refused-plan": {
-    when: "HAProxy refused a plan that a pod had taken already: the pod goes back to its last good one",
-    hint: "mend what HAProxy refuses: the configuration's condition Validated says what that is",
+    when: "HAProxy rejected a deployed plan, so the pod reverts to its last good one",
+    hint: "fix the error in the configuration's Validated condition",
   },
   section: {
     when: "text of a `frontend`, a `listen`, or a `backend` that is not declared changed",
-    hint: "keep what changes often in a map that this section reads; declare backends with planRegistry",
+    hint: "move frequently changing values into a map; declare backends with planRegistry",
   },
   "section-fixed": {
     when: "text of another section (`global`, `defaults`, `userlist`, …) changed",
-    hint: "nothing avoids it: HAProxy reads such a section at a reload only; what backends inherit can be a setting of planRegistry.Profile",
+    hint: "unavoidable for such sections; values that backends inherit can be settings of planRegistry.Profile",
   },
   "section-new": {
-    when: "a section comes that planRegistry does not know of",
-    hint: "nothing avoids it where HAProxy has no command for such a section; a backend can be declared with planRegistry",
+    when: "a section is added without planRegistry",
+    hint: "declare backends with planRegistry; unavoidable for other sections",
   },
   "section-gone": {
-    when: "a section goes that planRegistry does not know of",
-    hint: "nothing avoids it where HAProxy has no command for such a section; a backend can be declared with planRegistry",
+    when: "a section that was not declared with planRegistry is removed",
+    hint: "declare backends with planRegistry; unavoidable for other sections",
   },
   "section-order": {
-    when: "sections stand in another order",
-    hint: "write sections in an order that does not change, such as by name",
+    when: "sections are reordered",
+    hint: "write sections in a stable order, such as by name",
   },
   "post-processing": {
-    when: "what is done to the text of haproxy.cfg after it was rendered (`postProcessing`) changed",
-    hint: "nothing avoids it: what it comes to is not known before HAProxy reads it",
+    when: "the `postProcessing` of haproxy.cfg changed",
+    hint: "unavoidable: its effect on the configuration is unknown",
   },
   "profile-new": {
-    when: "a profile comes that HAProxy has not loaded",
-    hint: "declare it in haproxy.cfg before a backend needs it, and say what differs between backends with settings: HAProxy loads profiles at a reload only",
+    when: "a profile is added",
+    hint: "declare it in haproxy.cfg before a backend needs it, and use settings for values that differ between backends",
   },
   "profile-text": {
-    when: "a profile under a name of its own (`planRegistry.Section`) changed its text",
-    hint: "say what changes with settings of planRegistry.Profile: HAProxy loads profiles at a reload only",
+    when: "the text of a named profile (`planRegistry.Section`) changed",
+    hint: "use settings of planRegistry.Profile for values that change",
   },
   "many-operations": {
     when: "more than 8,000 operations at once",
-    hint: "nothing needs to avoid it: one reload is quicker than so many operations",
+    hint: "no action needed: one reload is faster than this many operations",
   },
   "many-backends": {
-    when: "more than 1,000 backends come or go at once",
-    hint: "nothing needs to avoid it: one reload is quicker than so many operations",
+    when: "more than 1,000 backends are added or removed at once",
+    hint: "no action needed: one reload is faster than this many operations",
   },
   "backend-version": {
-    when: "a backend comes or goes on HAProxy 3.0 or 3.2",
-    hint: "nothing avoids it on this version of HAProxy: 3.4 takes backends at run time",
+    when: "a backend is added or removed on HAProxy 3.0 or 3.2",
+    hint: "upgrade to HAProxy 3.4, which adds and removes backends at run time",
   },
   "backend-structural": {
-    when: "a backend comes or goes that has text of its own",
+    when: "a backend with its own directives is added or removed",
     hint: "declare it dynamic, with all its text in a profile",
   },
   "backend-profile-unloaded": {
-    when: "a backend comes whose profile HAProxy has not loaded",
+    when: "a backend is added whose profile is not loaded",
     hint: "use a profile that another backend has already, or declare it in haproxy.cfg before a backend needs it",
   },
   "backend-name": {
-    when: "a backend or a server has a name that HAProxy's commands cannot carry",
+    when: "a backend or server name is invalid in the runtime API",
     hint: "use letters, digits, dots, colons, dashes and underscores",
   },
   "backend-profile": {
     when: "a backend changes its profile",
-    hint: "say what changed with a setting that a rule can read from a map, so that the profile stays the same",
+    hint: "use a map-backed setting for the value, so that the profile stays the same",
   },
   "backend-field": {
     when: "a backend changes its mode, balance or hash-type",
-    hint: "nothing avoids it for a backend that stays; on HAProxy 3.4 a backend of another name comes, and the map turns to it, at run time",
+    hint: "on HAProxy 3.4, give the changed backend a new name",
   },
   "backend-guid": {
     when: "a backend changes its guid, or takes over that of another object",
-    hint: "make the guid of what does not change, such as namespace and name: HAProxy has no command that changes it",
+    hint: "derive the guid from stable values, such as namespace and name",
   },
   "backend-default-server": {
     when: "a backend changes its default-server",
-    hint: "write such keywords on the servers, and give servers with other ones another name: they are added at run time",
+    hint: "put these keywords on the servers, and rename servers whose keywords change",
   },
   "backend-text": {
-    when: "text of a backend beside its servers changed",
-    hint: "say it with a setting of planRegistry.Profile, or in the profile that all backends share",
+    when: "a backend directive other than a server line changed",
+    hint: "use a setting of planRegistry.Profile, or move it to a shared profile",
   },
   "backend-record": {
-    when: "a backend's text changed while what planRegistry.Backend was told stayed the same",
-    hint: "name in the record what the text says",
+    when: "a backend's text changed but its planRegistry.Backend record did not",
+    hint: "keep the record in sync with the text",
   },
   "server-balance": {
-    when: "a server comes, or its weight changes, under an algorithm that takes none at run time",
+    when: "a server is added or reweighted under a static balancing algorithm",
     hint: "use roundrobin, leastconn, random or first, or a hash with hash-type consistent",
   },
   "server-address": {
-    when: "a server has a host name, or a port that is none",
+    when: "a server has a host name or an invalid port",
     hint: "use literal IP addresses, such as those of endpoints, with a port",
   },
   "server-keyword": {
@@ -130,12 +130,12 @@ export const RELOAD_RULES = {
     hint: "register the file, so that it is loaded before anything names it; nothing loads a crl-file at run time",
   },
   "server-extra": {
-    when: "a server that stays changes its keywords",
-    hint: "give a server with other keywords another name: it is added, and the old one drained, at run time",
+    when: "an existing server's keywords change",
+    hint: "rename a server when its keywords change: it is added, and the old one drained, at run time",
   },
   "server-guid": {
-    when: "a server that stays changes its guid, or a new one takes over that of another object",
-    hint: "make the guid of what does not change, or give the server another name: HAProxy has no command that changes it",
+    when: "an existing server's guid changes, or a new server reuses a guid",
+    hint: "derive the guid from stable values, or rename the server",
   },
   "crt-list-new": {
     when: "a crt-list comes",
@@ -150,8 +150,8 @@ export const RELOAD_RULES = {
     hint: "keep the default certificate first; with strict-sni there is none: say so with planRegistry.CrtListMeta(path, false)",
   },
   "crt-list-order": {
-    when: "entries of a crt-list stand in another order, or an earlier entry gets names that a later one has, too",
-    hint: "sort entries by something that does not change, and let no two answer for one name",
+    when: "crt-list entries are reordered, or an entry gains names that a later one has",
+    hint: "sort entries by a stable key, and list each name once",
   },
   "crt-list-lines": {
     when: "a crt-list holds lines that cannot be compared, or edits one of several lines of a certificate",
@@ -163,22 +163,22 @@ export const RELOAD_RULES = {
   },
   "certificate-size": {
     when: "a certificate's chain, or one block of a CA file, is larger than 12 KiB",
-    hint: "leave out of the chain what clients need not get: the root, and certificates of other chains; nothing else, as HAProxy's commands take a chain in one piece only",
+    hint: "remove the root and unrelated certificates from the chain",
   },
   "entry-size": {
-    when: "an entry of a map or of a crt-list that comes, or changes, has 12 KiB or more",
-    hint: "keep values short, and give a certificate's entry fewer names, such as a wildcard: HAProxy's commands take no longer entry",
+    when: "a new or changed map or crt-list entry is 12 KiB or larger",
+    hint: "shorten the value, or use a wildcard instead of many names",
   },
   "ca-version": {
     when: "the content of a CA file changes on HAProxy 3.0",
-    hint: "nothing avoids it on this version of HAProxy: 3.2 takes it at run time",
+    hint: "upgrade to HAProxy 3.2 or newer",
   },
   "ca-servers": {
-    when: "the content of a CA file changes that servers without a client certificate name",
+    when: "a CA file changes that is used by servers without a client certificate",
     hint: "give the servers a client certificate (crt), or the new content a new file and the servers new names",
   },
   file: {
-    when: "a file with `reloadOnPush` (the default) comes, changes or goes",
+    when: "a file with `reloadOnPush` (the default) is added, changed or removed",
     hint: "register it with reloadOnPush false, if HAProxy need not read it again",
   },
   "agent-operation": {
@@ -186,20 +186,20 @@ export const RELOAD_RULES = {
     hint: "run an agent of the controller's version",
   },
   "worker-other": {
-    when: "the agent found HAProxy to be other than its operations were to make it, or does not know what it has read",
-    hint: "let nobody but the agent change HAProxy through its sockets; if nobody does, please report it with this text",
+    when: "the worker's runtime state is unknown or differs from the expected state",
+    hint: "make sure that only the agent uses HAProxy's sockets; otherwise report this as a bug",
   },
   "many-removals": {
-    when: "requests hold more than 1,000 servers or 100 backends that are to go, for longer than a moment",
-    hint: "let fewer go at once, or give the agents a shorter --removal-grace",
+    when: "more than 1,000 servers or 100 backends are draining",
+    hint: "remove fewer at once, or lower the agents' --removal-grace",
   },
   "operation-refused": {
-    when: "HAProxy refused an operation, as when somebody else has changed the worker through its socket",
-    hint: "let nobody but the agent change HAProxy through its sockets; if nobody does, please report it with this text",
+    when: "HAProxy rejected a runtime operation, for example after a manual change through its socket",
+    hint: "make sure that only the agent uses HAProxy's sockets; otherwise report this as a bug",
   },
   "operation-failed": {
     when: "the agent could not finish: HAProxy's socket or the disk failed",
-    hint: "nothing needs to avoid it, if it stays at this once; else look at the agent's log",
+    hint: "check the agent's log if it happens again",
   },
 } as const satisfies Readonly<Record<string, ReloadRule>>;
 

@@ -60,7 +60,7 @@ function tell(name: string, gone: readonly string[], fresh: readonly string[]): 
   const [was, is] = [gone[0], fresh[0]];
   const isOpen = OPEN.has(name.replace(/ .*/, ""));
   const valueOf = (line: string | undefined): string | undefined => line?.slice(name.length).trim();
-  if (gone.length > 1 || fresh.length > 1) return `${name} (${gone.length} lines went, ${fresh.length} came)`;
+  if (gone.length > 1 || fresh.length > 1) return `${name} (${gone.length} lines removed, ${fresh.length} added)`;
   if (!isOpen || valueOf(was ?? is) === "")
     return was === undefined ? `${name} is new` : is === undefined ? `${name} is gone` : name;
   return `${name} ${changeOf(valueOf(was), valueOf(is))}`;

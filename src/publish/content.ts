@@ -37,7 +37,7 @@ export async function checksumOf(file: PlanFile, pause: Pause): Promise<string> 
   let since = 0;
   for (const block of file.blocks) {
     if (block.bytes.length !== block.size)
-      throw new PublishError("Outdated", `the content of ${file.path} is not held`);
+      throw new PublishError("Outdated", `the content of ${file.path} is not available`);
     hash.update(block.bytes);
     since += block.size;
     if (since < SLICE) continue;
@@ -53,7 +53,7 @@ function tooLarge(file: PlanFile, stored: number, limit: number): PublishError {
   return new PublishError(
     "TooLarge",
     `${file.path} has ${megabytes(file.size)}, compressed ${megabytes(stored)}; one object holds ${megabytes(limit)}`,
-    "split it into several files; what is in force is not touched by this",
+    "split it into several files; the deployed configuration is not affected",
   );
 }
 
@@ -63,7 +63,7 @@ export function assertReadable(file: PlanFile): void {
   throw new PublishError(
     "TooLarge",
     `${file.path} has ${megabytes(file.size)}; a published file has at most 64 MiB`,
-    "split it into several files; what is in force is not touched by this",
+    "split it into several files; the deployed configuration is not affected",
   );
 }
 

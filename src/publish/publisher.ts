@@ -122,7 +122,7 @@ export class Publisher {
   /** Writes what differs. Rejects with what the API server refused, after it was written into the status if that can be. */
   async publish(signal: AbortSignal): Promise<PublicationReport> {
     const found = this.#found;
-    if (found === undefined) throw new PublishError("Outdated", "what is published was not read");
+    if (found === undefined) throw new PublishError("Outdated", "the published objects have not been read yet");
     const started = this.#deps.now();
     const planId = this.waiting;
     let writes = 0;
@@ -177,7 +177,7 @@ export class Publisher {
 
   async #describe(found: Found, planId: string, signal: AbortSignal): Promise<PublishedSet> {
     const plan = this.#deps.plan(planId);
-    if (plan === undefined) throw new PublishError("Outdated", `plan ${planId.slice(0, 12)} is not held any more`);
+    if (plan === undefined) throw new PublishError("Outdated", `plan ${planId.slice(0, 12)} is no longer cached`);
     const parent = { name: this.#objects.name, uid: found.cfg?.metadata.uid ?? "" };
     this.#checksums.turn();
     const set = await describeSet(plan, parent, this.#checksums, this.#deps.pause);
@@ -257,7 +257,7 @@ export class Publisher {
   #owner(): Owner {
     const uid = this.#deps.configUid();
     if (uid === undefined || uid === "")
-      throw new PublishError("Outdated", `HAProxyTemplateConfig ${this.#deps.configName} is not there`);
+      throw new PublishError("Outdated", `HAProxyTemplateConfig ${this.#deps.configName} does not exist`);
     return { name: this.#deps.configName, uid };
   }
 

@@ -47,14 +47,14 @@ function validated({ refusal }: GateUpdate): Said | undefined {
   if (refusal === undefined) return undefined;
   return refusal === ""
     ? yes("HAProxyAccepted", "HAProxy accepts the newest render")
-    : no("HAProxyRefused", `HAProxy refused the newest render; the last accepted one stays: ${refusal}`);
+    : no("HAProxyRefused", `HAProxy rejected the newest render; the last accepted one stays: ${refusal}`);
 }
 
 function pinned({ isPinned }: GateUpdate): Said | undefined {
   if (isPinned === undefined) return undefined;
   return isPinned
-    ? yes("RefusedRepeatedly", "HAProxy refused two renders in a row: nothing new is deployed until it accepts one")
-    : no("NotPinned", "renders are deployed as they come");
+    ? yes("RefusedRepeatedly", "HAProxy rejected two renders in a row: nothing new is deployed until it accepts one")
+    : no("NotPinned", "new renders are deployed");
 }
 
 function ready(planId: string, pods: readonly DeployedToPod[]): Said {
@@ -99,7 +99,9 @@ export function statusOf(
     ];
   };
   const synced =
-    trouble === undefined ? yes("Published", "what is published is in force") : no(trouble.reason, trouble.message);
+    trouble === undefined
+      ? yes("Published", "the published configuration is deployed")
+      : no(trouble.reason, trouble.message);
   const { auxiliaryFiles, metadata } = set ?? before ?? {};
   return {
     observedGeneration: generation,

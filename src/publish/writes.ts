@@ -263,7 +263,7 @@ export class PublishedObjects {
     const made = await this.#client.create(target, object, { signal }).catch((error: unknown) => {
       if (!isStatus(error, 409)) throw error;
       const what = `${kind} ${this.#namespace}/${name}`;
-      throw new PublishError("Conflict", `${what} is there already`, `delete it if nobody else needs it`, error);
+      throw new PublishError("Conflict", `${what} already exists`, `delete it if nobody else needs it`, error);
     });
     const { uid = "", resourceVersion: version = "" } = made.metadata;
     const told =

@@ -264,7 +264,7 @@ test("an agent that does not answer is reported once within 10 s, for a read and
   });
   const root = createActor(parent, { clock }).start();
   const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
-  const silent = "p1 failed the agent has not answered for 8 s; the request goes on";
+  const silent = "p1 failed the agent has not responded for 8 s; still waiting";
   root.getSnapshot().children["subject"]!.send({ type: "POD.APPLY", planId: "p1", seq: 1, verify: false });
   clock.increment(10_000);
   clock.increment(50_000);

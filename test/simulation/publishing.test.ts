@@ -165,7 +165,7 @@ test("a right that lacks is named, in an Event too, and answered when it is give
   }
   assert.equal(events(world), [
     "Warning PublishFailed create haproxygeneralfiles: 403",
-    "Normal Published PublishFailed is mended: create haproxygeneralfiles: 403",
+    "Normal Published PublishFailed is resolved: create haproxygeneralfiles: 403",
   ]);
   await world.close();
 });

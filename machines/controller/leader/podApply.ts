@@ -105,7 +105,7 @@ export interface SendRequest {
   readonly form: ApplyForm;
 }
 
-const SILENT = "the agent has not answered for 8 s; the request goes on";
+const SILENT = "the agent has not responded for 8 s; still waiting";
 
 const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
 

@@ -40,13 +40,13 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
   });
   const { token } = manifest;
   if (token.leader_epoch < model.maxEpoch)
-    return refuse("stale_epoch", `epoch ${token.leader_epoch} is over; ${model.maxEpoch} rules`);
+    return refuse("stale_epoch", `epoch ${token.leader_epoch} is stale; the current epoch is ${model.maxEpoch}`);
   const current = model.planId;
   if (manifest.mode === "revert_lkg") {
     if (view.lkgPlanId === "") return refuse("unknown_baseline", "there is no last known good set");
     if (manifest.expected_prev_plan_id !== current) return refuse("prev_mismatch", `the pod holds ${name(current)}`);
     if (isOther(manifest.plan_proof, view.lkgProof))
-      return refuse("prev_mismatch", "the last known good set is not the one that was meant");
+      return refuse("prev_mismatch", "the last known good set is not the expected one");
     return { ok: true, way: view.lkgPlanId === current && model.owed === null ? "noop" : "revert" };
   }
   const settled = model.owed === null && model.runningPlanId === current && model.workerOpsPlanId === current;
@@ -56,21 +56,21 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
     if (!(full && manifest.mode === "reload"))
       return refuse(
         "unknown_baseline",
-        `the pod's files of ${name(current)} are others: send the full set with mode reload`,
+        `the pod's files do not match ${name(current)}: send the full set with mode reload`,
       );
   }
   if (token.leader_epoch === model.token.leader_epoch && compareTokens(token, model.token) < 0) {
     return refuse("prev_mismatch", `render ${token.render_seq} is older than the applied ${model.token.render_seq}`);
   }
   if (current === "" && !(full && manifest.mode === "reload"))
-    return refuse("unknown_baseline", "what the pod holds is unknown: send the full set with mode reload");
+    return refuse("unknown_baseline", "the pod's plan is unknown: send the full set with mode reload");
   if (manifest.expected_prev_plan_id !== current)
     return refuse("prev_mismatch", `the pod holds ${name(current)}, not ${name(manifest.expected_prev_plan_id)}`);
   if (isOther(manifest.expected_prev_plan_proof, proofOf(model, current)))
-    return refuse("prev_mismatch", `the pod's files of ${name(current)} are others`);
+    return refuse("prev_mismatch", `the pod's files do not match ${name(current)}`);
   const expected = manifest.expected_prev_token;
   if (expected !== undefined && compareTokens(expected, model.token) !== 0)
-    return refuse("prev_mismatch", "the pod's plan came by another token");
+    return refuse("prev_mismatch", "the pod's plan was applied with another token");
   if (manifest.mode === "reload") {
     // It was read while its reload ran: what was to follow by one more may go without.
     const believed = manifest.expected_worker_ops_plan_id ?? current;
@@ -82,11 +82,11 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
   const baseline = manifest.expected_worker_ops_plan_id ?? (hasOps ? current : undefined);
   const baselineProof = proofOf(model, model.workerOpsPlanId);
   if (baseline !== undefined && isOther(manifest.expected_worker_ops_plan_proof, baselineProof))
-    return refuse("worker_ops_mismatch", `the worker's operations of ${name(model.workerOpsPlanId)} are others`);
+    return refuse("worker_ops_mismatch", `the worker's runtime state does not match ${name(model.workerOpsPlanId)}`);
   if (baseline !== undefined && baseline !== model.workerOpsPlanId) {
     return refuse(
       "worker_ops_mismatch",
-      `the worker's operations amount to ${name(model.workerOpsPlanId)}, not ${name(baseline)}`,
+      `the worker's runtime state is ${name(model.workerOpsPlanId)}, not ${name(baseline)}`,
     );
   }
   if (model.owed !== null) return { ok: true, way: "scheduled" };

@@ -182,7 +182,7 @@ export class ApplyHandler {
         this.#holding.append({
           type: "owed",
           seq: this.#holding.number(),
-          reason: "an operation in place was refused",
+          reason: "an in-place operation was rejected",
         });
       ticket.marks.operated = this.#options.monotonic();
     }
@@ -247,7 +247,9 @@ export class ApplyHandler {
       this.#finish(ticket, "reload");
     } else {
       const message =
-        end === "lost" ? "HAProxy gave no verdict" : (ticket.verdict?.output ?? "HAProxy refused the set");
+        end === "lost"
+          ? "HAProxy did not report the result of the reload"
+          : (ticket.verdict?.output ?? "HAProxy rejected the configuration");
       this.#finish(ticket, "rejected", { stage: "reload", message });
     }
   }

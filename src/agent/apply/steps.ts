@@ -52,9 +52,8 @@ export async function stageApply(
   const { set } = outcome;
   const proof = proofOfFiles(holding.model.files, set.changes);
   if ((manifest.plan_proof ?? "") !== "" && manifest.plan_proof !== proof) {
-    if (manifest.files !== undefined)
-      throw new AgentRequestError("manifest: plan_proof is not what its files amount to");
-    const message = "the difference does not lead to the plan's files: send the full set with mode reload";
+    if (manifest.files !== undefined) throw new AgentRequestError("manifest: plan_proof does not match its files");
+    const message = "the delta does not produce the plan's files: send the full set with mode reload";
     return { kind: "conflict", conflict: conflictOf(holding.model, holding.tree, "unknown_baseline", message) };
   }
   const refusal = holding.knownBad.find(proof, holding.options.now());
@@ -189,7 +188,10 @@ export async function operateEntry(
       const batch = entry.ops.slice(at, at + LIMITS.opsPerBatch);
       // A reload follows: what comes after would be in vain.
       if (outcomes.every((outcome) => outcome.ok)) outcomes.push(...(await holding.operate(batch, set?.changes, redo)));
-      else outcomes.push(...batch.map(() => ({ ok: false, output: "an operation of a batch before was refused" })));
+      else
+        outcomes.push(
+          ...batch.map(() => ({ ok: false, output: "skipped: an operation in an earlier batch was rejected" })),
+        );
     }
     return { ok: outcomes.every((outcome) => outcome.ok), outcomes };
   } catch (error) {
@@ -285,7 +287,7 @@ export function noteLoaded(holding: StateStore): void {
 export async function rollBack(holding: StateStore): Promise<boolean> {
   await holding.fold();
   const { former } = holding.model;
-  if (former === null) throw new AgentTreeError("there is no set to return to");
+  if (former === null) throw new AgentTreeError("there is no file set to roll back to");
   const { model: restored } = holding.tree.readSet(former);
   const touched = holding.model.workerOpsPlanId !== restored.workerOpsPlanId;
   await holding.replace({
@@ -296,7 +298,7 @@ export async function rollBack(holding: StateStore): Promise<boolean> {
     runningPlanId: restored.runningPlanId,
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
     proofs: restored.proofs,
-    owed: touched ? "the former set must be loaded again" : null,
+    owed: touched ? "the previous configuration must be reloaded" : null,
     former: null,
     generation: holding.model.generation + 1,
   });

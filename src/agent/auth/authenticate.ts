@@ -82,8 +82,8 @@ export function chosenBasic(
   if (!isTlsOff) {
     if (lacking.length === 2) return undefined;
     throw new UsageError(
-      "DATAPLANE_USERNAME or DATAPLANE_PASSWORD is set, but with TLS nobody asks for them",
-      `take both away, or choose HTTP Basic without TLS with ${flag}`,
+      "DATAPLANE_USERNAME or DATAPLANE_PASSWORD is set, but mutual TLS does not use them",
+      `unset both, or use HTTP Basic without TLS with ${flag}`,
     );
   }
   if (lacking.length > 0)

@@ -11,7 +11,7 @@ export function checkBasic(
   usernameName: string,
   passwordName: string,
 ): string | undefined {
-  if (/[:\p{Cc}]/u.test(username)) return `${usernameName} holds a colon or a control character, such as a line end`;
-  if (/\p{Cc}/u.test(password)) return `${passwordName} holds a control character, such as a line end`;
+  if (/[:\p{Cc}]/u.test(username)) return `${usernameName} contains a colon or a control character, such as a newline`;
+  if (/\p{Cc}/u.test(password)) return `${passwordName} contains a control character, such as a newline`;
   return undefined;
 }

@@ -57,7 +57,7 @@ export class CredentialDirectory {
     } catch (cause) {
       const error = new AgentTreeError(`certificates in ${this.#dir} cannot be used`, {
         cause,
-        hint: "it must hold tls.crt, tls.key and ca.crt that belong together",
+        hint: "it must contain matching tls.crt, tls.key and ca.crt files",
       });
       if (this.#credentials === undefined) throw error;
       const obstacle = String(cause);

@@ -44,7 +44,7 @@ export class LocalLock {
       const url = URL.parse(incoming.url ?? "/", "http://agent");
       const answer =
         url === null
-          ? Promise.reject(new AgentRequestError("the address of the request cannot be read"))
+          ? Promise.reject(new AgentRequestError("invalid request URL"))
           : handler.promise.then((handle) => handle(incoming.method ?? "GET", url));
       void answer.catch(answerOf).then((answer) => {
         response.writeHead(answer.status, { "content-type": "application/json" });

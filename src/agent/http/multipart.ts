@@ -252,8 +252,7 @@ function checkParts(manifest: Manifest, parts: ReadonlyMap<string, Part>): void 
   if (parts.size === 0) return;
   const named = new Set((manifest.files ?? manifest.changed ?? []).map((file) => file.path));
   for (const path of parts.keys())
-    if (!named.has(path))
-      throw new AgentRequestError(`part ${JSON.stringify(path)} is of no file that the manifest names`);
+    if (!named.has(path)) throw new AgentRequestError(`part ${JSON.stringify(path)} is not listed in the manifest`);
 }
 
 function parseField(header: string): Field {

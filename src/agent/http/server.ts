@@ -136,7 +136,7 @@ async function route(
   onIdle: (error: AgentRequestError) => void,
 ): Promise<Answer> {
   const url = URL.parse(request.url ?? "/", "https://agent");
-  if (url === null) throw new AgentRequestError("the address of the request cannot be read");
+  if (url === null) throw new AgentRequestError("invalid request URL");
   if (request.method === "GET" && url.pathname === "/healthz") return { status: 200, body: { ok: true } };
   if (request.method === "GET" && url.pathname === "/readyz")
     return handlers.isReady() ? { status: 200, body: { ok: true } } : { status: 503, body: { ok: false } };
@@ -162,7 +162,7 @@ async function route(
       return handlers.storePlan({ id: given.get("plan_id") ?? "", proof: given.get("proof") ?? "" }, blob);
     }
     default:
-      return { status: 404, body: { error: `${request.method} ${url.pathname}: the agent has no such thing` } };
+      return { status: 404, body: { error: `${request.method} ${url.pathname}: not found` } };
   }
 }
 

@@ -93,7 +93,8 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
   const begun = new Set<Drain>();
   let running: Drain | undefined;
   const answerTo = async (method: string, target: string): Promise<{ status: number; body: object }> => {
-    if (method !== "GET" || target !== "/drain") return { status: 404, body: { error: "only GET /drain is here" } };
+    if (method !== "GET" || target !== "/drain")
+      return { status: 404, body: { error: "only GET /drain is supported" } };
     running ??= startDrain(options, letGo);
     begun.add(running);
     const body = await running.over;

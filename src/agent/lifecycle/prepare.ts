@@ -66,5 +66,5 @@ async function checked(options: PrepareOptions, fallBack: () => Promise<void>): 
     refusals.push(check.output);
     if (set !== "bootstrap") await fallBack();
   }
-  throw new AgentTreeError("HAProxy refuses even the bootstrap configuration", { hint: refusals.at(-1) ?? "" });
+  throw new AgentTreeError("HAProxy rejects even the bootstrap configuration", { hint: refusals.at(-1) ?? "" });
 }

@@ -69,7 +69,7 @@ const isWords = (value: unknown): boolean =>
 /** @throws AgentRequestError naming the operation and its field. */
 export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
   if (typeof op !== "object" || op === null || Array.isArray(op)) throw refusal("an operation is not an object");
-  if (!AGENT_OPS_34.includes(op.kind)) throw refusal(`operation ${JSON.stringify(op.kind)} is not built here`);
+  if (!AGENT_OPS_34.includes(op.kind)) throw refusal(`operation ${JSON.stringify(op.kind)} is not supported`);
   const need = (condition: boolean, field: Field, what: string): void => {
     if (!condition) throw refusal(`operation ${op.kind}: ${field} ${what}`);
   };

@@ -15,12 +15,12 @@ export const STATE_FILE = ".haptic-agent.json";
  * @throws AgentRequestError naming the path.
  */
 export function checkPath(path: string, reserved: ReadonlySet<string> = new Set()): void {
-  if (typeof path !== "string") throw new AgentRequestError("a path is not a text");
+  if (typeof path !== "string") throw new AgentRequestError("a path is not a string");
   const refuse = (why: string): never => {
     throw new AgentRequestError(`path ${JSON.stringify(path.slice(0, 300))}: ${why}`);
   };
   if (path === "") refuse("empty");
-  if (!path.isWellFormed()) refuse("is no Unicode text");
+  if (!path.isWellFormed()) refuse("is not valid Unicode");
   if (Buffer.byteLength(path) >= LIMITS.pathBytes) refuse(`not shorter than ${LIMITS.pathBytes} bytes`);
   if (path.startsWith("/")) refuse("not relative");
   // oxlint-disable-next-line no-control-regex
@@ -31,7 +31,7 @@ export function checkPath(path: string, reserved: ReadonlySet<string> = new Set(
     if (component.startsWith(".")) refuse("has a component that begins with a dot");
   }
   const first = components[0] ?? "";
-  if (first === CURRENT_LINK || reserved.has(first)) refuse("is a name that the agent keeps for itself");
+  if (first === CURRENT_LINK || reserved.has(first)) refuse("is reserved by the agent");
 }
 
 /** A path may not be a file and a folder at once. */

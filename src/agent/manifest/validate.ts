@@ -29,17 +29,17 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   need(typeof manifest === "object" && manifest !== null && !Array.isArray(manifest), "not an object");
   need(
     manifest.identity_version === IDENTITY_VERSION,
-    `identity_version ${manifest.identity_version} is not known here`,
+    `identity_version ${manifest.identity_version} is not supported`,
   );
-  need(MODES.has(manifest.mode), `mode ${JSON.stringify(manifest.mode)} is not known here`);
+  need(MODES.has(manifest.mode), `mode ${JSON.stringify(manifest.mode)} is not supported`);
   need(isCount(manifest.plan_schema_version), "plan_schema_version is not a whole number");
-  need(isPlanId(manifest.plan_id) && manifest.plan_id !== "", "plan_id is missing or no plain text");
-  need(isPlanId(manifest.expected_prev_plan_id), "expected_prev_plan_id is missing or no plain text");
+  need(isPlanId(manifest.plan_id) && manifest.plan_id !== "", "plan_id is missing or invalid");
+  need(isPlanId(manifest.expected_prev_plan_id), "expected_prev_plan_id is missing or invalid");
   need(isToken(manifest.token), "token is not two whole numbers");
   if (manifest.expected_prev_token !== undefined)
     need(isToken(manifest.expected_prev_token), "expected_prev_token is not two whole numbers");
   for (const field of ["expected_worker_ops_plan_id", "worker_ops_plan_id", "validated_plan_id"] as const)
-    need(manifest[field] === undefined || isPlanId(manifest[field]), `${field} is no plain text`);
+    need(manifest[field] === undefined || isPlanId(manifest[field]), `${field} is not a printable string`);
   need(Array.isArray(manifest.ops) && Array.isArray(manifest.in_place_ops), "ops and in_place_ops are not lists");
   need(
     manifest.ops.length + manifest.in_place_ops.length <= LIMITS.opsPerBatch,
@@ -58,7 +58,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   for (const file of files) checkFile(file, reserved);
   for (const path of removed) checkPath(path, reserved);
   const paths = [...files.map((file) => file.path), ...removed];
-  need(new Set(paths).size === paths.length, "a path comes twice");
+  need(new Set(paths).size === paths.length, "duplicate path");
   checkPathSet(files.map((file) => file.path));
   for (const op of [...manifest.ops, ...manifest.in_place_ops, ...(manifest.op_batches ?? []).flat()])
     checkOp(op, reserved);
@@ -94,7 +94,7 @@ function checkProofs(manifest: Manifest): void {
 function checkFile(file: ManifestFile, reserved: ReadonlySet<string>): void {
   need(isRecord(file) && !Array.isArray(file), "a file is not an object");
   checkPath(file.path, reserved);
-  need(KINDS.has(file.kind), `${file.path}: kind ${JSON.stringify(file.kind)} is not known here`);
+  need(KINDS.has(file.kind), `${file.path}: kind ${JSON.stringify(file.kind)} is not supported`);
   need(HEX64.test(file.digest), `${file.path}: digest is not SHA-256 in hex`);
   need(isCount(file.size), `${file.path}: size is not a whole number`);
   need(typeof file.reload_on_change === "boolean", `${file.path}: reload_on_change is not a boolean`);

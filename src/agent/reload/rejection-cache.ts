@@ -38,5 +38,5 @@ export class RejectionCache {
 
 export function tellRefusal({ output, at, until }: Refusal): string {
   const time = (ms: number): string => new Date(ms).toISOString();
-  return `HAProxy refused this set at ${time(at)} and is not asked again before ${time(until)}, unless something differs: ${output}`;
+  return `HAProxy rejected these files at ${time(at)}; they are not retried before ${time(until)}: ${output}`;
 }

@@ -15,7 +15,7 @@ export function linkState(baseDir: string, stateFile: string): string | undefine
   try {
     const present = lstatSync(stateFile, { throwIfNoEntry: false });
     if (present !== undefined && !(present.isSymbolicLink() && isStateOf(linkTarget(stateFile))))
-      return "something else is there, and stays";
+      return "the path already exists";
     if (present !== undefined && linkTarget(stateFile) === target) return undefined;
     mkdirSync(dirname(stateFile), { recursive: true });
     turnLink(stateFile, target);

@@ -226,7 +226,7 @@ export class StateStore {
   }
 
   get worker(): WorkerInfo {
-    if (this.session === undefined || this.session.closed) throw new RuntimeError("HAProxy is not there");
+    if (this.session === undefined || this.session.closed) throw new RuntimeError("HAProxy is not running");
     return this.session.info;
   }
 

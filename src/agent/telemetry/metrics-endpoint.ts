@@ -44,7 +44,7 @@ export async function exposeMetrics(options: MetricsEndpointOptions): Promise<Me
     const server = await startMetricsServer(metrics.registry, { port, ...(host !== "" && { host }) });
     return { metrics, port: server.port, close: () => server.close() };
   } catch (error) {
-    log.error({ err: error, listen: options.listen }, "metrics are not served: the port cannot be had");
+    log.error({ event: "metrics.start_failed", err: error, listen: options.listen }, "Failed to start metrics server");
     return { metrics, port: 0, close: async () => undefined };
   }
 }

@@ -59,45 +59,43 @@ export class AgentMetrics {
         },
       });
     this.#counters = {
-      applies: counter("haptic_agent_apply_total", "Applies that were answered with a result, by how they went", [
-        "mode",
+      applies: counter("haptic_agent_apply_total", "Completed applies by mode", ["mode"]),
+      refusals: counter("haptic_agent_apply_rejected_total", "Rejected applies by stage", ["stage"]),
+      broken: counter("haptic_agent_invariant_violations_total", "Violations of internal invariants", ["name"]),
+      reloads: counter("haptic_agent_reloads_total", "HAProxy reloads by result", ["result"]),
+      rollbacks: counter("haptic_agent_rollbacks_total", "Rollbacks after a rejected reload"),
+      removals: counter("haptic_agent_deferred_deletes_total", "Deferred removals of servers and backends", [
+        "kind",
+        "outcome",
       ]),
-      refusals: counter("haptic_agent_apply_rejected_total", "Applies that were refused, by what refused them", [
-        "stage",
-      ]),
-      broken: counter(
-        "haptic_agent_invariant_violations_total",
-        "Times that the agent broke a rule that it must not break",
-        ["name"],
-      ),
-      reloads: counter("haptic_agent_reloads_total", "Reloads that HAProxy was asked for, by its verdict", ["result"]),
-      rollbacks: counter("haptic_agent_rollbacks_total", "Refused sets whose former set was put back"),
-      removals: counter(
-        "haptic_agent_deferred_deletes_total",
-        "Servers and backends that were taken out of traffic and have to leave the worker",
-        ["kind", "outcome"],
-      ),
-      opErrors: counter("haptic_agent_op_errors_total", "Operations that HAProxy refused", ["kind"]),
+      opErrors: counter("haptic_agent_op_errors_total", "Runtime operations that HAProxy rejected", ["kind"]),
       divergence: counter(
         "haptic_agent_divergence_total",
-        "Times that the worker, read back, was not what its operations were to make of it",
+        "Times that the worker's runtime state differed from the expected state",
         ["object"],
       ),
-      mapDivergence: counter("haptic_agent_map_divergence_total", "Those of them in which a map's entry differed"),
+      mapDivergence: counter(
+        "haptic_agent_map_divergence_total",
+        "Times that a map entry differed from the expected value",
+      ),
     };
-    gauge("haptic_agent_generation", "Number of the set of files in force: each accepted change is one", (to) => {
+    gauge("haptic_agent_generation", "Generation of the active file set; grows with each accepted change", (to) => {
       to.set(sources.generation());
     });
     gauge("haptic_agent_ready", "1 while applies are accepted", (to) => to.set(sources.isReady() ? 1 : 0));
-    gauge("haptic_agent_reload_pending", "1 while a set waits for its reload", (to) => {
+    gauge("haptic_agent_reload_pending", "1 while a reload is pending", (to) => {
       to.set(sources.isReloadPending() ? 1 : 0);
     });
-    gauge("haptic_agent_reload_interval_seconds", "Time between two reloads, as old workers stretch it", (to) => {
-      to.set(sources.reloadIntervalMs() / 1_000);
-    });
+    gauge(
+      "haptic_agent_reload_interval_seconds",
+      "Current minimum time between reloads; old workers extend it",
+      (to) => {
+        to.set(sources.reloadIntervalMs() / 1_000);
+      },
+    );
     gauge(
       "haptic_agent_pending_deletes",
-      "Servers and backends that take no traffic any more and are in the worker still",
+      "Drained servers and backends that are not removed yet",
       (to) => {
         const { server, backend } = sources.pendingRemovals();
         to.set({ kind: "server" }, server);

@@ -34,12 +34,12 @@ export class AgentMonitor {
     if (note.what === "reload" && note.result === "loaded") this.#reloads += 1;
     if (note.what === "broken") {
       this.broken = note.invariant;
-      this.#log.error({ invariant: note.invariant }, "the agent broke a rule of its own");
+      this.#log.error({ event: "agent.invariant_violated", invariant: note.invariant }, "Internal invariant violated");
     }
     if (note.what === "divergence")
       this.#log.warn(
-        { object: note.object, difference: note.text },
-        "the worker is not what its operations were to make of it: a reload follows",
+        { event: "agent.worker_diverged", object: note.object, difference: note.text },
+        "Worker state differs from the expected state; reloading",
       );
     this.#early?.push(note);
     this.#metrics?.note(note);
@@ -71,8 +71,8 @@ export class AgentMonitor {
     if (damaged.length === 0 && this.broken === "disk_is_the_desired_set") this.broken = undefined;
     if (damaged.length > 0) {
       this.#log.error(
-        { files: damaged.slice(0, 20), count: damaged.length },
-        "files were changed or lost beside the agent",
+        { event: "agent.files_modified", files: damaged.slice(0, 20), count: damaged.length },
+        "Files were changed or deleted outside the agent",
       );
       this.note({ what: "broken", invariant: "disk_is_the_desired_set" });
     }

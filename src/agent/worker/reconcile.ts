@@ -21,7 +21,7 @@ export async function reconcile(holding: StateStore): Promise<boolean> {
   const same = holding.sameWorker;
   if (!same) {
     if (holding.worker.startMicros <= folded.foldedAt + MARGIN_MICROS)
-      return owe(holding, "it is not known which set this worker has read");
+      return owe(holding, "the worker's configuration is unknown");
     if (model.owed !== null) {
       if (holding.unfolded.length > 0) return true;
       adoptStarted(holding);
@@ -36,7 +36,7 @@ export async function reconcile(holding: StateStore): Promise<boolean> {
   const entries = same ? holding.unfolded.filter((entry) => holding.doneBy(entry.seq) === undefined) : holding.unfolded;
   for (const entry of entries) {
     const { ok, outcomes } = await operateEntry(holding, entry, undefined, true);
-    if (!ok) return owe(holding, outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was refused");
+    if (!ok) return owe(holding, outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected");
     const { pid, startMicros } = holding.worker;
     holding.append({ type: "done", seq: holding.number(), entry: entry.seq, worker: { pid, startMicros } });
   }

@@ -121,7 +121,7 @@ function tellLack({ pendingServers, pendingBackends }: Pending): string {
       ? [LIMITS.pendingServerDeletes, "servers"]
       : [LIMITS.pendingBackendDeletes, "backends"];
   const count = what === "servers" ? pendingServers.size : pendingBackends.size;
-  return `${count} ${what} would wait for their last requests, and no more than ${most} may`;
+  return `${count} ${what} would be draining; the limit is ${most}`;
 }
 
 /** A name that waits for removal is about to be used again: the old object goes now, its last requests are cut. */

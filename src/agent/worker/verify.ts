@@ -31,7 +31,7 @@ interface Expected {
 /** The first difference; undefined when there is none. */
 export async function differsFrom(holding: StateStore, ops: readonly Op[]): Promise<Difference | undefined> {
   const session = holding.session;
-  if (session === undefined) throw new RuntimeError("HAProxy is not there");
+  if (session === undefined) throw new RuntimeError("HAProxy is not running");
   const expected: Expected = {
     servers: new Map(),
     entries: new Map(),

@@ -25,8 +25,13 @@ export function followCredentials(
   const take = (object: KubeObject | undefined): void => {
     const read = object === undefined ? `${named} is not there` : readCredentials(object, named);
     if (typeof read !== "string") current = read;
-    else if (current === undefined) log.error({ secret: named }, `Agents cannot be asked: ${read}`);
-    else log.warn({ secret: named }, `The former username and password towards agents stay in use: ${read}`);
+    else if (current === undefined)
+      log.error({ event: "credentials.missing", secret: named, reason: read }, "No credentials for the agents");
+    else
+      log.warn(
+        { event: "credentials.invalid", secret: named, reason: read },
+        "Invalid agent credentials; keeping the previous ones",
+      );
   };
   const subscription = kube
     .listWatch(
@@ -51,13 +56,17 @@ export function followCredentials(
             return take(undefined);
           case "FAULT":
             return log.warn(
-              { secret: named, err: signal.error },
-              "The Secret with the agents' credentials cannot be read",
+              { event: "credentials.read_failed", secret: named, err: signal.error },
+              "Failed to read the agent credentials Secret",
             );
           case "BOOKMARK":
         }
       },
-      error: (error: unknown) => log.error({ secret: named, err: error }, "The Secret is not followed any more"),
+      error: (error: unknown) =>
+        log.error(
+          { event: "credentials.watch_failed", secret: named, err: error },
+          "Watch of the agent credentials Secret ended",
+        ),
     });
   return { current: () => current, close: () => subscription.unsubscribe() };
 }

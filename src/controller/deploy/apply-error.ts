@@ -13,5 +13,5 @@ export function refusalOf({ error, op_results, reload }: Pick<ApplyResult, "erro
   if (error !== undefined) return `${error.stage}: ${words(error.message)}`;
   const failed = op_results.find((op) => !op.ok);
   if (failed !== undefined) return `${failed.kind}: ${failed.output}`;
-  return words(output) || "the agent refused the apply";
+  return words(output) || "the agent rejected the apply";
 }

@@ -44,7 +44,7 @@ export interface Delivery {
 
 function skewOf({ api_version: version, features }: AgentState): string | undefined {
   if (version !== API_VERSION) return `the agent speaks version ${version} of its API, not ${API_VERSION}`;
-  return features.includes("worker_fence") ? undefined : "the agent cannot tell what the worker's operations amount to";
+  return features.includes("worker_fence") ? undefined : "the agent does not report the worker's runtime state";
 }
 
 export const proofsOf = (told: AgentState | ApplyResult): PodState["proofs"] => ({

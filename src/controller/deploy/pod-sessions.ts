@@ -143,7 +143,7 @@ export class PodSessions {
   async send(podId: string, planId: string, seq: number, form: ApplyForm, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
-    if (plan === undefined) throw new ControllerError(`plan ${planId.slice(0, 12)} is not held any more`);
+    if (plan === undefined) throw new ControllerError(`plan ${planId.slice(0, 12)} is no longer cached`);
     // A reload that was put off may have come meanwhile: who does not look would ask for one more.
     let { state } = session;
     if (state === undefined || state.workerOps !== state.applied) {
@@ -256,7 +256,7 @@ export class PodSessions {
       ok: reload.ok,
       isOwn: true,
       reasons,
-      message: reload.ok ? "" : "HAProxy refused the set",
+      message: reload.ok ? "" : "HAProxy rejected the configuration",
       tookMs: 0,
     });
     return reasons;
@@ -291,7 +291,7 @@ export class PodSessions {
     signal: AbortSignal,
   ): Promise<Delivery> {
     const { state } = session;
-    if (state === undefined) throw new ControllerError(`nothing is known of pod ${session.pod.name}`);
+    if (state === undefined) throw new ControllerError(`the state of pod ${session.pod.name} is unknown`);
     if (form === "full") return fullDelivery(plan, state, token, tellReasons([WHOLE_SET]));
     if (state.skew !== undefined) return fullDelivery(plan, state, token, tellReasons([agentVersion(state.skew)]));
     const baseline = await this.#baseline(session, state, signal);

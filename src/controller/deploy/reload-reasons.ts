@@ -8,7 +8,7 @@ export const tellReasons = (reasons: readonly ReloadReason[]): readonly string[]
 
 /** What the agent reloads, or owes a reload, though no apply asked for it. */
 export const agentReload = (reason: string): ReloadReason =>
-  reloadReason("worker-other", `the agent makes the worker what it is to be: ${reason}`);
+  reloadReason("worker-other", `the agent is restoring the worker's state: ${reason}`);
 
 /** Why the agent reloads what was to go without. */
 export function agentReasons(
@@ -23,7 +23,7 @@ export function agentReasons(
     return [
       reloadReason(
         "operation-refused",
-        `the operation ${refused.kind} could not be done at run time: ${refused.output}`,
+        `the runtime operation ${refused.kind} failed: ${refused.output}`,
         op === undefined ? { field: refused.kind } : { ...subjectOf(op, plan), field: refused.kind },
       ),
     ];

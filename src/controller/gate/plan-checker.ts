@@ -31,7 +31,7 @@ export class PlanChecker {
   async judge(planId: string, signal: AbortSignal): Promise<CheckVerdict> {
     const plan = this.#plans.get(planId);
     if (plan === undefined && !this.#verdicts.has(planId))
-      throw new ControllerError(`plan ${planId.slice(0, 12)} is not held any more`);
+      throw new ControllerError(`plan ${planId.slice(0, 12)} is no longer cached`);
     return plan === undefined ? (this.#verdicts.get(planId) as CheckVerdict) : this.judgePlan(plan, signal);
   }
 

@@ -28,7 +28,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   const { iterations, term, plans, records, notes, observation, log } = deps;
   const { serving, count } = iterations;
   observation.renderBegan();
-  if (serving === undefined) throw new ControllerError("no configuration serves");
+  if (serving === undefined) throw new ControllerError("no configuration is active");
   const { result, problems, isolated } = await serving.render(signal);
   records.noteObjects(isolated, result?.events ?? []);
   if (result === undefined) {
@@ -45,7 +45,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   };
   plans.put(plan);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });
-  log.debug({ plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
+  log.debug({ event: "render.completed", plan: plan.id.slice(0, 12), seq, cacheState, ...stats }, "Rendered");
   return { kind: "rendered", planId: plan.id, seq, iteration: count };
 }
 

@@ -15,7 +15,7 @@ export const wireWarmer = (iterations: IterationManager, plans: PlanCache, bus: 
       actors: {
         render: fromPromise<WarmReply>(async ({ signal }) => {
           const { serving } = iterations;
-          if (serving === undefined) throw new ControllerError("no configuration serves");
+          if (serving === undefined) throw new ControllerError("no configuration is active");
           const { result, problems } = await serving.render(signal);
           // A pod may run it: its baseline, when this replica leads before the pod was given the plan to keep.
           if (result !== undefined) plans.put(result.plan);

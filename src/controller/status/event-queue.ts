@@ -46,7 +46,7 @@ export class EventQueue {
     for (const [key, { object, reason, message }] of before ?? []) {
       // A warning of the same reason with another text took its place: it is not mended.
       if (after.has(key) || still.has(`${object.uid} ${object.namespace}/${object.name} ${reason}`)) continue;
-      this.#queue("Normal", { object, reason: answerReason, message: `${reason} is mended: ${message}` });
+      this.#queue("Normal", { object, reason: answerReason, message: `${reason} is resolved: ${message}` });
     }
     if (after.size === 0) this.#standing.delete(source);
     else this.#standing.set(source, after);

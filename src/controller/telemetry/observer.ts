@@ -120,7 +120,7 @@ export class ControllerObserver {
     try {
       look();
     } catch (error) {
-      this.#log.error({ err: error }, "What was seen could not be told");
+      this.#log.error({ event: "telemetry.failed", err: error }, "Failed to record telemetry");
     }
   }
 

@@ -36,6 +36,7 @@ const REPEATED = /^known_bad: /;
 interface LogLine {
   readonly level?: number;
   readonly msg?: string;
+  readonly event?: string;
   readonly pod?: string;
   readonly plan?: string;
   readonly mode?: string;
@@ -116,7 +117,7 @@ export class ConsoleReporter implements DevListener {
   controllerEnded(controller: string, how: string): void {
     if (this.#hushed) return;
     for (const sources of this.#faults.values()) sources.delete(controller);
-    this.#options.outlet.line(`${controller} ended (${how}) and is started again`, {
+    this.#options.outlet.line(`${controller} exited (${how}); restarting`, {
       type: "controllerEnded",
       controller,
       how,
@@ -143,21 +144,21 @@ export class ConsoleReporter implements DevListener {
 
   #controllerSaid(source: string, entry: LogLine): void {
     const { outlet, now, controllers } = this.#options;
-    const { msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
-    if (msg === "Applied") {
+    const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
+    if (event === "pod.applied") {
       this.#tell(this.#ledger.applied({ pod, plan, mode }, now()));
-    } else if (msg === "Configuration in force") {
+    } else if (event === "config.accepted") {
       this.#tell(this.#ledger.configurationAccepted(plan, now()));
-    } else if (msg === "Leading" && controllers > 1) {
+    } else if (event === "leader.elected" && controllers > 1) {
       outlet.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
-    } else if (msg === "Fault") {
+    } else if (event === "fault.raised") {
       if (isConfiguration(object)) this.#ledger.configurationRefused();
       const isTold = this.#standing.has(`${object} ${reason}`);
       if (!this.#isNews(source, `${object} ${reason} ${message}`, true) || (isTold && REPEATED.test(message))) return;
       this.#standing.add(`${object} ${reason}`);
       const told = this.#options.placed?.(message) ?? message;
       outlet.line(`fault: ${object}: ${reason}: ${told}`, { type: "fault", object, reason, message: told });
-    } else if (msg === "Fault mended") {
+    } else if (event === "fault.resolved") {
       if (
         ![...this.#faults.keys()]
           .filter((key) => key.startsWith(`${object} ${reason} `))
@@ -165,8 +166,8 @@ export class ConsoleReporter implements DevListener {
       )
         return;
       this.#standing.delete(`${object} ${reason}`);
-      outlet.line(`mended: ${object}: ${reason}`, { type: "mended", object, reason });
-    } else if (msg === "Configuration warning") {
+      outlet.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
+    } else if (event === "config.warning") {
       if (!this.#isNews(source, `warning ${object} ${field} ${message}`, true)) return;
       outlet.line(`warning: ${object} ${field}: ${message}`, { type: "warning", object, field, message });
     } else if ((entry.level ?? 0) >= 50 && !this.#options.verbose) {
@@ -178,7 +179,7 @@ export class ConsoleReporter implements DevListener {
 /** Whether plans follow from this object only once the controller has accepted it. */
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
 
-/** `EndpointSlice default/web-dev: in force on 2 pods after 8 ms, no reload`. */
+/** `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
 export function sentence({ objects, pods, tookMs, mode }: CompletedRollout): string {
   const [first = "", second, ...more] = objects;
   const what =
@@ -189,6 +190,6 @@ export function sentence({ objects, pods, tookMs, mode }: CompletedRollout): str
         : `${first} and ${second}`;
   const where = `on ${pods} ${pods === 1 ? "pod" : "pods"} after ${tookMs < 10 ? tookMs.toFixed(1) : Math.round(tookMs)} ms`;
   return mode === "scheduled"
-    ? `${what}: ready ${where}, in force with the next reload, 5 s after the last one`
-    : `${what}: in force ${where}, ${mode === "reload" ? "with a reload" : "no reload"}`;
+    ? `${what}: ready ${where}, active after the next reload`
+    : `${what}: deployed ${where}, ${mode === "reload" ? "with a reload" : "no reload"}`;
 }

@@ -29,68 +29,95 @@ export class Commentator {
     const id = { correlation_id: correlationId };
     switch (event.type) {
       case "TERM.BEGAN":
-        log.info({ ...id, epoch: event.epoch }, "Leading");
+        log.info({ event: "leader.elected", ...id, epoch: event.epoch }, "Leading");
         break;
       case "TERM.ENDED":
-        log.info({ ...id, epoch: event.epoch, reason: event.reason }, "Not leading any more");
+        log.info({ event: "leader.lost", ...id, epoch: event.epoch, reason: event.reason }, "Leadership ended");
         break;
       case "TERM.DEPOSED":
-        log.warn({ ...id, epoch: event.epoch }, "Another leader has a newer epoch");
+        log.warn({ event: "leader.deposed", ...id, epoch: event.epoch }, "Another leader has a newer epoch");
         break;
       case "TERM.CONTESTED":
         log.warn(
-          { ...id, epoch: event.epoch, times: event.times },
-          "Another controller works on the same HAProxy pods: standing back for longer each time",
+          { event: "leader.contested", ...id, epoch: event.epoch, times: event.times },
+          "Another controller manages the same HAProxy pods; backing off",
         );
         break;
       case "TERM.UNDISPUTED":
-        log.info(id, "No other controller works on these HAProxy pods any more");
+        log.info({ event: "leader.uncontested", ...id }, "Leadership is no longer contested");
         break;
       case "LEASE.OBSERVED":
-        log.info({ ...id, holder: event.holder, epoch: event.epoch }, "Holder of the Lease");
+        log.info({ event: "lease.observed", ...id, holder: event.holder, epoch: event.epoch }, "Lease holder observed");
         break;
       case "LEASE.UNREACHABLE":
-        log.warn({ ...id, message: event.message }, "The Lease cannot be read or written");
+        log.warn({ event: "lease.unreachable", ...id, message: event.message }, "The Lease cannot be read or written");
         break;
       case "LEASE.REACHED":
-        log.info(id, "The Lease can be read and written again");
+        log.info({ event: "lease.recovered", ...id }, "The Lease can be read and written again");
         break;
       case "ITERATION.ACCEPTED":
-        log.info({ ...id, generation: event.generation, plan: short(event.planId) }, "Configuration in force");
+        log.info(
+          { event: "config.accepted", ...id, generation: event.generation, plan: short(event.planId) },
+          "Configuration accepted",
+        );
         break;
       case "ITERATION.REFUSED":
         log.warn(
-          { ...id, generation: event.generation, reason: event.reason },
-          "Configuration refused, the former serves on",
+          { event: "config.rejected", ...id, generation: event.generation, reason: event.reason },
+          "Configuration rejected; pods keep the previous one",
         );
         break;
       case "PODS.CHANGED":
-        log.info({ ...id, pods: event.pods.map((pod) => `${pod.namespace}/${pod.name}`) }, "HAProxy pods changed");
+        log.info(
+          { event: "pods.changed", ...id, pods: event.pods.map((pod) => `${pod.namespace}/${pod.name}`) },
+          "HAProxy pods changed",
+        );
         break;
       case "WATCH.SYNCED":
-        log.info({ ...id, alias: event.alias }, "Watch synced");
+        log.info({ event: "watch.synced", ...id, alias: event.alias }, "Watch synced");
         break;
       case "PUBLICATION.WRITTEN":
         if (event.writes > 0)
-          log.info({ ...id, plan: short(event.planId), writes: event.writes, ms: round(event.tookMs) }, "Published");
+          log.info(
+            {
+              event: "publish.completed",
+              ...id,
+              plan: short(event.planId),
+              writes: event.writes,
+              ms: round(event.tookMs),
+            },
+            "Published",
+          );
         break;
       case "PUBLICATION.REFUSED":
-        log.warn({ ...id, reason: event.reason, message: event.message }, "What is in force cannot be published");
+        log.warn(
+          { event: "publish.rejected", ...id, reason: event.reason, message: event.message },
+          "The deployed configuration cannot be published",
+        );
         break;
       case "PUBLICATION.FAILED":
-        log.warn({ ...id, reason: event.reason, message: event.message }, "Publishing failed and is tried again");
+        log.warn(
+          { event: "publish.failed", ...id, reason: event.reason, message: event.message },
+          "Failed to publish; retrying",
+        );
         break;
       case "PUBLICATION.RECOVERED":
-        log.info(id, "Publishing goes on");
+        log.info({ event: "publish.recovered", ...id }, "Publishing recovered");
         break;
       case "GATE.HELD":
-        log.warn({ ...id, plan: short(event.planId) }, "Renders are held until HAProxy accepts one");
+        log.warn(
+          { event: "gate.held", ...id, plan: short(event.planId) },
+          "Renders are held until HAProxy accepts one",
+        );
         break;
       case "GATE.PINNED":
-        log.warn({ ...id, plan: short(event.planId) }, "HAProxy refused again: the last good plan stays");
+        log.warn(
+          { event: "gate.pinned", ...id, plan: short(event.planId) },
+          "HAProxy rejected another render; keeping the last good plan",
+        );
         break;
       case "GATE.RECOVERED":
-        log.info({ ...id, plan: short(event.planId) }, "HAProxy accepts again");
+        log.info({ event: "gate.recovered", ...id, plan: short(event.planId) }, "HAProxy accepted a render again");
         break;
       default:
     }
@@ -119,7 +146,8 @@ export class Commentator {
       pods: life.pods.length,
       modes: [...new Set(life.pods.map((pod) => pod.mode))],
     };
-    if (life.state === "failed" || life.state === "refused by HAProxy") this.#log.warn(fields, "Reconciliation");
-    else this.#log.info(fields, "Reconciliation");
+    if (life.state === "failed" || life.state === "refused by HAProxy")
+      this.#log.warn({ event: "reconcile.completed", ...fields }, "Reconciliation");
+    else this.#log.info({ event: "reconcile.completed", ...fields }, "Reconciliation");
   }
 }

@@ -96,7 +96,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     const again = await controller.load(files(bad));
     assert.equal([again.ok, again.mode, again.reload?.performed], [false, "rejected", false]);
     assert.is(again.error?.stage, "known_bad");
-    assert.match(again.error!.message, /refused this set at 20.* not asked again before 20.*unless something differs/);
+    assert.match(again.error!.message, /rejected these files at 20.* not retried before 20/);
     assert.match(again.error!.message, "[ALERT]");
     // In whatever form the same bytes come.
     const delta = await controller.change(files(bad), []);
@@ -122,7 +122,7 @@ check34("after a refused operation no further batch is tried, and the set comes 
     [result.op_results[0]!.ok, result.op_results[999]!.ok, result.op_results[1_000]!.ok],
     [false, true, false],
   );
-  assert.match(result.op_results[1_000]!.output, "of a batch before was refused");
+  assert.match(result.op_results[1_000]!.output, "in an earlier batch was rejected");
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
 });
 
@@ -175,7 +175,7 @@ check34("the agent proves each plan by what its files amount to, and a controlle
     extra: { plan_proof: other },
   });
   const reason = await pod.client.apply(full.manifest, full.parts).then(() => "nothing", String);
-  assert.match(reason, "not what its files amount to");
+  assert.match(reason, "does not match its files");
   assert.equal((await pod.client.state()).applied_plan_proof, proof, "nothing has changed so far");
   const result = await controller.change(files(), [entry("two.example")], { expected_prev_plan_proof: proof });
   assert.is(result.mode, "runtime");

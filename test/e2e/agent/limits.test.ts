@@ -175,10 +175,7 @@ for (const { count, mode } of [
     const result = await controller.change(one, ops, extra);
     assert.is(result.mode, mode, JSON.stringify(result.error ?? result.failure));
     assert.is(result.op_results.filter(({ ok }) => !ok).length, 0);
-    assert.is(
-      result.limit,
-      mode === "runtime" ? undefined : "101 backends would wait for their last requests, and no more than 100 may",
-    );
+    assert.is(result.limit, mode === "runtime" ? undefined : "101 backends would be draining; the limit is 100");
     const { pending_deletes: pending } = await pod.client.state();
     assert.is(pending.backends.length, mode === "runtime" ? count : 0);
     for (const response of held) response.end("late");
@@ -400,8 +397,11 @@ check34("without TLS, where that was chosen, username and password are asked for
 
 test("neither side takes certificates and HTTP Basic together", () => {
   const tls = { dir: identities.controllerDir, serverName: SERVER_NAME };
-  assert.throws(() => createAgentClient({ url: "http://127.0.0.1:1", tls }), /goes without TLS/);
-  assert.throws(() => createAgentClient({ url: "https://127.0.0.1:1", basic: () => basic }), /goes without TLS/);
+  assert.throws(() => createAgentClient({ url: "http://127.0.0.1:1", tls }), /HTTP Basic requires http/);
+  assert.throws(
+    () => createAgentClient({ url: "https://127.0.0.1:1", basic: () => basic }),
+    /HTTP Basic requires http/,
+  );
 });
 
 check34("the agent's state can be read where the flag says, and stays what it is when the flag changes", async () => {
@@ -449,14 +449,14 @@ test("half of HTTP Basic is an error at the start, on both sides, which names wh
   for (const [args, env, why] of [
     [["agent", "--no-tls"], {}, /DATAPLANE_USERNAME and DATAPLANE_PASSWORD are missing/],
     [["agent", "--no-tls"], { DATAPLANE_USERNAME: "u-secret" }, /DATAPLANE_PASSWORD is missing/],
-    [["agent", "--no-tls"], { ...both, DATAPLANE_USERNAME: "u-secret:x" }, /DATAPLANE_USERNAME holds a colon/],
+    [["agent", "--no-tls"], { ...both, DATAPLANE_USERNAME: "u-secret:x" }, /DATAPLANE_USERNAME contains a colon/],
     [
       ["agent", "--no-tls"],
       { ...both, DATAPLANE_PASSWORD: "p-secret\n" },
-      /DATAPLANE_PASSWORD holds a control character/,
+      /DATAPLANE_PASSWORD contains a control character/,
     ],
     [["agent", "--no-tls", "--tls-client-name", "x"], both, /--no-tls excludes --tls-dir and --tls-client-name/],
-    [["agent", "--tls-client-name", "x"], both, /with TLS nobody asks for them/],
+    [["agent", "--tls-client-name", "x"], both, /mutual TLS does not use them/],
     [["run", "--agent-no-tls"], {}, /--secret-name \(SECRET_NAME\) is missing/],
     [["run", "--secret-name", "s"], {}, /requires --agent-no-tls/],
     [["run", "--agent-no-tls", "--secret-name", "s", "--agent-tls-name", "x"], {}, /excludes --agent-tls-dir/],

@@ -301,7 +301,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
         world.hosts["two.example"] = "two";
         const result = await controller.change(filesOf(world), [{ ...op }]);
         assert.is(result.mode, "reload", JSON.stringify(result));
-        assert.match(result.op_results[0]?.output ?? "", /bytes are more than HAProxy takes at run time/);
+        assert.match(result.op_results[0]?.output ?? "", /bytes exceed the runtime API's limit/);
         const after = await pod.client.state();
         assert.is.not(after.haproxy!.worker_pid, haproxy!.worker_pid);
         assert.is(after.own_reload, undefined);

@@ -87,8 +87,8 @@ test("two folders of resources over one configuration: each version's verdict, o
     out,
     `
 HAProxy 3.2, 3.0: reloads
-  because backend default_new_80 is new, which HAProxy before 3.4 takes at a reload only (from Ingress default/new);
-          nothing avoids it on this version of HAProxy: 3.4 takes backends at run time
+  because backend default_new_80 is new, which requires a reload before HAProxy 3.4 (from Ingress default/new);
+          upgrade to HAProxy 3.4, which adds and removes backends at run time
 `,
   );
 });
@@ -122,7 +122,7 @@ test("two configurations over the same resources, for one version: the reason wi
     answer.versions[0]!.reasons.map(({ told: words }) => words),
     [
       `defaults base changed: timeout client 60s → 61s (from HAProxyTemplateConfig default/ingress, haproxyConfig.template line ${lineOf("timeout client 60s")}); ` +
-        "nothing avoids it: HAProxy reads such a section at a reload only; what backends inherit can be a setting of planRegistry.Profile",
+        "unavoidable for such sections; values that backends inherit can be settings of planRegistry.Profile",
     ],
   );
 });
@@ -136,7 +136,7 @@ test("where resources alone differ, a reason names the object that made the temp
     out,
     `HAProxy 3.4, 3.0: reloads
   because frontend http from base changed: maxconn 100 → 200 (from Service default/web, haproxyConfig.template line ${line});
-          to avoid it: keep what changes often in a map that this section reads; declare backends with planRegistry
+          to avoid it: move frequently changing values into a map; declare backends with planRegistry
   files
     ~ haproxy.cfg
 

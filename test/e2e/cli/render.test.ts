@@ -291,7 +291,7 @@ test("--check without any HAProxy says so and renders", async () => {
   const env = { PATH: "/nowhere", HAPTIC_HAPROXY: "", XDG_CACHE_HOME: folder.path };
   const { code, err } = await folder.haptic(["render", "-f", "c.yaml", "--resources", "resources", "--check"], "", env);
   assert.is(code, 0);
-  assert.match(err, "not checked: there is no HAProxy on this machine");
+  assert.match(err, "not checked: HAProxy was not found");
 });
 
 test("each line is told of with the template and the object that made it, also when processors changed it", async () => {

@@ -230,7 +230,7 @@ test("the Lease was renewed in time all the while, by the same term", async () =
   const gaps = renewals.slice(1).map((at, i) => at - renewals[i]!);
   process.stdout.write(`${renewals.length} renewals, longest gap ${Math.max(...gaps)} ms\n`);
   assert.ok(Math.max(...gaps) < RENEW_DEADLINE_MS, `gaps of ${gaps.join(", ")} ms`);
-  const lost = cluster.lines.filter((line) => line.includes("Not leading any more"));
+  const lost = cluster.lines.filter((line) => line.includes("Leadership ended"));
   assert.equal(lost, []);
 });
 

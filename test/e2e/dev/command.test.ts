@@ -128,7 +128,7 @@ test("a folder of one's own is served and followed, changes are told, and Ctrl-C
   };
   writeFileSync(join(manifests, "new.yaml"), JSON.stringify(ingress));
   await until("the new host", async () => (await statusOf("new.localhost")) === 200, 5_000);
-  await running.said(/Ingress default\/new: in force on 1 pod after [\d.]+ ms, no reload/);
+  await running.said(/Ingress default\/new: deployed on 1 pod after [\d.]+ ms, no reload/);
   rmSync(join(manifests, "new.yaml"));
   await until("the host's end", async () => (await statusOf("new.localhost")) === 404, 5_000);
   running.child.kill("SIGINT");

@@ -30,7 +30,7 @@ export async function leaseOf(cluster: Cluster): Promise<LeaseState> {
 export const deleteLease = (cluster: Cluster): Promise<void> => cluster.client.delete(LEASE, LEASE_NAME);
 
 export abstract class Candidate {
-  /** Holder of the Lease while it leads. */
+  /** Lease holder observed while it leads. */
   abstract readonly name: string;
   abstract readonly port: number;
   abstract get pid(): number;

@@ -187,7 +187,7 @@ for (const [what, harm] of [
         harm(maps);
         await until(
           "the agent names it",
-          () => heard("haproxy-1/agent", /files were changed or lost beside the agent/, from),
+          () => heard("haproxy-1/agent", /Files were changed or deleted outside the agent/, from),
           HEALED_MS,
         );
         const host = await site.newHost();

@@ -49,7 +49,7 @@ export function reasonsOf({ why = [] }: Row, version: Version): readonly string[
   const list: readonly Why[] = isList(why) ? why : (why[version] ?? []);
   return list.map(([rule, cause]) => {
     const { hint } = RELOAD_RULES[rule];
-    return `${cause}; ${hint.startsWith("nothing") ? "" : "to avoid it: "}${hint}`;
+    return `${cause}; ${/^(unavoidable|no action)/.test(hint) ? "" : "to avoid it: "}${hint}`;
   });
 }
 
@@ -332,9 +332,7 @@ const BACKENDS: readonly Row[] = [
   {
     change: "a new backend of a loaded profile",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("plain", { guid: "be:more" }),
     holds: () => ({
       "backend more · show backend": "listed",
@@ -347,27 +345,21 @@ const BACKENDS: readonly Row[] = [
   {
     change: "a new backend without servers",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("plain", { servers: {} }),
     holds: () => ({ "backend more · show backend": "listed" }),
   },
   {
     change: "a new backend whose servers are checked",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("checked"),
     holds: () => ({ "server more/a · stat status": "UP", "server more/a · stat slim": "40" }),
   },
   {
     change: "a new backend and the host that leads to it",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make(model, parts) {
       withBackend("plain")(model, parts);
       model.routes["more"] = { host: "more.example", backend: "more" };
@@ -377,9 +369,7 @@ const BACKENDS: readonly Row[] = [
   {
     change: "a backend that is gone, which was added at run time where that can be",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is gone, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is gone, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     before: withBackend("plain"),
     make: (model) => void delete model.backends["more"],
     holds: () => ({ "backend more": undefined, "server more/a": undefined }),
@@ -387,9 +377,7 @@ const BACKENDS: readonly Row[] = [
   {
     change: "a backend of the file that is gone, which only maps have named",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend web is gone, which HAProxy before 3.4 takes at a reload only (from Backend web)"],
-    ],
+    why: [["backend-version", "backend web is gone, which requires a reload before HAProxy 3.4 (from Backend web)"]],
     make(model) {
       delete model.backends["web"];
       delete model.routes["web"];
@@ -414,9 +402,7 @@ const BACKENDS: readonly Row[] = [
   {
     change: "a new backend with settings",
     mode: since("3.4"),
-    why: [
-      ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
-    ],
+    why: [["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"]],
     make: withBackend("settled", { settings: { frames: "SAMEORIGIN" } }),
     holds: () => ({
       "backend more · stat status": "UP",
@@ -436,11 +422,11 @@ const BACKENDS: readonly Row[] = [
       ],
       "3.2": [
         ["profile-new", "profile haptic-be-… is new (from Profile late, planRegistry.Profile)"],
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
       "3.0": [
         ["profile-new", "profile haptic-be-… is new (from Profile late, planRegistry.Profile)"],
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
     },
     make: withBackend("late"),
@@ -452,10 +438,10 @@ const BACKENDS: readonly Row[] = [
     why: {
       "3.4": [["backend-structural", "backend more is new and structural (from Backend more, shape)"]],
       "3.2": [
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
       "3.0": [
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
     },
     make: withBackend("plain", { body: "http-request set-header x-more yes" }),
@@ -469,13 +455,13 @@ const BACKENDS: readonly Row[] = [
       "3.2": [
         [
           "backend-version",
-          "backend special is gone, which HAProxy before 3.4 takes at a reload only (from Backend special)",
+          "backend special is gone, which requires a reload before HAProxy 3.4 (from Backend special)",
         ],
       ],
       "3.0": [
         [
           "backend-version",
-          "backend special is gone, which HAProxy before 3.4 takes at a reload only (from Backend special)",
+          "backend special is gone, which requires a reload before HAProxy 3.4 (from Backend special)",
         ],
       ],
     },
@@ -493,10 +479,10 @@ const BACKENDS: readonly Row[] = [
         ],
       ],
       "3.2": [
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
       "3.0": [
-        ["backend-version", "backend more is new, which HAProxy before 3.4 takes at a reload only (from Backend more)"],
+        ["backend-version", "backend more is new, which requires a reload before HAProxy 3.4 (from Backend more)"],
       ],
     },
     make: withBackend("source"),
@@ -720,7 +706,7 @@ const CERTIFICATES: readonly Row[] = [
     why: [
       [
         "certificate-size",
-        "certificate ssl/site-0.pem: its chain has N bytes, more than the 12288 that HAProxy takes at run time (from File site-0.pem, content)",
+        "certificate ssl/site-0.pem: its chain has N bytes, more than the runtime API's limit of 12288 (from File site-0.pem, content)",
       ],
     ],
     make: (model, { material }) =>
@@ -796,7 +782,7 @@ const CERTIFICATES: readonly Row[] = [
     why: [
       [
         "crt-list-order",
-        "crt-list general/sites.txt: the new names of ssl/site-1.pem are answered for by a later entry too (from File site-1.pem and File sites.txt, entries)",
+        "crt-list general/sites.txt: the new names of ssl/site-1.pem also match a later entry (from File site-1.pem and File sites.txt, entries)",
       ],
     ],
     make(model, { material }) {
@@ -860,7 +846,7 @@ const CERTIFICATES: readonly Row[] = [
     why: [
       [
         "ca-version",
-        "CA file ssl/clients.pem changed, which HAProxy before 3.2 takes at a reload only: N bytes (from File clients.pem, content)",
+        "CA file ssl/clients.pem changed, which requires a reload before HAProxy 3.2: N bytes (from File clients.pem, content)",
       ],
     ],
     make: (model, { material }) => void (model.cas["clients.pem"] = material.cas[3]!),
@@ -873,19 +859,19 @@ const CERTIFICATES: readonly Row[] = [
       "3.4": [
         [
           "ca-servers",
-          "CA file ssl/upstream.pem changed, of which servers hear at a reload only: N bytes (from File upstream.pem, content)",
+          "CA file ssl/upstream.pem changed, and its servers read it only at a reload: N bytes (from File upstream.pem, content)",
         ],
       ],
       "3.2": [
         [
           "ca-servers",
-          "CA file ssl/upstream.pem changed, of which servers hear at a reload only: N bytes (from File upstream.pem, content)",
+          "CA file ssl/upstream.pem changed, and its servers read it only at a reload: N bytes (from File upstream.pem, content)",
         ],
       ],
       "3.0": [
         [
           "ca-version",
-          "CA file ssl/upstream.pem changed, which HAProxy before 3.2 takes at a reload only: N bytes (from File upstream.pem, content)",
+          "CA file ssl/upstream.pem changed, which requires a reload before HAProxy 3.2: N bytes (from File upstream.pem, content)",
         ],
       ],
     },

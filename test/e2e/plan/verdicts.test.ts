@@ -54,7 +54,7 @@ for (const [i, version] of VERSIONS.entries()) {
     rigs.push(rig);
     const { mode, reasons } = await rig.apply(beginning());
     assert.is(mode, "reload");
-    assert.match(reasons.join(), "no plan is known of what this pod runs");
+    assert.match(reasons.join(), "the pod's current plan is unknown");
   });
 
   for (const row of ROWS) {
@@ -104,7 +104,7 @@ for (const [i, version] of VERSIONS.entries()) {
       assert.is(mode, "reload");
       assert.match(
         reasons.join(),
-        "the operation server_set_weight could not be done at run time: No such server. (from Backend web, server_set_weight); to avoid it: let nobody",
+        "the runtime operation server_set_weight failed: No such server. (from Backend web, server_set_weight); to avoid it: let nobody",
       );
       assert.is((await on.worker()).get("server web/b")?.["srv_uweight"], "55");
     },

@@ -18,7 +18,7 @@ const reload = (at: string, ok = true): OwnReload => ({
   ok,
 });
 const TOLD =
-  /^the agent makes the worker what it is to be: the worker was read back: map maps\/host.map: an entry is absent; to avoid it: /;
+  /^the agent is restoring the worker's state: the worker was read back: map maps\/host.map: an entry is absent; to avoid it: /;
 
 interface Site {
   readonly sessions: PodSessions;

@@ -42,7 +42,7 @@ test("a plan that reloads pods leaves one Event with its reasons, whichever pods
   book.noteApply(apply({ pod: "q" }));
   assert.equal(told(book), ["Normal HAProxyReloaded: HAProxy is reloaded: frontend http changed | profile p is new"]);
   book.noteApply(apply({ planId: "2" }));
-  book.noteApply(apply({ planId: "2", pod: "q", reasons: ["no plan is known of what this pod runs"] }));
+  book.noteApply(apply({ planId: "2", pod: "q", reasons: ["the pod's current plan is unknown"] }));
   assert.is(told(book).length, 2);
 });
 

@@ -126,7 +126,7 @@ test("a check that hangs is given up, and the next one is not disturbed", async 
   const hanging = createChecker({ binary: slow, spawner, parent, limitMs: 200 });
   await hanging.check([config()], never).then(
     () => assert.unreachable(),
-    (error: Error) => assert.match(error.message, `${slow} gave no verdict within 0.2 s`),
+    (error: Error) => assert.match(error.message, `${slow} did not finish its check within 0.2 s`),
   );
   assert.is((await hanging.check([config()], never)).accepted, true);
   await hanging.close();

@@ -46,7 +46,7 @@ test("a changed CA file of servers without a client certificate is a reload that
   const servers = "backend b\n    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
   const deaf = diffPlans(planOf(servers, "2\n"), planOf(servers, "1\n"), options);
   assert.is(deaf.verdict, "reload");
-  assert.match(deaf.reasons[0]!, "CA file ssl/ca.pem changed, of which servers hear at a reload only");
+  assert.match(deaf.reasons[0]!, "CA file ssl/ca.pem changed, and its servers read it only at a reload");
   const bind = "frontend f\n    bind :443 ssl crt a.pem ca-file ssl/ca.pem\n";
   assert.equal(kinds(diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options).ops), ["ca_set"]);
 });
@@ -55,7 +55,7 @@ test("a changed CA file is a reload on HAProxy 3.0, whose binds lose their certi
   const options = { haproxyVersion: "3.0.11", agentOps: ALL_OPS };
   const bind = "frontend f\n    bind :443 ssl crt a.pem ca-file ssl/ca.pem\n";
   const { reasons } = diffPlans(planOf(bind, "2\n"), planOf(bind, "1\n"), options);
-  assert.match(reasons[0]!, "CA file ssl/ca.pem changed, which HAProxy before 3.2 takes at a reload only");
+  assert.match(reasons[0]!, "CA file ssl/ca.pem changed, which requires a reload before HAProxy 3.2");
 });
 
 test.run();

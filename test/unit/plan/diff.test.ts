@@ -333,7 +333,7 @@ test("a server that was added disabled gets its health checks when it is enabled
 
 test("a backend that leaves needs a reload where HAProxy cannot delete it", () => {
   assert.equal(diff({}, { backends: { a: {} } }, { haproxyVersion: "3.2.1" }).reasons, [
-    "backend a is gone, which HAProxy before 3.4 takes at a reload only",
+    "backend a is gone, which requires a reload before HAProxy 3.4",
   ]);
   assert.equal(diff({}, { backends: { a: { shape: "structural" } } }).reasons, [
     "backend a is gone and was structural",

@@ -153,8 +153,8 @@ test('row "add/remove dynamic backend (declared, empty body, profile already loa
     ["runtime", "backend_unpublish", "backend_del"],
   );
   for (const haproxyVersion of ["3.0.1", "3.2.1"]) {
-    reloads(diff(one, {}, { haproxyVersion }), /backend a is new, which HAProxy before 3.4/);
-    reloads(diff({}, one, { haproxyVersion }), /backend a is gone, which HAProxy before 3.4/);
+    reloads(diff(one, {}, { haproxyVersion }), /backend a is new, which requires a reload before HAProxy 3.4/);
+    reloads(diff({}, one, { haproxyVersion }), /backend a is gone, which requires a reload before HAProxy 3.4/);
   }
   reloads(
     diff({ backends: { a: { shape: "structural", shapeReason: "it has a body of its own" } } }, {}),
@@ -357,7 +357,7 @@ test('row "general file reloadOnPush=true changed/removed → reload; false → 
 test("nil or unknown baseline, another schema, an unknown operation → the full set and a reload", () => {
   const next = plan(withServer({}));
   const options = { haproxyVersion: "3.4.7", agentOps: ALL_OPS };
-  assert.equal(diffPlans(next, undefined, options).reasons, ["no plan is known of what this pod runs"]);
+  assert.equal(diffPlans(next, undefined, options).reasons, ["the pod's current plan is unknown"]);
   const { reasons, changed } = diffPlans(next, { ...next, schemaVersion: 0 }, options);
   assert.equal([reasons, changed.length], [["the pod's plan has another schema version"], 1]);
   const { verdict, reloads: told } = diff(withServer({ weight: 2 }), withServer({ weight: 1 }), {

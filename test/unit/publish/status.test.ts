@@ -30,8 +30,8 @@ const said = (status: HAProxyCfgStatus, type: string): string => {
 test("all is well: each condition says so, for this generation", () => {
   const status = made();
   assert.is(said(status, "ConfigValidated"), "True HAProxyAccepted HAProxy accepts the newest render");
-  assert.is(said(status, "ConfigPinned"), "False NotPinned renders are deployed as they come");
-  assert.is(said(status, "Synced"), "True Published what is published is in force");
+  assert.is(said(status, "ConfigPinned"), "False NotPinned new renders are deployed");
+  assert.is(said(status, "Synced"), "True Published the published configuration is deployed");
   assert.is(said(status, "Ready"), "True OnEveryPod 1 of 1 HAProxy pods run it");
   assert.ok(status.conditions?.every(({ observedGeneration }) => observedGeneration === 3));
   assert.is(status.observedGeneration, 3);

@@ -142,7 +142,7 @@ const twice: Maker = (world) => {
   const manifest = clone(world.good.manifest);
   const files = manifest["files"] as Loose[];
   files.push({ ...pick(world.random, files) });
-  return { what: "a path twice", request: withManifest(world, manifest), status: REFUSED, says: ["path comes twice"] };
+  return { what: "a path twice", request: withManifest(world, manifest), status: REFUSED, says: ["duplicate path"] };
 };
 
 const JUNK: readonly unknown[] = [null, true, -1, 0.5, 1e300, "junk", [], {}, [[]], [null], { a: { b: {} } }];
@@ -399,7 +399,7 @@ const badForm: Maker = (world) => {
         ]),
       ),
       REFUSED,
-      "no file that the manifest names",
+      "not listed in the manifest",
     ],
     () => [
       "a long header",

@@ -99,7 +99,7 @@ test("the applied plan again is a noop; a reload of it is one only when the work
   const again = manifest({ plan_id: "p1", expected_prev_plan_id: "p0" });
   assert.is(ask(holding(), again), "noop");
   assert.is(ask(holding(), { ...again, mode: "reload" }), "noop");
-  const behind = holding({ workerOpsPlanId: "", owed: "an operation was refused" });
+  const behind = holding({ workerOpsPlanId: "", owed: "an operation was rejected" });
   assert.is(ask(behind, { ...again, mode: "reload", expected_prev_plan_id: "p1" }), "reload");
 });
 

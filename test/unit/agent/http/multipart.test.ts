@@ -97,7 +97,7 @@ test("content of a file that the manifest does not name is refused by its name, 
   const long = encodeApply(naming(["a"]), new Map([["x".repeat(5_000), [Buffer.from("x")]]]));
   const before = readdirSync(dir).length;
   for (const [sent, type, words] of [
-    [body, contentType, 'part "b" is of no file'],
+    [body, contentType, 'part "b" is not listed'],
     [long.body, long.contentType, "header is too long"],
   ] as const)
     await read(sent, type).then(

@@ -27,8 +27,8 @@ test("the oldest refusal goes when there are too many", () => {
 
 test("a refusal says when it was, until when it counts, and HAProxy's words", () => {
   const told = tellRefusal({ output: "[ALERT] no", at: 0, until: 60_000 });
-  assert.match(told, "refused this set at 1970-01-01T00:00:00.000Z");
-  assert.match(told, "not asked again before 1970-01-01T00:01:00.000Z, unless something differs: [ALERT] no");
+  assert.match(told, "rejected these files at 1970-01-01T00:00:00.000Z");
+  assert.match(told, "not retried before 1970-01-01T00:01:00.000Z: [ALERT] no");
 });
 
 test.run();

@@ -114,11 +114,11 @@ test("what somebody else laid there stays, and is told", () => {
   const baseDir = folder();
   const file = join(baseDir, ".haptic-agent.json");
   writeFileSync(file, "of another program");
-  assert.match(linkState(baseDir, file) ?? "", "something else is there");
+  assert.match(linkState(baseDir, file) ?? "", "already exists");
   assert.is(readFileSync(file, "utf8"), "of another program");
   const link = join(baseDir, "state.json");
   symlinkSync("/etc/passwd", link);
-  assert.match(linkState(baseDir, link) ?? "", "something else is there");
+  assert.match(linkState(baseDir, link) ?? "", "already exists");
   assert.is(readlinkSync(link), "/etc/passwd");
   mkdirSync(join(baseDir, "folder"));
   assert.ok(linkState(baseDir, join(baseDir, "folder")) !== undefined);

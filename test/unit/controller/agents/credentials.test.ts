@@ -53,20 +53,20 @@ test("a Secret that is not there is named; what it was stays in use when it goes
   const { signals, followed, lines } = follow();
   signals.next({ type: "RELIST", reason: "start" });
   signals.next({ type: "SYNCED", resourceVersion: "1" });
-  assert.match(lines.at(-1)!, "Agents cannot be asked: Secret haptic/credentials is not there");
+  assert.match(lines.at(-1)!, "Secret haptic/credentials is not there");
   signals.next({ type: "ADDED", object: secret({ dataplane_username: "u" }) });
-  assert.match(lines.at(-1)!, "Agents cannot be asked: Secret haptic/credentials has no dataplane_password");
+  assert.match(lines.at(-1)!, "Secret haptic/credentials has no dataplane_password");
   signals.next({ type: "ADDED", object: whole("u", "right one") });
   const stays = (signal: WatchSignal, why: string): void => {
     signals.next(signal);
     assert.match(lines.at(-1)!, why);
     assert.equal(followed.current(), { username: "u", password: "right one" });
   };
-  stays({ type: "MODIFIED", object: whole("u", "hidden\n") }, "dataplane_password holds a control character");
-  stays({ type: "MODIFIED", object: whole("u:v", "hidden") }, "dataplane_username holds a colon");
+  stays({ type: "MODIFIED", object: whole("u", "hidden\n") }, "dataplane_password contains a control character");
+  stays({ type: "MODIFIED", object: whole("u:v", "hidden") }, "dataplane_username contains a colon");
   stays({ type: "MODIFIED", object: secret({}) }, "has no dataplane_username and no dataplane_password");
-  stays({ type: "DELETED", object: whole("u", "right one") }, "stay in use: Secret haptic/credentials is not there");
-  stays({ type: "FAULT", error: new Error("403 forbidden"), retryInMs: 1 }, "cannot be read");
+  stays({ type: "DELETED", object: whole("u", "right one") }, "Secret haptic/credentials is not there");
+  stays({ type: "FAULT", error: new Error("403 forbidden"), retryInMs: 1 }, "Failed to read");
   assert.not.match(lines.join(), /hidden|right one/);
 });
 

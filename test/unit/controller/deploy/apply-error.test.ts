@@ -27,8 +27,8 @@ test("a reload that HAProxy refuses is told by its alerts alone, without the pas
 });
 
 test("a set that HAProxy refused before is told in the same words, behind when it was", () => {
-  const error = { stage: "known_bad", message: `HAProxy refused this set at noon: ${OUTPUT}` } as const;
-  assert.is(refusalOf({ ...refused(false), error }), `known_bad: HAProxy refused this set at noon: ${WORDS}`);
+  const error = { stage: "known_bad", message: `HAProxy rejected these files at noon: ${OUTPUT}` } as const;
+  assert.is(refusalOf({ ...refused(false), error }), `known_bad: HAProxy rejected these files at noon: ${WORDS}`);
 });
 
 test("a worker that ends without an alert is told by all that HAProxy said", () => {
@@ -46,7 +46,7 @@ test("what has nothing to do with a reload is told as the agent said it", () => 
   assert.is(refusalOf({ op_results: [], error }), "files: ENOSPC");
   const failed = { kind: "map_add", ok: false, output: "no such map" } as const;
   assert.is(refusalOf({ op_results: [failed] }), "map_add: no such map");
-  assert.is(refusalOf({ op_results: [] }), "the agent refused the apply");
+  assert.is(refusalOf({ op_results: [] }), "the agent rejected the apply");
 });
 
 test.run();

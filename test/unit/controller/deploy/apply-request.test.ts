@@ -187,7 +187,7 @@ test("an agent of another version is told apart", () => {
   } as unknown as AgentState;
   assert.is(podStateOf(state).skew, undefined);
   assert.match(podStateOf({ ...state, api_version: 2 }).skew!, "version 2");
-  assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's operations");
+  assert.match(podStateOf({ ...state, features: [] }).skew!, "the worker's runtime state");
 });
 
 test("a promotion changes nothing, a reversion asks for the last good set", () => {

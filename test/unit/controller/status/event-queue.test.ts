@@ -27,7 +27,7 @@ test("a warning that is not stated any more is answered, once", () => {
   drain(ledger);
   ledger.state("objects", []);
   ledger.state("objects", []);
-  assert.equal(drain(ledger), ["Normal Resolved: BadPort is mended: port 0"]);
+  assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0"]);
 });
 
 test("another text of the same reason on the same object takes its place: nothing is mended", () => {

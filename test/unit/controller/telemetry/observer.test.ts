@@ -108,7 +108,7 @@ test("one thing that cannot be told keeps nothing else from being told", async (
   };
   change();
   for (let i = 0; i < 3; i++) await turn();
-  assert.equal(errors, ["What was seen could not be told"]);
+  assert.equal(errors, ["Failed to record telemetry"]);
   assert.equal(
     observation.history.last(10).map(({ type }) => type),
     ["RECONCILE.TRIGGERED"],

@@ -19,33 +19,33 @@ function site(): {
   return { narrator, told, logs: (entry) => narrator.output("controller", JSON.stringify(entry)) };
 }
 
-const fault = { msg: "Fault", object: "Pod default/p", reason: "ApplyFailed" };
+const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
 test("the first set is told by the live traffic; what changes after it is told as it is in force", () => {
   const { narrator, told, logs } = site();
   const reached: number[] = [];
   narrator.onInForce(({ pods }) => reached.push(pods));
   narrator.changed("Ingress default/one");
-  logs({ msg: "Applied", pod: "p", plan: "1", mode: "reload" });
+  logs({ event: "pod.applied", pod: "p", plan: "1", mode: "reload" });
   assert.equal([told, reached], [[], [1]]);
   narrator.changed("Ingress default/two");
-  logs({ msg: "Applied", pod: "p", plan: "2", mode: "runtime" });
-  assert.equal([told, reached], [["Ingress default/two: in force on 1 pod after 0.0 ms, no reload"], [1, 1]]);
+  logs({ event: "pod.applied", pod: "p", plan: "2", mode: "runtime" });
+  assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
 test("a set that HAProxy refuses is told once, not again while the agent repeats what HAProxy said", () => {
   const { told, logs } = site();
-  logs({ msg: "Apply refused", pod: "p", message: "reload: [ALERT] no" });
+  logs({ event: "pod.apply_rejected", pod: "p", message: "reload: [ALERT] no" });
   logs({ ...fault, message: "reload: [ALERT] no" });
-  logs({ ...fault, message: "known_bad: HAProxy refused this set at noon: [ALERT] no" });
+  logs({ ...fault, message: "known_bad: HAProxy rejected these files at noon: [ALERT] no" });
   assert.equal(told, ["fault: Pod default/p: ApplyFailed: reload: [ALERT] no"]);
   logs({ ...fault, message: "reload: [ALERT] something else" });
-  logs({ ...fault, msg: "Fault mended" });
+  logs({ ...fault, event: "fault.resolved" });
   assert.equal(told.slice(1), [
     "fault: Pod default/p: ApplyFailed: reload: [ALERT] something else",
-    "mended: Pod default/p: ApplyFailed",
+    "resolved: Pod default/p: ApplyFailed",
   ]);
-  logs({ ...fault, message: "known_bad: HAProxy refused this set at noon: [ALERT] no" });
+  logs({ ...fault, message: "known_bad: HAProxy rejected these files at noon: [ALERT] no" });
   assert.is(told.length, 4, "after it was mended it is news");
 });
 

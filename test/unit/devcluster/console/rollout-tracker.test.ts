@@ -84,7 +84,7 @@ test("a change of the configuration that alters no plan is told as it is accepte
   ledger.configurationChanged("HAProxyTemplateConfig a", 100);
   const reached = ledger.configurationAccepted("p1", 130)!;
   assert.equal(reached, { objects: ["HAProxyTemplateConfig a"], tookMs: 30, mode: "noop", pods: 2 });
-  assert.match(sentence(reached), /in force on 2 pods after 30 ms, no reload$/);
+  assert.match(sentence(reached), /deployed on 2 pods after 30 ms, no reload$/);
   ledger.changed("Route b", 30_000);
   ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 30_002);
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
@@ -123,7 +123,7 @@ test("a reload that one pod has put off is told before one that another has done
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);
   const reached = ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 6)!;
   assert.is(reached.mode, "scheduled");
-  assert.match(sentence(reached), /^Service a: ready on 2 pods after 6\.0 ms, in force with the next reload/);
+  assert.match(sentence(reached), /^Service a: ready on 2 pods after 6\.0 ms, active after the next reload/);
 });
 
 test.run();
