@@ -65,10 +65,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const bus = new Bus({
     now: () => clock.now(),
     onFailure: (subscriber, event, error) => {
-      log.error(
-        { event: "bus.subscriber_failed", subscriber, event: event.type, err: error },
-        "A bus subscriber failed",
-      );
+      log.error({ subscriber, event: event.type, err: error }, "A bus subscriber failed");
     },
   });
   const source = new ConfigSource({
