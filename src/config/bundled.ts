@@ -62,8 +62,7 @@ export function withBundledLibraries(
       podSelector: config.spec.podSelector ?? { matchLabels: { "app.kubernetes.io/component": "loadbalancer" } },
       templatingSettings: {
         extraContext: { controllerNamespace: home, defaultCertificate: { namespace: home } },
-        // The bundled tests assert on the libraries' defaults.
-        testExtraContext: {},
+        testExtraContext: config.spec.templatingSettings?.testExtraContext ?? selectOwnContext(config, selected),
       },
     },
     config.spec,
@@ -92,6 +91,13 @@ export function withBundledLibraries(
       templates: indexTemplates(fragments),
     })),
   };
+}
+
+/** The `extraContext` keys that no library defines. Bundled tests assert on the libraries' defaults, but also render the user's snippets. */
+function selectOwnContext({ spec }: HAProxyTemplateConfig, libraries: readonly Library[]): object {
+  const defaults = libraries.map((library) => (library.spec as typeof spec).templatingSettings?.extraContext ?? {});
+  const entries = Object.entries(spec.templatingSettings?.extraContext ?? {});
+  return Object.fromEntries(entries.filter(([key]) => !defaults.some((context) => Object.hasOwn(context, key))));
 }
 
 function mergeAll(layers: readonly object[]): JsonMap {
