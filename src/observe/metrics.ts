@@ -75,87 +75,58 @@ export class ControllerMetrics {
       });
 
     this.#counters = {
-      reconciliations: counter("haptic_reconciliation_total", "Renders that came to an end, whichever"),
+      reconciliations: counter("haptic_reconciliation_total", "Completed reconciliations"),
       reconciliationErrors: counter(
         "haptic_reconciliation_errors_total",
-        "Renders that failed or that HAProxy refused",
+        "Reconciliations that failed to render or validate",
       ),
       reconciliationSeconds: histogram(
         "haptic_reconciliation_duration_seconds",
-        "From the first trigger of a render until every pod had answered",
+        "Time from the first trigger until all pods responded",
       ),
       queueSeconds: histogram(
         "haptic_reconciliation_queue_wait_seconds",
-        "From the first trigger of a render until it began",
+        "Time from the first trigger until the render started",
       ),
-      renders: counter("haptic_render_total", "Renders by what they could reuse", ["cache_state"]),
-      renderErrors: counter("haptic_render_errors_total", "Renders without a result"),
-      deployments: counter("haptic_deployment_total", "Deployments that came to an end"),
-      deploymentErrors: counter("haptic_deployment_errors_total", "Deployments that not every pod took"),
-      deploymentSeconds: histogram("haptic_deployment_duration_seconds", "From a deployment's start to its end"),
-      reloads: counter(
-        "haptic_haproxy_reloads_total",
-        "Applies that reloaded an HAProxy, or had the agent schedule it",
-      ),
-      ownReloads: counter(
-        "haptic_haproxy_own_reloads_total",
-        "Reloads that a pod's agent asked for by itself, as HAProxy was not what it was to be",
-        ["pod"],
-      ),
-      applies: counter("haptic_deploy_apply_total", "Applies that a pod's agent took, by how", ["pod", "mode"]),
-      appliesRejected: counter("haptic_apply_rejected_total", "Applies that a pod's agent refused", ["pod"]),
-      podsRejected: counter("haptic_haproxy_pods_rejected_total", "Candidates that are no HAProxy pods to deploy to", [
-        "reason",
-      ]),
-      validations: counter("haptic_validation_total", "Verdicts of HAProxy on rendered plans"),
-      validationErrors: counter("haptic_validation_errors_total", "Plans that HAProxy refused"),
+      renders: counter("haptic_render_total", "Renders by cache state", ["cache_state"]),
+      renderErrors: counter("haptic_render_errors_total", "Failed renders"),
+      deployments: counter("haptic_deployment_total", "Completed deployments"),
+      deploymentErrors: counter("haptic_deployment_errors_total", "Deployments that failed on at least one pod"),
+      deploymentSeconds: histogram("haptic_deployment_duration_seconds", "Deployment duration"),
+      reloads: counter("haptic_haproxy_reloads_total", "Applies that ran or scheduled a reload"),
+      ownReloads: counter("haptic_haproxy_own_reloads_total", "Recovery reloads started by an agent", ["pod"]),
+      applies: counter("haptic_deploy_apply_total", "Accepted applies", ["pod", "mode"]),
+      appliesRejected: counter("haptic_apply_rejected_total", "Rejected applies", ["pod"]),
+      podsRejected: counter("haptic_haproxy_pods_rejected_total", "Pods excluded by discovery", ["reason"]),
+      validations: counter("haptic_validation_total", "Plans validated with HAProxy"),
+      validationErrors: counter("haptic_validation_errors_total", "Plans rejected by HAProxy"),
       checks: counter("haptic_haproxy_checks_total", "Runs of `haproxy -c`"),
-      checkSeconds: histogram("haptic_haproxy_check_duration_seconds", "How long `haproxy -c` took"),
-      configValidations: counter("haptic_config_validation_total", "Configurations that were tried", ["result"]),
-      configRejected: counter("haptic_config_rejected_total", "Configurations refused, by who refused", ["validator"]),
+      checkSeconds: histogram("haptic_haproxy_check_duration_seconds", "Duration of haproxy -c"),
+      configValidations: counter("haptic_config_validation_total", "Configuration validations", ["result"]),
+      configRejected: counter("haptic_config_rejected_total", "Rejected configurations", ["validator"]),
       contests: counter(
         "haptic_leader_election_contested_total",
-        "Times that agents refused this leader again: another controller works on the same pods",
+        "Repeated conflicts with another leader of the same pods",
       ),
-      renewFailures: counter(
-        "haptic_leader_election_lease_failures_total",
-        "Requests for the Lease that the API server did not answer, or refused",
-      ),
-      transitions: counter("haptic_leader_election_transitions_total", "Terms that began or ended"),
-      publications: counter("haptic_publish_total", "Publications that wrote something"),
-      publishWrites: counter("haptic_publish_writes_total", "Objects written, created or deleted by publications"),
-      publishErrors: counter("haptic_publish_errors_total", "Publications that failed or were given up, by why", [
-        "reason",
-      ]),
-      publishSeconds: histogram("haptic_publish_duration_seconds", "How long a publication took"),
-      events: counter("haptic_bus_events_total", "Events of the bus by type", ["type"]),
+      renewFailures: counter("haptic_leader_election_lease_failures_total", "Failed Lease requests"),
+      transitions: counter("haptic_leader_election_transitions_total", "Leadership gains and losses"),
+      publications: counter("haptic_publish_total", "Publications with at least one write"),
+      publishWrites: counter("haptic_publish_writes_total", "Published objects created, updated or deleted"),
+      publishErrors: counter("haptic_publish_errors_total", "Failed publications", ["reason"]),
+      publishSeconds: histogram("haptic_publish_duration_seconds", "Publication duration"),
+      events: counter("haptic_bus_events_total", "Bus events by type", ["type"]),
       isLeader: gauge("haptic_leader_election_is_leader", "1 while this replica leads", (gauge) => {
         gauge.set(this.#leadingSince === undefined ? 0 : 1);
       }),
-      fleet: gauge(
-        "haptic_haproxy_fleet_size",
-        "HAProxy pods that are deployed to; 0 on a replica that does not lead",
-        undefined,
-      ),
-      converged: gauge(
-        "haptic_haproxy_fleet_converged",
-        "Pods that took the newest deployment; 0 on a replica that does not lead",
-        undefined,
-      ),
+      fleet: gauge("haptic_haproxy_fleet_size", "Managed HAProxy pods; 0 on a standby", undefined),
+      converged: gauge("haptic_haproxy_fleet_converged", "Pods with the latest deployment; 0 on a standby", undefined),
       lastSync: gauge(
         "haptic_last_full_sync_timestamp_seconds",
-        "When every pod had taken a deployment last, Unix time",
+        "Unix time of the last deployment that reached all pods",
         undefined,
       ),
-      consecutiveFailures: gauge(
-        "haptic_deployment_consecutive_failures",
-        "Deployments in a row that not every pod took",
-        undefined,
-      ),
-      iterations: counter(
-        "haptic_controller_reinitializations_total",
-        "Times that a new configuration took over from one that served",
-      ),
+      consecutiveFailures: gauge("haptic_deployment_consecutive_failures", "Consecutive failed deployments", undefined),
+      iterations: counter("haptic_controller_reinitializations_total", "Accepted configuration changes"),
     };
 
     /** A count that is kept elsewhere. */
@@ -174,10 +145,10 @@ export class ControllerMetrics {
       "Seconds spent as leader",
       () => (this.#ledMs + this.#presentTermMs(sources.wallClock())) / 1_000,
     );
-    kept("haptic_events_published_total", "Events that went over the bus", () => sources.bus().published);
+    kept("haptic_events_published_total", "Bus events", () => sources.bus().published);
     kept(
       "haptic_events_dropped_observability_total",
-      "Events that the attached live pages were told in sums only",
+      "Events sent to live pages only as counts",
       () => sources.live().summarized,
     );
     gauge("haptic_event_subscribers", "Subscriptions to the bus", (gauge) => {
@@ -185,16 +156,16 @@ export class ControllerMetrics {
     });
     gauge(
       "haptic_component_mailbox_depth",
-      "Events that wait",
+      "Queued events",
       (gauge) => {
         gauge.set({ component: "bus" }, sources.bus().depth);
       },
       ["component"],
     );
-    gauge("haptic_bus_wait_seconds_max", "Longest time that an event waited on the bus since the start", (gauge) => {
+    gauge("haptic_bus_wait_seconds_max", "Longest bus queueing time since startup", (gauge) => {
       gauge.set(sources.bus().maxAgeMs / 1_000);
     });
-    gauge("haptic_live_pages", "Live pages that are attached", (gauge) => {
+    gauge("haptic_live_pages", "Connected live pages", (gauge) => {
       gauge.set(sources.live().pages);
     });
     gauge(
@@ -206,28 +177,24 @@ export class ControllerMetrics {
       },
       ["type"],
     );
-    gauge("haptic_rejected_watched_inputs", "Objects that templates could not take or warn of", (gauge) => {
+    gauge("haptic_rejected_watched_inputs", "Quarantined objects and template warnings", (gauge) => {
       gauge.set(sources.rejectedInputs());
     });
-    gauge(
-      "haptic_retained_config_active",
-      "1 while an older configuration serves as the newer was refused",
-      (gauge) => {
-        gauge.set(sources.retained() ? 1 : 0);
-      },
-    );
-    gauge("haptic_publish_objects", "Objects that are published, as this leader knows them", (gauge) => {
+    gauge("haptic_retained_config_active", "1 while an older configuration replaces a rejected one", (gauge) => {
+      gauge.set(sources.retained() ? 1 : 0);
+    });
+    gauge("haptic_publish_objects", "Published objects", (gauge) => {
       gauge.set(sources.published().objects);
     });
-    gauge("haptic_publish_lag_seconds", "How long the accepted plan has not been published; 0 = it is", (gauge) => {
+    gauge("haptic_publish_lag_seconds", "Time the accepted plan has waited for publication", (gauge) => {
       gauge.set(sources.published().lagMs / 1_000);
     });
-    gauge("haptic_config_pinned", "1 while HAProxy refuses one plan after the other", (gauge) => {
+    gauge("haptic_config_pinned", "1 while HAProxy rejects consecutive plans", (gauge) => {
       gauge.set(sources.gatePinned() ? 1 : 0);
     });
     gauge(
       "haptic_config_validated",
-      "Condition Validated of the configuration, 1 for what it says",
+      "1 for the current Validated condition",
       (gauge) => {
         gauge.reset();
         const condition = sources.validated();
@@ -237,7 +204,7 @@ export class ControllerMetrics {
     );
     gauge(
       "haptic_build_info",
-      "Always 1; what runs",
+      "Version information; always 1",
       (gauge) => {
         gauge.set(
           { version: sources.version, haproxy_version: sources.haproxyVersion, node_version: process.versions.node },

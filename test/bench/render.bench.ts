@@ -59,8 +59,8 @@ for (const objects of [100, 1000, 5000]) {
       cold.push(ms);
       stalls.push(longest);
     }
-    row("G5 cold render", objects, cold);
-    row("G5 longest slice of a cold render", objects, stalls);
+    row("cold render", objects, cold);
+    row("longest slice of a cold render", objects, stalls);
 
     let { plan } = await render(example);
     const change = async (name: string, apply: (round: number) => void): Promise<void> => {
@@ -78,7 +78,7 @@ for (const objects of [100, 1000, 5000]) {
       }
       row(name, objects, samples);
     };
-    await change("G6 one changed endpoint, render and difference", (round) => {
+    await change("one changed endpoint, render and difference", (round) => {
       const of = `svc-${(round * 37) % objects}`;
       example.put(
         slice(
@@ -90,7 +90,7 @@ for (const objects of [100, 1000, 5000]) {
         ),
       );
     });
-    await change("G6 one new host with a new backend, render and difference", (round) => {
+    await change("one new host with a new backend, render and difference", (round) => {
       const name = `new-${round}`;
       example.put(
         ingress(name, `${name}.example.com`, [{ service: name }]),

@@ -7,7 +7,7 @@ export interface Skip {
 
 /** A line of the bench's table; times are milliseconds unless the name says another unit. */
 export interface Row {
-  /** Begins with the goal's name: `G1 endpoint change, event to served`. */
+  /** For example `endpoint change, event to served`. */
   readonly name: string;
   readonly objects: number;
   readonly p50: number;

@@ -59,43 +59,34 @@ export class AgentMetrics {
         },
       });
     this.#counters = {
-      applies: counter("haptic_agent_apply_total", "Completed applies by mode", ["mode"]),
+      applies: counter("haptic_agent_apply_total", "Completed applies", ["mode"]),
       refusals: counter("haptic_agent_apply_rejected_total", "Rejected applies by stage", ["stage"]),
-      broken: counter("haptic_agent_invariant_violations_total", "Violations of internal invariants", ["name"]),
-      reloads: counter("haptic_agent_reloads_total", "HAProxy reloads by result", ["result"]),
-      rollbacks: counter("haptic_agent_rollbacks_total", "Rollbacks after a rejected reload"),
-      removals: counter("haptic_agent_deferred_deletes_total", "Deferred removals of servers and backends", [
+      broken: counter("haptic_agent_invariant_violations_total", "Invariant violations", ["name"]),
+      reloads: counter("haptic_agent_reloads_total", "Reload attempts", ["result"]),
+      rollbacks: counter("haptic_agent_rollbacks_total", "Rollbacks to the previous file set"),
+      removals: counter("haptic_agent_deferred_deletes_total", "Deferred server and backend deletions", [
         "kind",
         "outcome",
       ]),
-      opErrors: counter("haptic_agent_op_errors_total", "Runtime operations that HAProxy rejected", ["kind"]),
-      divergence: counter(
-        "haptic_agent_divergence_total",
-        "Times that the worker's runtime state differed from the expected state",
-        ["object"],
-      ),
-      mapDivergence: counter(
-        "haptic_agent_map_divergence_total",
-        "Times that a map entry differed from the expected value",
-      ),
+      opErrors: counter("haptic_agent_op_errors_total", "Runtime operations rejected by HAProxy", ["kind"]),
+      divergence: counter("haptic_agent_divergence_total", "Differences found when reading back runtime changes", [
+        "object",
+      ]),
+      mapDivergence: counter("haptic_agent_map_divergence_total", "Differences found in map entries"),
     };
-    gauge("haptic_agent_generation", "Generation of the active file set; grows with each accepted change", (to) => {
+    gauge("haptic_agent_generation", "Generation of the active file set", (to) => {
       to.set(sources.generation());
     });
     gauge("haptic_agent_ready", "1 while applies are accepted", (to) => to.set(sources.isReady() ? 1 : 0));
     gauge("haptic_agent_reload_pending", "1 while a reload is pending", (to) => {
       to.set(sources.isReloadPending() ? 1 : 0);
     });
-    gauge(
-      "haptic_agent_reload_interval_seconds",
-      "Current minimum time between reloads; old workers extend it",
-      (to) => {
-        to.set(sources.reloadIntervalMs() / 1_000);
-      },
-    );
+    gauge("haptic_agent_reload_interval_seconds", "Current minimum time between reloads", (to) => {
+      to.set(sources.reloadIntervalMs() / 1_000);
+    });
     gauge(
       "haptic_agent_pending_deletes",
-      "Drained servers and backends that are not removed yet",
+      "Servers and backends awaiting deletion",
       (to) => {
         const { server, backend } = sources.pendingRemovals();
         to.set({ kind: "server" }, server);
@@ -111,14 +102,10 @@ export class AgentMetrics {
         if (value === undefined) to.remove();
         else to.set(value);
       });
-    ofOldWorkers(
-      "haptic_agent_old_workers",
-      "HAProxy's old workers that still serve connections",
-      ({ count }) => count,
-    );
+    ofOldWorkers("haptic_agent_old_workers", "Old HAProxy workers still running", ({ count }) => count);
     ofOldWorkers(
       "haptic_agent_old_workers_memory_bytes",
-      "Memory of HAProxy's old workers; absent where their processes cannot be seen",
+      "Memory of old workers, if their processes are visible",
       ({ bytes }) => bytes,
     );
   }

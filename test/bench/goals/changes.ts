@@ -15,13 +15,13 @@ import {
 import type { Floor, Rig } from "./rig.ts";
 
 /** Changes at run time, and one that needs a reload. */
-export type Goal = "G1" | "G2" | "G3" | "G4";
+export type Goal = "endpoint" | "host" | "backend" | "reload";
 
 export const TITLES: Readonly<Record<Goal, string>> = {
-  G1: "one changed endpoint, watch bytes to the new pod's answer",
-  G2: "one new host on an existing Service, watch bytes to its answer",
-  G3: "one new host with a new backend, watch bytes to its answer",
-  G4: "one changed line of a frontend, watch bytes to its answer by a new worker",
+  endpoint: "one changed endpoint, watch bytes to the new pod's answer",
+  host: "one new host on an existing Service, watch bytes to its answer",
+  backend: "one new host with a new backend, watch bytes to its answer",
+  reload: "one changed line of a frontend, watch bytes to its answer by a new worker",
 };
 
 /** Services whose one endpoint is replaced again and again. */
@@ -75,17 +75,17 @@ export class Changes {
 
   /** Milliseconds from the bytes of the change on the controller's socket to the first answer that shows it. */
   async product(goal: Goal): Promise<number> {
-    if (goal === "G4") return this.#structure();
+    if (goal === "reload") return this.#structure();
     const { name, probe, existing, endpoint, after } = this.#next("p");
-    if (goal === "G3") {
+    if (goal === "backend") {
       await this.#rig.order({ do: "put", objects: [serviceOf(name), sliceOf(name, [endpoint])] });
       await rest(250);
     }
     const object =
-      goal === "G1" ? sliceOf(`probe-${probe}`, [endpoint]) : ingressOf(name, goal === "G2" ? existing : name);
-    const mark = goal === "G1" ? `"${endpoint.pod}"` : `"${name}"`;
-    const host = hostOf(goal === "G1" ? `probe-${probe}` : name);
-    const wanted = goal === "G2" ? "x-served-by" : `x-served-by: ${endpoint.address}\r\n`;
+      goal === "endpoint" ? sliceOf(`probe-${probe}`, [endpoint]) : ingressOf(name, goal === "host" ? existing : name);
+    const mark = goal === "endpoint" ? `"${endpoint.pod}"` : `"${name}"`;
+    const host = hostOf(goal === "endpoint" ? `probe-${probe}` : name);
+    const wanted = goal === "host" ? "x-served-by" : `x-served-by: ${endpoint.address}\r\n`;
     const answered = this.#rig.poller.until(host, wanted, LIMIT_MS);
     const at = await this.#rig.order({ do: "put", objects: [object], mark, after });
     if (at === 0) throw new Error(`nobody watched ${mark}`);
@@ -94,13 +94,13 @@ export class Changes {
 
   /** The same with nothing between socket and HAProxy but one POST. */
   async floor(goal: Goal): Promise<number> {
-    if (goal === "G4") return this.#floorStructure();
+    if (goal === "reload") return this.#floorStructure();
     const { name, probe, existing, endpoint, after } = this.#next("f");
     const { profile, map } = this.#floor;
     const at = `${endpoint.address}:${BACKEND_PORT}`;
     const entry = (service: string): string => `add map ${map} ${hostOf(name)}/ ${backendOf(service)}`;
     let commands: string[];
-    if (goal === "G1") {
+    if (goal === "endpoint") {
       const backend = backendOf(`probe-${probe}`);
       const old = this.#replaced.get(probe) ?? firstEndpoint(probe).pod;
       this.#replaced.set(probe, endpoint.pod);
@@ -109,7 +109,7 @@ export class Changes {
         `enable server ${backend}/${endpoint.pod}`,
         `disable server ${backend}/${old}`,
       ];
-    } else if (goal === "G2") {
+    } else if (goal === "host") {
       commands = [entry(existing)];
     } else {
       const backend = backendOf(name);
@@ -121,8 +121,8 @@ export class Changes {
         entry(name),
       ];
     }
-    const host = hostOf(goal === "G1" ? `probe-${probe}` : name);
-    const wanted = goal === "G2" ? "x-served-by" : `x-served-by: ${endpoint.address}\r\n`;
+    const host = hostOf(goal === "endpoint" ? `probe-${probe}` : name);
+    const wanted = goal === "host" ? "x-served-by" : `x-served-by: ${endpoint.address}\r\n`;
     const answered = this.#rig.floorPoller.until(host, wanted, LIMIT_MS);
     const sent = await this.#rig.order({ do: "line", text: `${commands.join(";")}\n`, after });
     return (await answered) - sent;

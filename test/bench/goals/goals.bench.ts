@@ -1,5 +1,5 @@
 /**
- * The goals that need the whole product: G1 to G4 (a change from its watch bytes to the first answer that shows it), each beside
+ * The goals that need the whole product: latency (a change from its watch bytes to the first answer that shows it), each beside
  * its floor; start, memory and the controller's longest stall. docs/reference/performance.md says how to read it.
  */
 // runner: limit 4000 s
@@ -22,9 +22,9 @@ const ROUNDS = Number(process.env["BENCH_ROUNDS"] ?? (quick ? 12 : 120));
 const STORM = { perSecond: 1_000, seconds: quick ? 3 : 10 } as const;
 /** Changes of each kind before anything counts. */
 const WARM_UP = quick ? 3 : 60;
-const GOALS = (process.env["BENCH_GOALS"] ?? "G1,G2,G3,G4").split(",") as readonly Goal[];
+const GOALS = (process.env["BENCH_GOALS"] ?? "endpoint,host,backend,reload").split(",") as readonly Goal[];
 /** Changes at run time take turns; those by a reload follow, as each makes a new worker. */
-const AT_RUN_TIME = GOALS.filter((goal) => goal !== "G4");
+const AT_RUN_TIME = GOALS.filter((goal) => goal !== "reload");
 /** Reloads that count, and before any counts. */
 const RELOADS = quick ? 3 : Number(process.env["BENCH_RELOADS"] ?? 30);
 const RELOADS_BEFORE = quick ? 1 : 3;
@@ -96,16 +96,16 @@ for (const objects of SIZES) {
       const started = monotonic();
       rig.startController();
       const first = await rig.served(hostOf("probe-0"), 60_000);
-      single("G9 controller started to first host served", objects, first - started);
+      single("controller started to first host served", objects, first - started);
       await rig.settled();
       const cold = await rig.loop("rest");
-      single("G13 longest stall of the controller's loop while it starts", objects, cold.max);
+      single("longest stall of the controller's loop while it starts", objects, cold.max);
       await rig.loop("watch");
       const services = Array.from({ length: objects - PROBES }, (_, index) => `app-${index}`);
       const written = await rig.order({ do: "storm", services, ...STORM });
       const { p50, p95, p99, max } = await rig.loop("rest");
       recordRow({
-        name: `G13 controller's loop stands still under ${Math.round(written / 100) * 100} events/s`,
+        name: `controller's loop stands still under ${Math.round(written / 100) * 100} events/s`,
         objects,
         p50,
         p95,
@@ -157,18 +157,18 @@ for (const objects of SIZES) {
         const spent = after[index]! - before[index]!;
         if (AT_RUN_TIME.length > 0)
           single(`processor time of the ${name} a change, ms`, objects, spent / (ROUNDS * AT_RUN_TIME.length));
-        single(`G7 memory of the ${name} after the changes, MiB`, objects, memory(pid, "VmRSS"));
-        single(`G7 peak memory of the ${name}, MiB`, objects, memory(pid, "VmHWM"));
+        single(`memory of the ${name} after the changes, MiB`, objects, memory(pid, "VmRSS"));
+        single(`peak memory of the ${name}, MiB`, objects, memory(pid, "VmHWM"));
       }
-      for (let round = GOALS.includes("G4") ? -RELOADS_BEFORE : RELOADS; round < RELOADS; round++) {
+      for (let round = GOALS.includes("reload") ? -RELOADS_BEFORE : RELOADS; round < RELOADS; round++) {
         await rest(RELOAD_REST + between(150, 600));
-        const own = await changes.product("G4");
-        if (trace !== undefined) await rig.trace(trace, { goal: "G4", round, ms: own });
+        const own = await changes.product("reload");
+        if (trace !== undefined) await rig.trace(trace, { goal: "reload", round, ms: own });
         await rest(RELOAD_REST + between(150, 600));
-        const least = await changes.floor("G4");
+        const least = await changes.floor("reload");
         if (round < 0) continue;
-        samples.get("G4")!.product.push(own);
-        samples.get("G4")!.floor.push(least);
+        samples.get("reload")!.product.push(own);
+        samples.get("reload")!.floor.push(least);
       }
       for (const goal of GOALS) {
         const { product, floor: bare } = samples.get(goal)!;

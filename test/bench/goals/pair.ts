@@ -2,7 +2,7 @@
  * Two bundles beside each other: `npm run bench:pair -- BEFORE/main.mjs AFTER/main.mjs`. The same code some minutes apart differs by
  * up to a fifth on a machine with neighbours; what runs at the same time meets the same of them, so that 0.3 ms show
  * after some 250 changes. Each run has its own API server, controller, agent and HAProxy, without a floor: the processors are shared by both,
- * so only the difference means something. BENCH_GOALS (default G2), BENCH_SIZES (one; default 10000), BENCH_ROUNDS (default 250).
+ * so only the difference means something. BENCH_GOALS (default host), BENCH_SIZES (one; default 10000), BENCH_ROUNDS (default 250).
  * BENCH_NODE_FLAGS_AFTER: what Node is told more on the side of AFTER, so that one bundle with and without a flag can be compared.
  */
 import { spawn } from "node:child_process";
@@ -26,7 +26,7 @@ async function samplesOf(bundle: string, net: number, flags: string): Promise<Re
   const child = spawn(process.execPath, ["test/run.ts", "test/bench/goals/goals.bench.ts"], {
     cwd: root,
     env: {
-      BENCH_GOALS: "G2",
+      BENCH_GOALS: "host",
       BENCH_SIZES: "10000",
       BENCH_ROUNDS: "250",
       // Both controllers would share one processor.

@@ -252,7 +252,7 @@ if (isFullTier)
     const admin = createKubeClient(directConnection({ server, ca, token: plane.adminToken ?? "" }));
     await define(admin);
     const page = readFileSync(new URL("docs/concepts/publishing.md", root), "utf8");
-    const [, rules = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page.slice(page.indexOf("## Rights"))) ?? [];
+    const [, rules = ""] = /^```yaml\n([\s\S]*?)^```/m.exec(page.slice(page.indexOf("## Permissions"))) ?? [];
     const rbac = "rbac.authorization.k8s.io/v1";
     const account = { kind: "ServiceAccount", name: "controller", namespace: NAMESPACE };
     const make = (apiVersion: string, resource: string, kind: string, rest: object): Promise<KubeObject> =>
