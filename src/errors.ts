@@ -223,6 +223,16 @@ export class PublishError extends HapticError {
   }
 }
 
+/** A validator sidecar gave no verdict. */
+export class ValidatorError extends HapticError {
+  readonly validator: string;
+
+  constructor(validator: string, problem: string) {
+    super("HAPTIC_E_VALIDATOR", `validator ${validator}: ${problem}`);
+    this.validator = validator;
+  }
+}
+
 /** The controller cannot do a step now: what it is about is gone, or something that it needs is not there. */
 export class ControllerError extends HapticError {
   constructor(message: string, options: { cause?: unknown; hint?: string } = {}) {

@@ -32,3 +32,7 @@ export function parseJson(text: string): unknown {
     return JSON.parse(text);
   }
 }
+
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

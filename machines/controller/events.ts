@@ -207,7 +207,10 @@ export interface RetainedConfigEmitted {
   readonly message: string;
 }
 
+export type ValidatorMonitorEmitted = { readonly type: "VALIDATORS.RECOVERED" };
+
 export type BusEvent =
+  | ValidatorMonitorEmitted
   | IsolatorEmitted
   | RetainedConfigEmitted
   | ConfigLoaderEmitted

@@ -2,7 +2,7 @@
  * Turns what happened into reasons to render.
  *
  * Lives with one iteration (an accepted configuration).
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, DRIFT.FIRED.
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED.
  * Emits: RECONCILE.TRIGGERED.
  *
  * It fires at once: the only debounce is the watcher's. Changes of aliases that this iteration does not watch are not
@@ -16,12 +16,14 @@ import type {
   PodsChanged,
   ReconcilerEmitted,
   TriggerReason,
+  ValidatorMonitorEmitted,
   WatcherEmitted,
 } from "./events.ts";
 
 export type ReconcilerEvent =
   | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" | "WATCH.SYNCED" }>
   | PodsChanged
+  | ValidatorMonitorEmitted
   | Extract<IsolatorEmitted, { type: "QUARANTINE.CHANGED" }>
   | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" }>
   | DriftMonitorEmitted;
@@ -32,6 +34,7 @@ export const reconcilerReads = [
   "PODS.CHANGED",
   "TERM.BEGAN",
   "QUARANTINE.CHANGED",
+  "VALIDATORS.RECOVERED",
   "DRIFT.FIRED",
 ] as const;
 
@@ -74,6 +77,7 @@ export const reconcilerMachine = setup({
         "QUARANTINE.CHANGED": {
           actions: { type: "trigger", params: { reason: "resource_change", coalescible: true } },
         },
+        "VALIDATORS.RECOVERED": { actions: { type: "trigger", params: { reason: "resync", coalescible: true } } },
         "TERM.BEGAN": { actions: { type: "trigger", params: { reason: "became_leader", coalescible: false } } },
         "DRIFT.FIRED": { actions: { type: "trigger", params: { reason: "drift_prevention", coalescible: false } } },
       },

@@ -9,7 +9,7 @@ import { UsageError } from "../errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
-import { haproxyFlag, kubeconfigFlag, port } from "./program/flags.ts";
+import { haproxyFlag, kubeconfigFlag, milliseconds, port } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -52,6 +52,31 @@ const flagSpecs = {
     help: "Port of /metrics; 0 disables it",
   },
   "metrics-address": { value: "host", help: "Listen address of the metrics port (default: all addresses)" },
+  "webhook-cert-dir": {
+    value: "dir",
+    env: "WEBHOOK_CERT_DIR",
+    help: "Directory with tls.crt and tls.key; enables the admission webhook",
+  },
+  "webhook-port": {
+    value: "port",
+    env: "WEBHOOK_PORT",
+    default: "9443",
+    parse: port,
+    help: "Port of the admission webhook; 0 disables it",
+  },
+  "webhook-address": { value: "host", help: "Listen address of the webhook port (default: all addresses)" },
+  "webhook-client-ca": {
+    value: "file",
+    env: "WEBHOOK_CLIENT_CA",
+    help: "Require webhook clients to present a certificate from this CA",
+  },
+  "webhook-resource-admission-timeout": {
+    value: "duration",
+    env: "WEBHOOK_RESOURCE_ADMISSION_TIMEOUT",
+    default: "9s",
+    parse: readAdmissionTimeout,
+    help: "Deadline of an admission request; keep it below the API server's timeout",
+  },
   "relative-base-dir": { help: "Resolve the base directory to HAProxy's working directory; used by haptic dev" },
   "lease-times": {
     value: "l,d,r",
@@ -89,6 +114,13 @@ function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boole
       "Name a Secret with dataplane_username and dataplane_password, in the controller's namespace",
     );
   return name;
+}
+
+/** The API server waits 30 s at most. */
+function readAdmissionTimeout(name: string, text: string): number {
+  const ms = milliseconds(name, text);
+  if (ms > 0 && ms <= 30_000) return ms;
+  throw new UsageError(`${name}: ${JSON.stringify(text)} must be more than 0 and at most 30s`);
 }
 
 function logLevel(text: string | undefined): string {
@@ -134,6 +166,13 @@ export const command = defineCommand({
       "Connecting",
     );
     const kube = createKubeClient(connection, { env });
+    const webhook = {
+      certDir: flags["webhook-cert-dir"] ?? "",
+      clientCa: flags["webhook-client-ca"] || undefined,
+      port: flags["webhook-port"],
+      host: flags["webhook-address"],
+      timeoutMs: flags["webhook-resource-admission-timeout"],
+    };
     const controller = await startController({
       kube,
       namespace,
@@ -155,6 +194,7 @@ export const command = defineCommand({
       debugHost: flags["debug-address"],
       ...(metricsPort > 0 && { metricsPort }),
       ...(flags["metrics-address"] !== undefined && { metricsHost: flags["metrics-address"] }),
+      ...(webhook.certDir !== "" && webhook.port > 0 && { webhook }),
       logLevel: {
         get: () => log.level,
         set: (level) => {

@@ -1,10 +1,8 @@
 /** All checks of a configuration that need neither compiled templates nor a cluster. */
 import { type Assembled, assemble, type Held } from "./assemble.ts";
 import type { ConfigProblem } from "./problems.ts";
-import { objectName } from "./problems.ts";
 import { checkStructure } from "./structure.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
-import { notBuiltYet } from "./unbuilt.ts";
 
 export interface CheckedConfig {
   readonly assembled: Assembled;
@@ -18,11 +16,7 @@ export function assembleAndCheck(
 ): CheckedConfig | Held {
   const assembled = assemble(config, libraries);
   if (assembled.state === "hold") return assembled;
-  const all = [
-    ...assembled.problems,
-    ...checkStructure(config, assembled),
-    ...notBuiltYet(assembled.spec, objectName(config)),
-  ];
+  const all = [...assembled.problems, ...checkStructure(config, assembled)];
   return {
     assembled,
     problems: all.filter((problem) => problem.kind !== "ignored"),

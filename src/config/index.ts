@@ -27,6 +27,6 @@ export { type ConfigTemplate, MAIN_TEMPLATE, NAME_PREFIX, toTemplateSources } fr
 export { type ApiCatalog, candidateVersions, type Resolution, resolveConfig, type ResolvedConfig } from "./resolve.ts";
 export { checkStructure } from "./structure.ts";
 export type * from "./types.ts";
-export { notBuiltYet } from "./unbuilt.ts";
+export { compileFileGlob } from "./file-glob.ts";
 export { debounceMs, type WatchSpec, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";

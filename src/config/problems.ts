@@ -9,10 +9,10 @@ export interface SourcePosition {
 
 export interface ConfigProblem {
   /**
-   * structure = breaks a rule of the field; notBuilt = a field this version does not carry out; conflict = objects of a
+   * structure = breaks a rule of the field; conflict = objects of a
    * merged set contradict each other; file = the YAML itself; ignored = a warning, the configuration is usable.
    */
-  readonly kind: "structure" | "notBuilt" | "conflict" | "file" | "ignored";
+  readonly kind: "structure" | "conflict" | "file" | "ignored";
   /** `HAProxyTemplateConfig default/haproxy-config`; the file's name while there is no object. */
   readonly object: string;
   /** `spec.maps["host.map"].template`; "" for the whole object. */

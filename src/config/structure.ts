@@ -9,6 +9,7 @@ import { PODS_ALIAS } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { MAIN_TEMPLATE, NAME_PREFIX } from "./sources.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, TemplateSnippet, WatchedResource } from "./types.ts";
+import { checkValidators } from "./validators.ts";
 
 /** The agent's maximum reload interval and reload timeout. */
 const AGENT_LIMIT_MS = 60_000;
@@ -53,6 +54,7 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
     }
   }
   checkTests(spec, reject);
+  checkValidators(spec, reject);
   checkDataplane(spec, reject);
   checkElection(spec, reject);
   return problems;

@@ -63,7 +63,8 @@ export function createController(ports: ControllerPorts): ControllerCore {
         faults
           .list()
           .filter(({ reason }) => reason === "ComponentFailed")
-          .map(({ object, message }) => [object, message]),
+          .map(({ object, message }) => [object, message])
+          .concat(enabled.flatMap((feature) => Object.entries(feature.health?.() ?? {}))),
       ),
     ready: () => iterations.serving !== undefined,
     close: async () => {

@@ -1,7 +1,9 @@
 /** The controller's features. To add a component, write a function from services to a `Feature` and list it here. */
+import { admissionFeature } from "./admission/feature.ts";
 import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
 import { retainedConfigFeature } from "./deploy/retained-config.ts";
+import { validatorMonitorFeature } from "./gate/validator-monitor.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
 import type { Feature } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
@@ -14,6 +16,8 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   apiMonitorFeature,
   logLevelFeature,
   isolatorFeature,
+  admissionFeature,
+  validatorMonitorFeature,
   retainedConfigFeature,
   statusWriterFeature,
   eventRecorderFeature,

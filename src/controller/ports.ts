@@ -1,4 +1,5 @@
 /** What the controller talks to. A simulation gives fakes and runs the very same wiring. */
+import type { WebhookServer } from "../admission/index.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
@@ -33,6 +34,8 @@ export interface ControllerPorts {
   readonly connect: AgentConnect;
   readonly compile: CompileConfig;
   readonly check: CheckFiles;
+  /** Absent when the admission webhook is off. */
+  readonly webhook?: { readonly server: WebhookServer; readonly check: CheckFiles };
   /** Version of the HAProxy that judges, e.g. `3.4.7`; counts while no pod is known. */
   readonly haproxyVersion: string;
   /** Of this program; "" or absent = not known. */

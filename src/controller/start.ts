@@ -1,4 +1,5 @@
 /** The controller: `startController` connects the charts to Kubernetes, HAProxy and the agents, and serves the debug page's variables. */
+import { type WebhookOptions, WebhookServer } from "../admission/index.ts";
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
 import { exportCertificateExpiry } from "../certificate-metric.ts";
 import type { LeaseTimes } from "../config/index.ts";
@@ -39,6 +40,8 @@ export interface ControllerOptions {
   readonly debugPort?: number;
   /** Default 127.0.0.1. */
   readonly debugHost?: string;
+  /** Absent = no admission webhook. */
+  readonly webhook?: WebhookOptions;
   /** Port of `/metrics`; 0 = any free one, absent = none. */
   readonly metricsPort?: number;
   /** Default: every address. */
@@ -65,6 +68,7 @@ export interface ControllerHandle {
   readonly debugPort: number | undefined;
   /** undefined without a metrics server. */
   readonly metricsPort: number | undefined;
+  readonly webhookPort: number | undefined;
   /** Values of `/debug/vars/<name>`. */
   readonly variables: Readonly<Record<string, () => unknown>>;
   /** Present state of every actor, by its name. */
@@ -89,12 +93,19 @@ export async function startController(options: ControllerOptions): Promise<Contr
   };
   try {
     const { version } = await haproxyVersion(options.haproxyBinary, spawner, AbortSignal.timeout(10_000));
-    const checker = createChecker({
+    const checkerOptions = {
       binary: options.haproxyBinary,
       spawner,
       ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
-    });
-    closers.push(() => checker.close());
+    };
+    const checker = createChecker(checkerOptions);
+    // A client waits for admission, so its checks run at normal priority.
+    const admissionChecker = createChecker({ ...checkerOptions, nice: 0 });
+    closers.push(
+      () => checker.close(),
+      () => admissionChecker.close(),
+    );
+    const webhook = createWebhook(options);
     const connect = connectAgents(transportOf(options, closers));
     const ports: ControllerPorts = {
       kube: options.kube,
@@ -110,6 +121,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       connect,
       compile: createCompiler(options, { path: options.haproxyBinary, version }),
       check: (files, signal) => checker.check(files, signal),
+      ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
       haproxyVersion: version,
       ...(options.version !== undefined && { version: options.version }),
       ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
@@ -120,6 +132,8 @@ export async function startController(options: ControllerOptions): Promise<Contr
     };
     const core = createController(ports);
     closers.push(() => core.close());
+    const webhookPort = await webhook?.listen();
+    if (webhook !== undefined) closers.push(() => webhook.close());
     const server =
       options.debugPort === undefined
         ? undefined
@@ -146,6 +160,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
         config: options.configName,
         debugPort: server?.port ?? null,
         metricsPort: metrics?.port ?? null,
+        webhookPort: webhookPort ?? null,
       },
       "Controller started",
     );
@@ -153,6 +168,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       bus: core.bus,
       debugPort: server?.port,
       metricsPort: metrics?.port,
+      webhookPort,
       variables: core.variables,
       states: () => core.states(),
       faults: () => core.faults(),
@@ -163,6 +179,11 @@ export async function startController(options: ControllerOptions): Promise<Contr
     await closeAll();
     throw error;
   }
+}
+
+function createWebhook({ webhook, log, wallClock = Date.now }: ControllerOptions): WebhookServer | undefined {
+  const onError = (err: unknown): void => log.warn({ event: "webhook.error", err }, "Webhook server error");
+  return webhook && new WebhookServer(webhook, { wallClock, onError });
 }
 
 function transportOf(

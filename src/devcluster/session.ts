@@ -18,6 +18,7 @@ import { DevPod } from "./workloads/haproxy-pods.ts";
 import { controllerNames, DevController } from "./workloads/controller-processes.ts";
 import { ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
+import { WebhookRegistration } from "./workloads/webhook-registration.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
 export interface DevOptions {
@@ -35,6 +36,8 @@ export interface DevOptions {
   readonly httpPort: number;
   /** Leave the folder and its logs when everything has ended. */
   readonly keep: boolean;
+  /** Register the admission webhook. */
+  readonly webhook: boolean;
   /** Name of the HAProxyTemplateConfig; needed when the manifests hold several. */
   readonly configName: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -79,6 +82,7 @@ export class DevSession {
   #objectsCreated: Promise<void> | undefined;
   #clearing = false;
   #client: KubeClient | undefined;
+  #webhook: WebhookRegistration | undefined;
   #workloads: Workloads | undefined;
   #config: { readonly name: string; readonly namespace: string } | undefined;
   readonly controllers: readonly DevController[];
@@ -98,6 +102,7 @@ export class DevSession {
           haproxy: this.haproxy.path,
           host: this.#there(this.#addresses).api,
           config: this.config,
+          webhook: this.#webhook,
           onLine: (source, line) => this.#listener.output(source, line),
         })),
     );
@@ -289,6 +294,10 @@ export class DevSession {
     const controller = await authority.issue([`haptic-controller-tls.${namespace}.svc`], "client");
     writeIdentity(join(this.folder, "agent-tls"), agent, authority);
     writeIdentity(join(this.folder, "controller-tls"), controller, authority);
+    if (!this.options.webhook) return;
+    const webhook = await authority.issue([this.#there(this.#addresses).api], "server");
+    writeIdentity(join(this.folder, "webhook-tls"), webhook, authority);
+    this.#webhook = new WebhookRegistration(this.api, this.config, authority.certificate);
   }
 
   #there<T>(part: T | undefined): T {

@@ -9,13 +9,22 @@ import type { RenderContext, RenderTransaction, TransactionSource } from "./type
 export type CheckPlan = (
   plan: RenderPlan,
   signal: AbortSignal,
-) => Promise<{ readonly passed: boolean; readonly message: string }>;
+) => Promise<{
+  readonly passed: boolean;
+  readonly message: string;
+  /** Set when the verdict is a validator sidecar's instead of HAProxy's. */
+  readonly reason?: "OutputValidationFailed";
+  readonly warnings?: readonly string[];
+}>;
 
 export interface DryRun {
   /** Not committed. */
   readonly transaction: RenderTransaction;
   /** Failed component instances are not a failure; see `transaction.outcome.isolated`. */
-  readonly failure?: { readonly reason: "RenderFailed" | "HAProxyValidationFailed"; readonly message: string };
+  readonly failure?: {
+    readonly reason: "RenderFailed" | "HAProxyValidationFailed" | "OutputValidationFailed";
+    readonly message: string;
+  };
 }
 
 /** Compiles a merged and resolved configuration. `sources` comes from `toTemplateSources`. */
@@ -40,5 +49,5 @@ export async function dryRun(
   const verdict = await check?.(result.plan, signal);
   signal.throwIfAborted();
   if (verdict?.passed !== false) return { transaction };
-  return { transaction, failure: { reason: "HAProxyValidationFailed", message: verdict.message } };
+  return { transaction, failure: { reason: verdict.reason ?? "HAProxyValidationFailed", message: verdict.message } };
 }

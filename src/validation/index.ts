@@ -2,3 +2,4 @@
 export { listTests, runSuite, type SuiteOptions } from "./run-suite.ts";
 export type * from "./types.ts";
 export { TestGate } from "./gate/test-gate.ts";
+export { ValidatorSet } from "./sidecars/validator-set.ts";

@@ -12,6 +12,7 @@ modelTests({
     { type: "PODS.CHANGED", pods: [] },
     { type: "TERM.BEGAN", epoch: 4 },
     { type: "DRIFT.FIRED" },
+    { type: "VALIDATORS.RECOVERED" },
     { type: "QUARANTINE.CHANGED" },
   ],
   invariants: {
@@ -31,6 +32,7 @@ modelTests({
       [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],
       ["QUARANTINE.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
+      ["VALIDATORS.RECOVERED", "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["TERM.BEGAN", "watching", "emits RECONCILE.TRIGGERED reason=became_leader"],
       ["DRIFT.FIRED", "watching", "emits RECONCILE.TRIGGERED reason=drift_prevention coalescible=false"],
     ],

@@ -1,11 +1,13 @@
 /** One accepted configuration, or one that is being tried: its watches, its stores and its warm render service. */
 import { dataplaneOf, dataplaneTimings, watchSpecs } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
+import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderProfile, RenderService } from "../../render/types.ts";
 import { createStoreSet } from "../../stores/index.ts";
 import type { StoreSet } from "../../stores/index.ts";
 import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
+import { ValidatorSet } from "../../validation/index.ts";
 import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
 import { InputCatalog } from "../isolation/inputs.ts";
 import type { ApiResolver } from "./api-resolver.ts";
@@ -52,6 +54,9 @@ export class Iteration {
   readonly agentPort: number;
   readonly service: RenderService;
   readonly inputs: AcceptedInputs;
+  readonly validators: ValidatorSet;
+  /** The validator sidecars, then HAProxy. */
+  readonly check: CheckPlan;
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
@@ -73,10 +78,12 @@ export class Iteration {
     const resources = watchSpecs(config.assembled.spec).map(
       ({ alias, target }) => [alias, target.apiVersion.replace(/[^/]*$/, target.resource)] as const,
     );
+    this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
+    this.check = this.validators.before((plan, signal) => deps.verdicts.judgePlan(plan, signal));
     this.inputs = new AcceptedInputs({
       catalog: new InputCatalog(new Map(resources)),
       service,
-      check: (plan, signal) => deps.verdicts.judgePlan(plan, signal),
+      check: this.check,
       observe: () => ({
         snapshot: this.snapshot(),
         haproxyPods: this.pods(),
@@ -128,6 +135,7 @@ export class Iteration {
   }
 
   release(): void {
+    this.validators.close();
     for (const { watch } of this.#watches) watch.release();
   }
 }

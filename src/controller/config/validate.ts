@@ -67,10 +67,7 @@ async function renderAndCheck(
   signal: AbortSignal,
 ): Promise<TrialReply> {
   await iteration.loadDeployedState(signal);
-  const outcome = await renderFirst(
-    { ...history, inputs: iteration.inputs, check: (plan) => deps.verdicts.judgePlan(plan, signal) },
-    signal,
-  );
+  const outcome = await renderFirst({ ...history, inputs: iteration.inputs, check: iteration.check }, signal);
   if ("reason" in outcome) return rejected(outcome.reason, outcome.message, true);
   const { plan } = outcome;
   deps.plans.put(plan);

@@ -1,4 +1,5 @@
 /** Leads from HAProxy's alerts to the objects behind them, without further checks. */
+import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import { bySeniority, exclude } from "./inputs.ts";
@@ -26,25 +27,6 @@ export interface AttributionScope {
 /** Up to this many suspects are rendered one by one; more are bisected. */
 const FEW = 8;
 
-interface Location {
-  readonly file: PlanFile;
-  readonly line: number | undefined;
-}
-
-/** Files of the plan that an alert names, by absolute or relative path. */
-function findLocations(alert: string, plan: RenderPlan): Location[] {
-  return [...alert.matchAll(/(?:line (\d+) of file ['<])?([^\s'"[\]<>():,]+)(?::(\d+)|' line (\d+))?/g)].flatMap(
-    (match) => {
-      const parts = match[2]!.split("/");
-      const file = parts
-        .map((_, skip) => plan.files.get(parts.slice(skip).join("/")))
-        .find((found) => found !== undefined);
-      const line = match[1] ?? match[3] ?? match[4];
-      return file === undefined ? [] : [{ file, line: line === undefined ? undefined : Number(line) }];
-    },
-  );
-}
-
 /** At most one suspect per alert. A trial without them has to confirm it. */
 export async function attribute(
   { reason, message, transaction }: Failure,
@@ -54,7 +36,7 @@ export async function attribute(
   if (plan === undefined) return [];
   const found = new Map<string, Rejection>();
   const seenFiles = new Set<PlanFile>();
-  for (const alert of message.split(/\n(?=\[ALERT\])/)) {
+  for (const alert of splitDiagnostics(message)) {
     const locations = findLocations(alert, plan);
     const pem = locations.find(({ file }) => file.kind === "cert" || file.kind === "ca")?.file;
     if (pem !== undefined && seenFiles.has(pem)) continue;

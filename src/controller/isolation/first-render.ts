@@ -62,6 +62,9 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
     if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;
     return verdict === undefined
       ? { reason: "ConfigInvalid", message: problems.map(({ text }) => text).join("\n") }
-      : { reason: "HAProxyValidationFailed", message: verdict.message };
+      : {
+          reason: verdict.reason === undefined ? "HAProxyValidationFailed" : "ConfigInvalid",
+          message: verdict.message,
+        };
   }
 }

@@ -5,7 +5,7 @@ import type { StoreSnapshot } from "../../stores/types.ts";
 
 export interface Failure {
   /** Also the reason of the Event. */
-  readonly reason: "RenderFailed" | "HAProxyValidationFailed";
+  readonly reason: "RenderFailed" | "HAProxyValidationFailed" | "OutputValidationFailed";
   readonly message: string;
   readonly transaction: RenderTransaction;
 }

@@ -36,6 +36,12 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   }
   notes.noteCalls(result.notCarriedOut ?? []);
   const { plan, cacheState, stats } = result;
+  // The render gate may release a plan before HAProxy's check, so the validators run before it learns of the plan.
+  if (!serving.validators.isEmpty) {
+    const { passed, message, warnings = [] } = await serving.validators.check(plan, signal);
+    if (!passed) return { kind: "failed", iteration: count, message };
+    records.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
+  }
   const seq = term.nextRender();
   term.lastRender = {
     seq,

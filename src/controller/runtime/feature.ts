@@ -18,6 +18,8 @@ export interface Feature {
   readonly components?: readonly Component[];
   /** Served at `/debug/vars/NAME`. */
   readonly variables?: Readonly<Record<string, () => unknown>>;
+  /** Problems that make `/healthz` fail, by name. */
+  readonly health?: () => Readonly<Record<string, string>>;
   /** Called at shutdown, after the components have stopped. */
   readonly close?: () => Promise<void> | void;
 }

@@ -3,11 +3,13 @@ import { join } from "node:path";
 import { DevClusterError } from "../../errors.ts";
 import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
+import type { WebhookRegistration } from "./webhook-registration.ts";
 
 /** The first controller's; each further one has the next two. */
 const DEBUG_PORT = 6060;
 /** Not the usual 9090, where a Prometheus of this machine may listen on every address. */
 const METRICS_PORT = 6061;
+const WEBHOOK_PORT = 6070;
 /** Time that a process has to end by itself. */
 const GRACE_MS = 5_000;
 /** Much shorter than in a cluster: who kills a leader here wants to see who follows. */
@@ -22,6 +24,7 @@ export interface ControllerSurroundings {
   readonly host: string;
   /** Of the configuration object. */
   readonly config: { readonly name: string; readonly namespace: string };
+  readonly webhook: WebhookRegistration | undefined;
   readonly onLine: (source: string, line: string) => void;
 }
 
@@ -60,7 +63,7 @@ export class DevController {
 
   /** Runs it once; resolves with how it ended. */
   run(): Promise<string> {
-    const { keeper, folder, kubeconfig, haproxy, host, config, onLine } = this.#around();
+    const { keeper, folder, kubeconfig, haproxy, host, config, webhook, onLine } = this.#around();
     const [command, ...args] = hapticCommand([
       "run",
       `--crd-name=${config.name}`,
@@ -71,6 +74,9 @@ export class DevController {
       `--debug-port=${DEBUG_PORT + 2 * this.#index}`,
       `--metrics-port=${METRICS_PORT + 2 * this.#index}`,
       `--metrics-address=${host}`,
+      `--webhook-cert-dir=${join(folder, "webhook-tls")}`,
+      `--webhook-address=${host}`,
+      `--webhook-port=${webhook === undefined ? 0 : WEBHOOK_PORT + this.#index}`,
       "--relative-base-dir",
       `--lease-times=${LEASE_TIMES}`,
     ]);
@@ -81,7 +87,7 @@ export class DevController {
       environment: { ...process.env, ...WITHOUT_BASIC, POD_NAME: this.podName, POD_NAMESPACE: config.namespace },
       onLine: (line) => onLine(this.name, line),
     });
-    return this.#process.ended;
+    return this.#process.ended.finally(() => this.#setReady(false));
   }
 
   async terminate(): Promise<void> {
@@ -92,10 +98,16 @@ export class DevController {
     try {
       const answer = await fetch(`${this.debugUrl}/readyz`, { signal: AbortSignal.timeout(1_000) });
       await answer.arrayBuffer();
+      this.#setReady(answer.ok);
       return answer.ok;
     } catch {
       return false;
     }
+  }
+
+  #setReady(isReady: boolean): void {
+    const { host, webhook } = this.#around();
+    webhook?.setReady(`https://${host}:${WEBHOOK_PORT + this.#index}/validate`, isReady);
   }
 }
 

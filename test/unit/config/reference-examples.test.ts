@@ -4,7 +4,6 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { runTests } from "../../../src/cli/validate/run-tests.ts";
-import { notBuiltYet } from "../../../src/config/index.ts";
 import { parseYaml } from "../../../src/manifest/index.ts";
 import { config, failures, HEAD, library, loadText, toYaml, watch } from "../validation/suite.ts";
 
@@ -97,7 +96,6 @@ for (const name of readdirSync(FOLDER).sort()) {
       },
     };
     const load = () => loadText(toYaml({ ...config(spec), status }, ...libraries));
-    if (notBuiltYet(spec, "").length > 0) return assert.throws(load, /spec\.validators/);
     const result = await runTests(load());
     assert.equal([failures(result), result.passedTests], [{}, 1]);
   });

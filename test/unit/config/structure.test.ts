@@ -163,7 +163,7 @@ test("a debounceInterval that cannot be read is a warning, not an error", () => 
   );
 });
 
-test("the defaults that the API server fills in ask for nothing that is not built", () => {
+test("the defaults that the API server fills in are accepted", () => {
   const filled = {
     ...watch({ optional: false, store: "full", enableValidationWebhook: false }),
     templatingSettings: { engine: "scriggo" },

@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { AdmissionMetrics } from "../../../src/admission/index.ts";
 import { edges, nodes } from "../../../src/observe/live/page/map-data.js";
 import { AgentMetrics } from "../../../src/agent/telemetry/metrics.ts";
 import { ControllerMetrics } from "../../../src/observe/index.ts";
@@ -47,6 +48,7 @@ test("docs/reference/metrics.md names every metric with its type and labels, and
       `${name} ${type} ${[...labels!.matchAll(/`([a-z_]+)`/g)].map(([, label]) => label).join(",")}`,
   );
   const registries = [metrics().registry, agentMetrics().registry];
+  void new AdmissionMetrics(registries[0], {});
   const all = registries.flatMap((registry) => registry.getMetricsAsArray() as unknown as Described[]);
   const existing = all.map(
     (metric) => `${metric.name} ${metric.constructor.name.toLowerCase()} ${(metric.labelNames ?? []).join(",")}`,

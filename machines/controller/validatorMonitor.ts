@@ -1,0 +1,73 @@
+/**
+ * Probes the validator sidecars, and asks for a render to be repeated once an outage that stopped it is over.
+ *
+ * Lives with the process.
+ * Reads: ITERATION.ACCEPTED, RENDER.FAILED, PLAN.RENDERED.
+ * Emits: VALIDATORS.RECOVERED.
+ *
+ * It sets no timer while the configuration has no validators.
+ */
+import { assign, emit, fromPromise, setup } from "xstate";
+import type { BusEventOf, ValidatorMonitorEmitted } from "./events.ts";
+
+export const validatorMonitorReads = ["ITERATION.ACCEPTED", "RENDER.FAILED", "PLAN.RENDERED"] as const;
+
+export type ValidatorHealth = "none" | "reachable" | "unreachable";
+
+interface MonitorInput {
+  /** The last validation ended without a verdict. */
+  readonly wasInterrupted: () => boolean;
+}
+
+const health = ({ event }: { event: { output: ValidatorHealth } }) => ({ health: event.output });
+
+export const validatorMonitorMachine = setup({
+  types: {
+    context: {} as MonitorInput & { readonly isRenderDue: boolean },
+    events: {} as BusEventOf<(typeof validatorMonitorReads)[number]>,
+    input: {} as MonitorInput,
+    emitted: {} as ValidatorMonitorEmitted,
+  },
+  actors: {
+    probe: fromPromise<ValidatorHealth>(() => Promise.reject(new Error("the probe actor is provided by the wiring"))),
+  },
+  actions: {
+    requestRender: assign({ isRenderDue: true }),
+    clearRender: assign({ isRenderDue: false }),
+    announceRecovered: emit({ type: "VALIDATORS.RECOVERED" }),
+  },
+  guards: {
+    wasInterrupted: ({ context }) => context.wasInterrupted(),
+    hasNone: (_, params: { health: ValidatorHealth }) => params.health === "none",
+    isUnreachable: (_, params: { health: ValidatorHealth }) => params.health === "unreachable",
+    isRenderDue: ({ context }) => context.isRenderDue,
+  },
+  delays: { interval: 5_000, retry: 1_000 },
+}).createMachine({
+  id: "validatorMonitor",
+  context: ({ input }) => ({ ...input, isRenderDue: false }),
+  initial: "probing",
+  on: {
+    "ITERATION.ACCEPTED": ".probing",
+    "RENDER.FAILED": { guard: "wasInterrupted", actions: "requestRender" },
+    "PLAN.RENDERED": { actions: "clearRender" },
+  },
+  states: {
+    probing: {
+      invoke: {
+        id: "probe",
+        src: "probe",
+        onDone: [
+          { guard: { type: "hasNone", params: health }, target: "off" },
+          { guard: { type: "isUnreachable", params: health }, target: "unhealthy" },
+          { guard: "isRenderDue", target: "healthy", actions: ["clearRender", "announceRecovered"] },
+          { target: "healthy" },
+        ],
+        onError: "unhealthy",
+      },
+    },
+    off: {},
+    healthy: { always: { guard: "isRenderDue", target: "unhealthy" }, after: { interval: "probing" } },
+    unhealthy: { after: { retry: "probing" } },
+  },
+});

@@ -1,0 +1,56 @@
+/** Decides how much of HAProxy's or a validator's message the author of an object may see. */
+import { findLocations } from "../plan/index.ts";
+import type { Attribution, RenderTransaction } from "../render/types.ts";
+import { isInNamespace, isSubject, type Proposal } from "./proposal.ts";
+
+export interface Diagnostic {
+  readonly text: string;
+  /** For each place in the output that the text names, the template runs that wrote it. */
+  readonly writers: readonly (readonly Attribution[])[];
+}
+
+/** Locating a line costs a pass over its file. */
+const MAX_DIAGNOSTICS = 16;
+/** Quoted text, and unquoted words that look like names, addresses or paths. */
+const DATA = /(?<!\w)'.*?'(?!\w)|".*?"|<.*?>|`.*?`|\w+(?:[-./:@=+]+\w+)+|\w*[\d_]\w*/gs;
+const PREFIX = /^(?:validator [\w-]+: )?/;
+const HAPROXY_WORDS = ["global", "defaults", "frontend", "backend", "listen", "server", "bind", "ipv4", "ipv6"];
+
+export function locateDiagnostics(messages: readonly string[], transaction: RenderTransaction): Diagnostic[] {
+  const plan = transaction.outcome.result!.plan;
+  return messages.slice(0, MAX_DIAGNOSTICS).map((text) => ({
+    text,
+    writers: findLocations(text, plan).map(({ file, line }) => transaction.locate(file.path, line)),
+  }));
+}
+
+/** The object wrote this, itself or through a snippet of another object in its namespace. */
+function isWrittenBy(proposal: Proposal, writer: Attribution): boolean {
+  if (writer.source === undefined || !isInNamespace(proposal, writer.source)) return false;
+  return isSubject(proposal, writer.source) || writer.publishers.some((key) => isSubject(proposal, key));
+}
+
+export const concerns = (proposal: Proposal, { writers }: Diagnostic): boolean =>
+  writers.flat().some((writer) => isWrittenBy(proposal, writer));
+
+export const concernsNoObject = ({ writers }: Diagnostic): boolean =>
+  writers.flat().every(({ source }) => source === undefined);
+
+/** The text as it is when it concerns only the object's own lines; otherwise with the data that is not in the object masked. */
+export function disclose(proposal: Proposal, { text, writers }: Diagnostic): string {
+  const message = text.replace(/^\[ALERT\] (?:config ?: )?(?:(?:parsing )?\[[^\]]*\] ?: )?/, "HAProxy: ");
+  const isOwn =
+    writers.length > 0 && writers.every((runs) => runs.length > 0 && runs.every((run) => isWrittenBy(proposal, run)));
+  // A line can make HAProxy load any file, whose content the alert may then quote.
+  if (isOwn && !(text.startsWith("[ALERT]") && /file|lua/i.test(message))) return message;
+  const known = new Set([
+    ...HAPROXY_WORDS,
+    ...wordsOf(JSON.stringify(proposal.request.object).replace(/\\[nrt]/g, " ")),
+  ]);
+  const [prefix] = PREFIX.exec(message)!;
+  // Continuation lines quote the configuration without delimiters.
+  const [firstLine = ""] = message.slice(prefix.length).split("\n");
+  return prefix + firstLine.replace(DATA, (data) => (wordsOf(data).every((word) => known.has(word)) ? data : "***"));
+}
+
+const wordsOf = (text: string): string[] => text.toLowerCase().match(/[\p{L}\p{N}]+/gu) ?? [];

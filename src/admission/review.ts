@@ -1,0 +1,164 @@
+/** Decides concurrent requests with one render and one check, and splits the group when it fails. */
+import { ValidatorError } from "../errors.ts";
+import { splitDiagnostics } from "../plan/index.ts";
+import type { CheckPlan } from "../render/index.ts";
+import type { RenderTransaction } from "../render/types.ts";
+import { concerns, type Diagnostic, locateDiagnostics } from "./diagnostics.ts";
+import { denyOutput, denyRender, eventWarnings, sideEffectWarnings, validatorWarnings } from "./messages.ts";
+import { type Proposal, propose } from "./proposal.ts";
+import { isOwnFault, renderTrial, type ReviewScope, type Trial } from "./trial.ts";
+import type { Decision, PendingReview } from "./types.ts";
+
+const BROKEN_BASELINE: Decision = {
+  result: "unavailable",
+  message:
+    "The HAProxy configuration is invalid with and without this change. See the Events of the HAProxyTemplateConfig.",
+};
+
+/** Decides every request, each as soon as possible. Work stops when nobody waits for it any more. */
+export async function reviewBatch(batch: readonly PendingReview[], scope: ReviewScope): Promise<void> {
+  const { snapshot } = scope.context();
+  const proposals = batch.flatMap((review) => {
+    try {
+      const proposal = propose(review, scope.watches, snapshot);
+      if (!("result" in proposal)) return proposal;
+      review.decide(proposal);
+    } catch (error) {
+      review.decide(failure(error));
+    }
+    return [];
+  });
+  // A dry run is never stored, so it must not influence a write. Two revisions of one object cannot share a render.
+  const revisions = new Map<string, number>();
+  const groups = Map.groupBy(proposals, ({ key, request }) => {
+    revisions.set(key, (revisions.get(key) ?? 0) + 1);
+    return `${request.isDryRun} ${revisions.get(key)}`;
+  });
+  for (const group of groups.values()) {
+    try {
+      const signal = whileAnyWaits(group);
+      await new GroupReview(scope, await scope.service.begin(scope.context(), signal), signal).decide(group);
+    } catch (error) {
+      for (const { decide } of group) decide(failure(error));
+    }
+  }
+}
+
+function failure(error: unknown): Decision {
+  const detail = String(error);
+  return error instanceof ValidatorError
+    ? { result: "unavailable", message: `Validator ${error.validator} is unavailable. Try again later.`, detail }
+    : { result: "error", message: "Validation could not run. The controller's log has the cause.", detail };
+}
+
+const waiting = (group: readonly Proposal[]): Proposal[] => group.filter(({ closed }) => !closed.aborted);
+
+function whileAnyWaits(group: readonly Proposal[]): AbortSignal {
+  const controller = new AbortController();
+  let open = waiting(group).length;
+  if (open === 0) controller.abort();
+  for (const { closed } of waiting(group)) closed.addEventListener("abort", () => --open === 0 && controller.abort());
+  return controller.signal;
+}
+
+class GroupReview {
+  readonly #scope: ReviewScope;
+  readonly #signal: AbortSignal;
+  /** The accepted inputs, plus the writes that this review has allowed. */
+  #base: RenderTransaction;
+  #isBaseValid: boolean | undefined;
+
+  constructor(scope: ReviewScope, base: RenderTransaction, signal: AbortSignal) {
+    this.#scope = scope;
+    this.#base = base;
+    this.#signal = signal;
+  }
+
+  async decide(candidates: readonly Proposal[]): Promise<void> {
+    const group = waiting(candidates);
+    if (group.length === 0) return;
+    let trial: Trial;
+    try {
+      trial = await renderTrial(this.#base, group, this.#signal);
+    } catch (error) {
+      // An input that cannot be loaded may be one that only some of the objects need.
+      return group.length === 1 ? group[0]!.decide(failure(error)) : this.#split(group, []);
+    }
+    if (!trial.isRendered) return this.#reject(group, trial, []);
+
+    const needsSingles = this.#scope.needsSingleSubject || sideEffectWarnings(group, trial).length > 0;
+    const singles = needsSingles ? await this.#renderEach(group, trial) : new Map<Proposal, Trial>();
+    const failing = group.filter((proposal) => singles.get(proposal)?.isRendered === false);
+    if (failing.length > 0) return this.#split(group, failing);
+
+    const verdict = trial.isUnchanged ? undefined : await this.#check(group, trial);
+    if (verdict?.passed === false)
+      return this.#reject(group, trial, locateDiagnostics(splitDiagnostics(verdict.message), trial.transaction));
+    const notes = locateDiagnostics(verdict?.warnings ?? [], trial.transaction);
+    for (const proposal of group) {
+      const warnings = [...eventWarnings(proposal, trial), ...validatorWarnings(proposal, notes)];
+      const single = singles.get(proposal);
+      if (single !== undefined)
+        warnings.push(...eventWarnings(proposal, single), ...sideEffectWarnings([proposal], single));
+      proposal.decide({ result: "allowed", warnings });
+    }
+    if (verdict !== undefined && !group[0]!.request.isDryRun) {
+      this.#base = trial.transaction;
+      this.#isBaseValid = true;
+    }
+  }
+
+  async #renderEach(group: readonly Proposal[], together: Trial): Promise<Map<Proposal, Trial>> {
+    const trials = new Map<Proposal, Trial>();
+    for (const proposal of group)
+      trials.set(proposal, group.length === 1 ? together : await renderTrial(this.#base, [proposal], this.#signal));
+    return trials;
+  }
+
+  async #check(group: readonly Proposal[], trial: Trial): ReturnType<CheckPlan> {
+    try {
+      return await this.#scope.check(trial.transaction.outcome.result!.plan, this.#signal);
+    } catch (error) {
+      // Objects that leave the output alone, such as those of another class, do not depend on the check.
+      for (const [proposal, single] of await this.#renderEach(group, trial))
+        if (single.isUnchanged) proposal.decide({ result: "allowed", warnings: eventWarnings(proposal, single) });
+      throw error;
+    }
+  }
+
+  async #reject(group: readonly Proposal[], trial: Trial, diagnostics: readonly Diagnostic[]): Promise<void> {
+    // Snippet faults are already relative to the base. Any other failure may come from a stored object that is not quarantined yet.
+    const mayBeInherited = trial.isRendered || trial.base.outcome.result === undefined;
+    if (mayBeInherited && this.#isBaseValid === undefined && !(await this.#validateBase())) {
+      await this.#scope.isolate(this.#signal);
+      this.#base = await this.#base.begin(this.#scope.context(), this.#signal);
+      await this.#validateBase();
+      return this.decide(group);
+    }
+    if (group.length > 1) {
+      const isSuspect = (proposal: Proposal): boolean =>
+        trial.faults.some((fault) => isOwnFault(proposal, fault)) ||
+        diagnostics.some((each) => concerns(proposal, each));
+      return this.#split(group, group.filter(isSuspect));
+    }
+    const proposal = group[0]!;
+    if (mayBeInherited && this.#isBaseValid === false) return proposal.decide(BROKEN_BASELINE);
+    proposal.decide(trial.isRendered ? denyOutput(proposal, diagnostics) : denyRender(proposal, trial));
+  }
+
+  async #validateBase(): Promise<boolean> {
+    const plan = this.#base.outcome.result?.plan;
+    this.#isBaseValid = plan !== undefined && (await this.#scope.check(plan, this.#signal)).passed;
+    return this.#isBaseValid;
+  }
+
+  /** Suspects go last and alone, so that valid objects do not wait for them. Without suspects, bisects. */
+  async #split(group: readonly Proposal[], suspects: readonly Proposal[]): Promise<void> {
+    const middle = group.length >> 1;
+    const parts =
+      suspects.length === 0
+        ? [group.slice(0, middle), group.slice(middle)]
+        : [group.filter((proposal) => !suspects.includes(proposal)), ...suspects.map((proposal) => [proposal])];
+    for (const part of parts) await this.decide(part);
+  }
+}

@@ -1,0 +1,29 @@
+/** File patterns with the rules of Go's path/filepath.Match. */
+import { RE2JS } from "re2js";
+
+const CLASS_CHARACTER = String.raw`(?:\\.|[^\\\]-])`;
+const RANGE = new RegExp(`(${CLASS_CHARACTER})(?:-(${CLASS_CHARACTER}))?`, "gsu");
+const TOKEN = new RegExp(String.raw`\[(\^|(?!\^))((?:${RANGE.source})+)\]|\\.|[^\\[]`, "gsuy");
+
+const codePoint = (character: string): number => character.codePointAt(character.startsWith("\\") ? 1 : 0)!;
+const literal = (character: string): string => `\\x{${codePoint(character).toString(16)}}`;
+
+/** Undefined for a malformed pattern. `*` and `?` do not match `/`. */
+export function compileFileGlob(pattern: string): ((path: string) => boolean) | undefined {
+  let source = "";
+  let consumed = 0;
+  for (const [token, negation, members] of pattern.matchAll(TOKEN)) {
+    consumed += token.length;
+    if (members === undefined) {
+      source += token === "*" ? "[^/]*" : token === "?" ? "[^/]" : literal(token);
+      continue;
+    }
+    const ranges = [...members.matchAll(RANGE)].map(([, low, high]) => [low!, high ?? low!] as const);
+    if (ranges.some(([low, high]) => codePoint(low) > codePoint(high))) return undefined;
+    source += `[${negation}${ranges.map((range) => range.map(literal).join("-")).join("")}]`;
+  }
+  if (consumed < pattern.length) return undefined;
+  const expression = RE2JS.compile(source);
+  const [prefix] = /^[^*?[\\]*/.exec(pattern)!;
+  return (path) => path.startsWith(prefix) && expression.matches(path);
+}

@@ -1,0 +1,92 @@
+/** Connects the webhook server to the `admission` machine, and logs and counts its decisions. */
+import { fromCallback, fromPromise } from "xstate";
+import { type AdmissionEvent, admissionMachine, type Batch } from "../../../machines/controller/admission.ts";
+import {
+  AdmissionMetrics,
+  type Decision,
+  findWatches,
+  type PendingReview,
+  reviewBatch,
+} from "../../admission/index.ts";
+import { objectId } from "../../stores/index.ts";
+import { onBus } from "../runtime/component.ts";
+import { component, type Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
+import { followReviewScope } from "./scope.ts";
+
+const LIMITS = { maxQueued: 1_024, maxBatch: 256 };
+const OVERLOADED: Decision = {
+  result: "overloaded",
+  message: "Too many requests are waiting for validation. Try again.",
+};
+const NOT_READY: Decision = {
+  result: "unavailable",
+  message: "The controller has no active configuration yet. Try again.",
+};
+
+export function admissionFeature(services: ControllerServices): Feature {
+  const { webhook, clock, log } = services.ports;
+  if (webhook === undefined) return {};
+  const { server } = webhook;
+  const pending = new Map<number, PendingReview>();
+  let lastId = 0;
+  const metrics = new AdmissionMetrics(services.observation.metrics.registry, {
+    pending: () => pending.size,
+    certificate: () => server.refreshCertificate(),
+  });
+  const currentScope = followReviewScope(services, (files, signal) => {
+    metrics.checks.inc();
+    return webhook.check(files, signal);
+  });
+  const decide = (ids: readonly number[], decision: Decision): void => {
+    for (const id of ids) pending.get(id)?.decide(decision);
+  };
+
+  const record = async ({ request, decision }: PendingReview): Promise<void> => {
+    const started = clock.now();
+    const outcome = await decision;
+    const ms = clock.now() - started;
+    const { object, isDryRun: dryRun } = request;
+    const isWatched = findWatches(currentScope()?.watches ?? [], request).length > 0;
+    metrics.record(isWatched ? `${object.apiVersion}.${object.kind}` : undefined, outcome, ms / 1_000);
+    const fields = { object: `${object.kind} ${objectId(object)}`, result: outcome.result, dryRun, ms: Math.round(ms) };
+    if ("warnings" in outcome) return log.debug({ event: "webhook.allowed", ...fields }, "Admission request allowed");
+    const message = outcome.detail ?? outcome.message;
+    if (outcome.result === "denied")
+      log.info({ event: "webhook.denied", ...fields, message }, "Admission request denied");
+    else log.warn({ event: "webhook.failed", ...fields, message }, "Failed to validate an admission request");
+  };
+
+  const machine = admissionMachine.provide({
+    actors: {
+      requests: fromCallback<AdmissionEvent>(({ sendBack }) => {
+        server.handler = (review) => {
+          const id = ++lastId;
+          pending.set(id, review);
+          void record(review).then(() => {
+            pending.delete(id);
+            return sendBack({ type: "REQUEST.CLOSED", id });
+          });
+          sendBack({ type: "REQUEST.RECEIVED", id });
+        };
+        return () => {
+          server.handler = undefined;
+        };
+      }),
+      review: fromPromise<void, Batch>(async ({ input: { ids } }) => {
+        const scope = currentScope();
+        if (scope === undefined) return decide(ids, NOT_READY);
+        await reviewBatch(
+          ids.flatMap((id) => pending.get(id) ?? []),
+          scope,
+        );
+      }),
+    },
+    actions: {
+      shed: (_, { id }) => decide([id], OVERLOADED),
+      failBatch: (_, { ids, error }) =>
+        decide(ids, { result: "error", message: "Internal error.", detail: String(error) }),
+    },
+  });
+  return { components: [component("process", onBus(machine, [], services.bus, services.actors), () => LIMITS)] };
+}

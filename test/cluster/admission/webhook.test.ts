@@ -1,0 +1,164 @@
+// runner: needs haproxy
+// runner: needs-in-full kubernetes
+// runner: limit 240 s
+// The full tier runs these cases on a real kube-apiserver.
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { isFullTier } from "../../support/tier.ts";
+import { ingress, service, startCluster, until } from "./harness.ts";
+
+const templateSnippets = {
+  "backend-directives-900-raw": { template: '{{ fallback(dig(ingress, "metadata", "annotations", "raw"), "") }}\n' },
+};
+const BAD = { annotations: { raw: "no-such-keyword 1" } };
+const UNCHECKED = { labels: { unchecked: "yes" } };
+let cluster, a, b, sidecar;
+const socketPath = () => join(cluster.folder, "validator.sock");
+const quarantined = (controller) =>
+  controller.variables.inputRejections().map(({ object, reason }) => `${object.name} ${reason}`);
+const hasFault = (controller, reason) => controller.faults().some((fault) => fault.reason === reason);
+
+async function startSidecar() {
+  sidecar = spawn(process.execPath, [
+    join(import.meta.dirname, "../../../examples/validator/validator.mjs"),
+    socketPath(),
+    "test",
+  ]);
+  await once(sidecar.stdout, "data");
+}
+
+async function expectCode(code, ...request) {
+  const reply = await cluster.send(...request);
+  assert.is(reply.code, code, reply.message);
+  return reply;
+}
+
+test.before(async () => {
+  cluster = await startCluster("127.94.21.1", isFullTier);
+  await startSidecar();
+  a = await cluster.install("a", { templateSnippets });
+  await cluster.put(service("web", "a"));
+  b = await cluster.install("b", {
+    validators: [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }],
+  });
+});
+test.after(async () => {
+  sidecar?.kill();
+  await cluster?.close();
+});
+
+test("valid creates, updates and applies are allowed without warnings", async () => {
+  assert.is((await expectCode(201, "create", ingress("shop"))).warnings, "");
+  await expectCode(200, "update", ingress("shop", { annotations: { raw: "retries 2" } }));
+  await expectCode(200, "apply", ingress("shop", { annotations: { raw: "retries 3" } }));
+  await expectCode(201, "create", ingress(undefined, { generateName: "generated-" }));
+});
+
+test("every kind of write is denied with HAProxy's reason, and nothing is stored", async () => {
+  for (const [verb, name, query] of [
+    ["create", "new"],
+    ["create", "new", "dryRun=All"],
+    ["apply", "new"],
+    ["apply", "shop"],
+    ["update", "shop"],
+  ]) {
+    const { message } = await expectCode(403, verb, ingress(name, BAD), query);
+    assert.match(message, "denied the request: HAProxy: unknown keyword 'no-such-keyword' in 'backend' section");
+  }
+  await expectCode(404, "get", ingress("new"));
+  assert.is((await cluster.send("get", ingress("shop"))).body.metadata.annotations.raw, "retries 3");
+});
+
+test("a dry run claims no host", async () => {
+  await expectCode(201, "create", ingress("dry"), "dryRun=All");
+  assert.is((await expectCode(201, "create", ingress("wet", { hosts: ["dry.test"] }))).warnings, "");
+});
+
+test("a missing Service is a warning", async () => {
+  assert.match(
+    (await expectCode(201, "create", ingress("early", { service: "later" }))).warnings,
+    /BackendUnresolved.*later/,
+  );
+});
+
+test("a conflict in any rule is a warning that names no object of another namespace", async () => {
+  await expectCode(201, "create", ingress("confidential", { namespace: "a", hosts: ["taken.test"] }));
+  for (const hosts of [
+    ["taken.test", "free.test"],
+    ["free.test", "taken.test"],
+  ]) {
+    const attempt = async () => (await expectCode(201, "create", ingress("second", { hosts }), "dryRun=All")).warnings;
+    await until("the conflict is reported", async () => (await attempt()).includes("RouteConflict"));
+    assert.not.match(await attempt(), "confidential");
+  }
+});
+
+test("a release neither checks nor denies another class's objects", async () => {
+  const checks = await a.metric("haptic_webhook_haproxy_checks_total");
+  const { warnings } = await expectCode(
+    201,
+    "create",
+    ingress("other", { className: "b", hosts: ["shop.test"], ...BAD }),
+  );
+  assert.is(warnings, "");
+  assert.is(await a.metric("haptic_webhook_haproxy_checks_total"), checks);
+});
+
+test("of 150 parallel creates only the invalid ones are denied", async () => {
+  const objects = Array.from({ length: 150 }, (_, index) => ingress(`burst-${index}`, index % 70 === 9 ? BAD : {}));
+  const replies = await Promise.all(objects.map((object) => cluster.send("create", object)));
+  assert.equal(
+    replies.map(({ code }) => code),
+    objects.map(({ metadata }) => (metadata.annotations ? 403 : 201)),
+  );
+});
+
+test("a stored invalid object denies no other, and can be repaired", async () => {
+  await expectCode(201, "create", ingress("stored", { ...BAD, ...UNCHECKED }));
+  await expectCode(201, "create", ingress("before-quarantine"));
+  await until("it is quarantined", () => quarantined(a).length === 1);
+  await expectCode(201, "create", ingress("after-quarantine"));
+  await expectCode(403, "update", ingress("stored", BAD));
+  await expectCode(200, "update", ingress("stored"));
+});
+
+test("a validator denies at admission, and quarantines what skipped admission", async () => {
+  const foreign = { className: "b", hosts: ["shop.example"] };
+  const { message } = await expectCode(403, "create", ingress("foreign", foreign));
+  assert.match(message, /validator domains: maps\/host.map:\d+:1: host "shop.example" is outside/);
+  await expectCode(201, "create", ingress("foreign", { ...foreign, ...UNCHECKED }));
+  await until("it is quarantined", () => quarantined(b).length > 0 && !hasFault(b, "RenderFailed"));
+  assert.equal(quarantined(b), ["foreign OutputValidationFailed"]);
+  await expectCode(200, "delete", ingress("foreign"));
+  await until("it is released", () => quarantined(b).length === 0);
+});
+
+test("a dead validator fails closed, is reported and quarantines nothing; changes resume with it", async () => {
+  const health = async () => (await fetch(`http://127.0.0.1:${b.debugPort}/healthz`)).status;
+  sidecar.kill();
+  await once(sidecar, "exit");
+  assert.match(
+    (await expectCode(503, "create", ingress("held", { className: "b" }))).message,
+    "Validator domains is unavailable",
+  );
+  await expectCode(201, "create", ingress("unaffected"));
+  let rendered = 0;
+  b.bus.subscribe("test", ["PLAN.RENDERED"], () => (rendered += 1));
+  await expectCode(201, "create", ingress("held", { className: "b", ...UNCHECKED }));
+  await until("it is reported", () => hasFault(b, "ValidatorUnavailable") && hasFault(b, "RenderFailed"));
+  assert.equal([rendered, quarantined(b), await health()], [0, [], 503]);
+  await startSidecar();
+  await until("the held change is rendered", () => rendered > 0 && !hasFault(b, "ValidatorUnavailable"));
+  assert.equal([quarantined(b), await health()], [[], 200]);
+});
+
+test("without a controller, writes fail and deletions succeed", async () => {
+  await a.close();
+  await expectCode(500, "create", ingress("late"));
+  await expectCode(200, "delete", ingress("shop"));
+});
+
+test.run();

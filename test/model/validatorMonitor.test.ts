@@ -1,0 +1,44 @@
+import { validatorMonitorMachine } from "../../machines/controller/validatorMonitor.ts";
+import { done, failed, modelTests, whenever } from "./harness.ts";
+
+modelTests({
+  machine: validatorMonitorMachine,
+  input: { wasInterrupted: () => true },
+  variants: { outage: {}, "other failure": { input: { wasInterrupted: () => false } } },
+  key: ({ isRenderDue }) => isRenderDue,
+  events: [
+    ...["none", "reachable", "unreachable"].map((health) => done("probe", health)),
+    failed("probe"),
+    ...["ITERATION.ACCEPTED", "RENDER.FAILED", "PLAN.RENDERED"].map((type) => ({ type })),
+    { type: "xstate.after.interval.validatorMonitor.healthy" },
+    { type: "xstate.after.retry.validatorMonitor.unhealthy" },
+  ],
+  invariants: {
+    "only an interrupted render is repeated, once the validators are reachable": whenever(
+      "emits VALIDATORS.RECOVERED",
+      ({ event, before }) => event.output === "reachable" && before.context.wasInterrupted(),
+    ),
+  },
+  scenarios: {
+    "a render that an outage stopped is repeated once": [
+      [done("probe", "reachable"), "healthy"],
+      ["RENDER.FAILED", "unhealthy"],
+      [1_000, "probing", "starts probe"],
+      [done("probe", "unreachable"), "unhealthy"],
+      [1_000, "probing", "starts probe"],
+      [done("probe", "reachable"), "healthy", "emits VALIDATORS.RECOVERED"],
+      [5_000, "probing", "starts probe"],
+      [done("probe", "reachable"), "healthy"],
+    ],
+    "a later render makes the repetition unnecessary": [
+      "RENDER.FAILED",
+      "PLAN.RENDERED",
+      [done("probe", "reachable"), "healthy"],
+    ],
+    "without validators, only a new configuration causes a probe": [
+      [done("probe", "none"), "off"],
+      [60_000, "off"],
+      ["ITERATION.ACCEPTED", "probing", "starts probe"],
+    ],
+  },
+});
