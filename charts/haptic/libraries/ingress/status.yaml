@@ -42,7 +42,10 @@ templateSnippets:
             if routeOf(claim.line)[4] == "default" and route[4] != "default" {
               return
             }
-            owner = "The " + route[1] + " " + route[2] + "/" + route[3]
+            // A dry run must not reveal the objects of other namespaces.
+            if renderMode != "admission" or route[2] == ingress.metadata.namespace {
+              owner = "The " + route[1] + " " + route[2] + "/" + route[3]
+            }
           }
           recordEvent(ingress, "RouteConflict", owner + " already serves " + toJSON(claim.key) + ", and the oldest rule wins. Remove one of the two.")
         }
