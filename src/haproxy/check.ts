@@ -15,6 +15,8 @@ export interface CheckVerdict {
   /** HAProxy's words with production paths; alerts of a refusal, warnings of an acceptance; "" when it said nothing. */
   readonly message: string;
   readonly tookMs: number;
+  /** `tookMs` without the time that HAProxy waited for a CPU. */
+  readonly costMs?: number;
 }
 
 export interface CheckerOptions {
@@ -65,7 +67,8 @@ export function createChecker(options: CheckerOptions): Checker {
     const flags = options.ignoreResolution === false ? ["-c"] : ["-c", "-dr"];
     const limitMs = options.limitMs ?? 300_000;
     const late = AbortSignal.timeout(limitMs);
-    const { code, output } = await options.spawner
+    const prepareMs = now() - started;
+    const { code, output, cpuMs } = await options.spawner
       .run({
         command: [options.binary, ...flags, "-f", held.config],
         cwd: held.directory,
@@ -76,7 +79,11 @@ export function createChecker(options: CheckerOptions): Checker {
         if (signal.aborted || !late.aborted) throw error;
         throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
       });
-    return { ...judge(code, output.replaceAll(held.directory, baseDir), options.binary), tookMs: now() - started };
+    return {
+      ...judge(code, output.replaceAll(held.directory, baseDir), options.binary),
+      tookMs: now() - started,
+      costMs: prepareMs + cpuMs,
+    };
   };
 
   return {

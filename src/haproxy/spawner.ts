@@ -3,7 +3,8 @@
  * sizes of a controller); the shell is forked once, while we are small, and forks for us from then on.
  *
  * Protocol: one line a request, fields separated by US (0x1f): id, output file, directory, niceness, command and
- * arguments. Answers: `S id pid` when started, `E id status` when ended. The shell ends when our end of its pipe closes.
+ * arguments. Answers: `S id pid` when started, `E id status user system` with the CPU times when ended.
+ * The shell ends when our end of its pipe closes.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { open, unlink } from "node:fs/promises";
@@ -31,7 +32,9 @@ while IFS= read -r line; do
     pid=$!
     printf 'S %s %s\\n' "$id" "$pid"
     wait "$pid"
-    printf 'E %s %s\\n' "$id" "$?"
+    status=$?
+    command times >"$out.times" && { read -r cpu; read -r cpu; } <"$out.times"
+    printf 'E %s %s %s\\n' "$id" "$status" "$cpu"
   } &
 done
 `;
@@ -53,6 +56,8 @@ export interface SpawnResult {
   readonly code: number;
   /** Standard output and error together. */
   readonly output: string;
+  /** User and system time, in steps of the kernel's clock tick. */
+  readonly cpuMs: number;
 }
 
 export interface Spawner {
@@ -64,8 +69,14 @@ export interface Spawner {
 interface Running {
   pid: number | undefined;
   readonly kill: () => void;
-  readonly ended: (code: number) => void;
+  readonly ended: (code: number, cpuMs: number) => void;
   readonly failed: (error: Error) => void;
+}
+
+/** Converts a value of the shell's `times`, such as `1m2.5s`, to milliseconds. */
+function parseCpuTime(text = "0m0s"): number {
+  const [minutes, seconds = ""] = text.replace(",", ".").split("m");
+  return Number(minutes) * 60_000 + Number.parseFloat(seconds) * 1_000 || 0;
 }
 
 /** Makes a spawner; its shell is started at the first request, or by `warm`. `environment` is all that children get. */
@@ -99,7 +110,7 @@ export function createSpawner(
   };
 
   const answer = (line: string): void => {
-    const [word, idText, value] = line.split(" ");
+    const [word, idText, value, user, system] = line.split(" ");
     const id = Number(idText);
     const entry = running.get(id);
     if (entry === undefined) return;
@@ -109,7 +120,7 @@ export function createSpawner(
     } else if (word === "E") {
       running.delete(id);
       if (running.size === 0 && shell !== undefined) hold(shell, false);
-      entry.ended(Number(value));
+      entry.ended(Number(value), parseCpuTime(user) + parseCpuTime(system));
     }
   };
 
@@ -130,15 +141,15 @@ export function createSpawner(
     const id = nextId++;
     const out = join((await (folder as Promise<Scratch>)).directory, String(id));
     try {
-      const code = await new Promise<number>((resolve, reject) => {
+      const [code, cpuMs] = await new Promise<[number, number]>((resolve, reject) => {
         const entry: Running = {
           pid: undefined,
           kill: () => {
             if (request.signal.aborted && entry.pid !== undefined) killQuietly(entry.pid);
           },
-          ended: (status) => {
+          ended: (...result) => {
             request.signal.removeEventListener("abort", entry.kill);
-            resolve(status);
+            resolve(result);
           },
           failed: reject,
         };
@@ -149,9 +160,9 @@ export function createSpawner(
       });
       request.signal.throwIfAborted();
       const output = await readHead(out, request.outputLimit ?? 64 * 1024);
-      return { code, output: code === 0 ? output : maskVariables(output, process.env) };
+      return { code, cpuMs, output: code === 0 ? output : maskVariables(output, process.env) };
     } finally {
-      await unlink(out).catch(() => {});
+      await Promise.allSettled([unlink(out), unlink(`${out}.times`)]);
     }
   };
 

@@ -8,7 +8,7 @@
  *
  * closed: nothing of this term is proven, a new configuration came, or a text at whose reload HAProxy could die: validate before dispatch.
  * open: release at once, check beside. A check waits for `settle`, is let finish also when a newer plan comes, and then HAProxy is not
- * asked again for `rest`, eight times as long as it took (a minute at most): checks must not crowd out the deployments that they watch
+ * asked again for `rest`, eight times its CPU time (a minute at most): checks must not crowd out the deployments that they watch
  * over, so they get a ninth of one processor's time, however many plans there are. What came meanwhile is checked then, the newest only.
  * closed, holding and pinned: a newer plan kills the check of the older one, but not for ever: after `maxSuperseded` kills in a row the
  * running check is let finish.
@@ -24,6 +24,8 @@ export interface CheckVerdict {
   /** HAProxy's own words; "" when it passed. */
   readonly message: string;
   readonly tookMs: number;
+  /** Without the wait for a CPU. A niced check on a busy node mostly waits, which must not lengthen the pause after it. */
+  readonly costMs?: number;
 }
 
 export type RenderGateEvent = Extract<CoordinatorEmitted, { type: "PLAN.RENDERED" }>;
@@ -79,7 +81,7 @@ const gate = setup({
     /** A check came to its end: nothing is starving. */
     learn: assign(({ context }, { verdict }: { verdict: CheckVerdict }) => ({
       last: { ...verdict, planId: context.checking },
-      lastCheckMs: verdict.tookMs,
+      lastCheckMs: verdict.costMs ?? verdict.tookMs,
       superseded: 0,
     })),
     /** HAProxy could not be asked: the next attempt is not at once. */

@@ -8,7 +8,12 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 export type CheckFiles = (
   files: Iterable<PlanFile>,
   signal: AbortSignal,
-) => Promise<{ readonly accepted: boolean; readonly message: string; readonly tookMs: number }>;
+) => Promise<{
+  readonly accepted: boolean;
+  readonly message: string;
+  readonly tookMs: number;
+  readonly costMs?: number;
+}>;
 
 export class PlanChecker {
   readonly #verdicts = new Map<string, CheckVerdict>();
@@ -73,8 +78,8 @@ export class PlanChecker {
 
   async #ask(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     const files = [...plan.files.values()];
-    const { accepted, message, tookMs } = await this.#check(files, signal);
-    const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, tookMs };
+    const { accepted, message, ...times } = await this.#check(files, signal);
+    const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, ...times };
     this.#verdicts.set(plan.id, verdict);
     // Oldest first; a verdict forgotten costs one check if its plan ever comes back.
     for (const id of this.#verdicts.keys()) {

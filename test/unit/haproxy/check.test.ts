@@ -184,4 +184,15 @@ test("the binary tells its version", async () => {
   assert.ok(version.major >= 3, version.fullVersion);
 });
 
+test("the spawner reports a child's CPU time, without the time it waited", async () => {
+  const own = createSpawner();
+  const run = (...command: string[]) => own.run({ command, cwd: "/", signal: new AbortController().signal });
+  const [idle, busy] = await Promise.all([
+    run("sleep", "0.3"),
+    run(process.execPath, "-e", "while (process.cpuUsage().user < 100000);"),
+  ]);
+  await own.close();
+  assert.ok(idle.cpuMs < 80 && busy.cpuMs >= 80, `${idle.cpuMs} ms and ${busy.cpuMs} ms`);
+});
+
 test.run();
