@@ -50,3 +50,23 @@ libraries:
       - apiGroups: [discovery.k8s.io]
         resources: [endpointslices]
         verbs: [create, patch, delete]
+  - name: ingress-annotations-compat
+    valuesKey: ingressAnnotationsCompat
+    enabled: false
+    requires: [ingress]
+  - name: haptic-annotations
+    valuesKey: hapticAnnotations
+    enabled: true
+    requires: [ingress-annotations-compat]
+  - name: haproxytech
+    valuesKey: haproxytech
+    enabled: false
+    requires: [ingress-annotations-compat]
+  - name: haproxy-ingress
+    valuesKey: haproxyIngress
+    enabled: false
+    requires: [ingress-annotations-compat]
+  - name: nginx-ingress
+    valuesKey: nginxIngress
+    enabled: false
+    requires: [ingress-annotations-compat]

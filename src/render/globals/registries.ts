@@ -41,7 +41,8 @@ export function planRegistries({ paths }: Program, current: () => Run): Record<"
       MapMeta: (path: string, ordered: boolean) => plan().mapMeta(path, ordered),
       CrtListMeta: (path: string, defaultFirst: boolean) => plan().crtListMeta(path, defaultFirst),
       SensitiveMap: (name: string) => plan().markSensitive(paths.resolveNameOrPath(name, "map")),
-      SensitiveFile: (name: string) => plan().markSensitive(paths.resolveNameOrPath(name, "file")),
+      SensitiveFile: (name: string) =>
+        plan().markSensitive(name === "haproxy.cfg" ? name : paths.resolveNameOrPath(name, "file")),
     }),
     component: hostObject("ComponentPlanRegistry", {
       ...common,

@@ -154,8 +154,11 @@ templateSnippets:
             order = "~"
           }
           value := join_key(":", "BACKEND", route.backend, route.id)
-          if route.flags {
+          if route.flags or route.policy {
             value += ":," + join(route.flags, ",") + ","
+          }
+          if route.policy {
+            value += ":" + route.policy
           }
           if hostKey != "" {
             MapEntry("host.map", hostKey, hostKey, rank)

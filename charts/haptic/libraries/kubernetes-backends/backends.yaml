@@ -42,7 +42,9 @@ templateSnippets:
           servers := []any{}
           for name, endpoint := range endpoints {
             extra := flags
-            if options.serverCookies {
+            if tostring(options.serverCookies) == "name" {
+              extra += " cookie " + name
+            } else if options.serverCookies {
               extra += " cookie " + sha256(name)[:16]
             }
             if not IsIP(endpoint.Address) {
@@ -101,7 +103,7 @@ templateSnippets:
 
   global-top-100-resolvers:
     template: |
-      {% if incremental_value_count("backends-500-services", "features") > 0 %}
+      {% if incremental_value_count("backends-500-services", "features") + incremental_value_count("routes", "dns") > 0 %}
       resolvers haptic-dns
           {% for i, address := range extraContext.nameservers %}
           nameserver dns{{ i }} {{ address }}

@@ -1,0 +1,54 @@
+templateSnippets:
+  annotation-backend-010-passthrough:
+    template: |
+      {%%-
+        if not options.passthrough {
+          return
+        }
+        serverOpts["mode"] = "tcp"
+        for list, test := range map[string]string{"allowlist": "unless", "denylist": "if"} {
+          if networks := toStringSlice(s[list + "-source-range"]); networks {
+            add("body", "acl " + list + " always_false")
+            add("body", "acl not-" + list + " always_false")
+            for network in networks {
+              add("body", "acl " + replace(regexp(`^!`).Find(network), "!", "not-") + list + " src " + trimPrefix(network, "!"))
+            }
+            add("body", "tcp-request content reject " + test + " " + list + " !not-" + list)
+          }
+        }
+      -%%}
+
+  annotation-policy-020-passthrough:
+    template: |
+      {%- import "ingress-backend" for BackendFor -%}
+      {%- import "util-annotations" for Derive, Invalid -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%%-
+        if not s["ssl-passthrough"] {
+          return
+        }
+        for setting in keys(s) {
+          if s[setting] and regex_search(setting, `^((auth|auth-tls|jwt|api-key)-secret|auth-url|oauth|allowed-methods|require-.*|fixed-response|waf.*|rate-limit-(r.*|connections))$`) {
+            Invalid(a, setting, "it cannot be enforced on encrypted traffic. Remove it or ssl-passthrough")
+          }
+        }
+        if route.host == "" {
+          Invalid(a, "ssl-passthrough", "every rule needs a host")
+        }
+        if a.closed or route.closed or route.backend == "service_unavailable" {
+          return
+        }
+        // The host's shortest path provides the Service.
+        backend := BackendFor(ingress, merge(options, map[string]any{"passthrough": true}), path)
+        for host in append(toStringSlice(s["host-alias"]), route.host) {
+          MapEntry("ssl-passthrough.map", host, backend, rank + sprintf(" %04d", len(path.path)))
+        }
+        if port := s["ssl-passthrough-http-port"]; port {
+          route["backend"] = UseService(ingress.metadata.namespace, path.backend.service.name, port, nil).Name
+        } else {
+          Derive(a, "ssl-passthrough", "https-redirect", true)
+        }
+        show Filter("passthrough")
+      -%%}

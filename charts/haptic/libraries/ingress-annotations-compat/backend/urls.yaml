@@ -1,0 +1,84 @@
+templateSnippets:
+  util-annotation-urls:
+    template: |
+      {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
+      {%- import "util-escape" for Quote -%}
+      {%- import "util-names" for IsIPv4 -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%- import "util-services" for IsExternalHost -%}
+      {%%
+        // Host is "$host" for the request's own host, and "" if the URL is malformed.
+        type URL struct { Authority, Host, Port, Path string; TLS bool }
+
+        var ParseURL = func(url string) URL {
+          url = regexp(`^(?:svc|service)://([-\w]+)/([-\w]+):`).ReplaceAll(url, "http://$2.$1.svc:")
+          url = regexp(`^([^/]+)//\$(best_http_host|http_host|server_name)\b`).ReplaceAll(url, "$1//$$host")
+          parts := regexp(`^([^:]+)://((\$host|[-.\w]+)(?::([-\w]+))?)((?:[/?]|\$request_uri)[^#]*)?$`).FindSubmatch(url)
+          if not parts {
+            return URL{}
+          }
+          parsed := URL{parts[2], trimSuffix(toLower(parts[3]), "."), parts[4], parts[5], parts[1] == "https"}
+          if not isdigit(parsed.Port) {
+            parsed.Authority = parts[3]
+          }
+          if parsed.Port == "" {
+            parsed.Port = map[bool]string{false: "80", true: "443"}[parsed.TLS]
+          }
+          return parsed
+        }
+
+        var tlsFlags = func(url URL) string {
+          if not url.TLS {
+            return ""
+          }
+          if ca := extraContext.annotations.caFile; ca {
+            return "ssl verify required ca-file " + Quote(ca) + " sni str(" + url.Host + ")"
+          }
+          return "ssl verify none sni str(" + url.Host + ")"
+        }
+
+        var externalBackend = func(url URL, lines []string) string {
+          server := strip("server external " + url.Host + ":" + url.Port + " " + tlsFlags(url))
+          if not IsIPv4(url.Host) {
+            shared.Publish("dns", "used", true)
+            server += " resolvers haptic-dns resolve-prefer ipv4 init-addr none"
+            lines = append([]string{"tcp-request inspect-delay 500ms", "tcp-request content accept if { nbsrv gt 0 } || WAIT_END"}, lines...)
+          }
+          lines = append(lines, "timeout connect 2s", "http-reuse always", "retry-on conn-failure empty-response", server)
+          name := "annotation_url-" + sha256(join(lines, "\n"))[:16]
+          Rule("sections", append([]string{"backend " + name + " from haptic-base"}, lines...)...)
+          return name
+        }
+
+        // The backend for a URL, or "" after reporting the problem. A Service's DNS name leads straight to its pods.
+        var URLBackend = func(a map[string]any, setting string, url URL, lines []string) string {
+          if not IsExternalHost(url.Host) {
+            Invalid(a, setting, "the URL needs a fixed host that is not loopback or link-local, and no credentials")
+            return ""
+          }
+          labels := split(url.Host, ".")
+          if len(labels) == 1 {
+            labels = append(labels, a.object.metadata.namespace, "svc")
+          }
+          inCluster := len(labels) > 2 and labels[2] == "svc" and (len(labels) == 3 or hasSuffix(url.Host, ".local"))
+          if inCluster or len(labels) == 2 and not isNil(resources.services.GetSingle(labels[1], labels[0])) {
+            // Each subrequest is a new client connection, which would otherwise open a new one to the pod.
+            opts := map[string]any{"profile": append(lines, "http-reuse always")}
+            if url.TLS {
+              opts["protocol"], opts["flags"] = "http", []string{tlsFlags(url)}
+            }
+            backend := UseService(labels[1], labels[0], url.Port, opts)
+            if backend.Reason == "" {
+              return backend.Name
+            }
+            Unresolved(a, setting, backend.Message)
+          } else if not extraContext.externalName.enabled {
+            Invalid(a, setting, "a host that is not a Service needs extraContext.externalName.enabled")
+          } else if toint(url.Port) < 1 or toint(url.Port) > 65535 {
+            Invalid(a, setting, "the URL needs a port from 1 to 65535")
+          } else {
+            return externalBackend(url, lines)
+          }
+          return ""
+        }
+      %%}

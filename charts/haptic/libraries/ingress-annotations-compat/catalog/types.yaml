@@ -1,0 +1,52 @@
+# A value must match the whole pattern. With a separator, each item must. values.yaml has the further checks and conversions.
+templatingSettings:
+  extraContext:
+    annotationTypes:
+      bool: {pattern: "(?i)true|false|on|off|1|0", expected: true or false}
+      number: {pattern: '0|[1-9]\d{0,8}', expected: a whole number}
+      positive: {pattern: '[1-9]\d{0,5}', expected: a number from 1 to 999999}
+      port: {pattern: '[1-9]\d{0,4}', max: 65535, expected: a port number}
+      weight: {pattern: '\d{1,3}', max: 256, expected: a number from 0 to 256}
+      duration: {pattern: '\d{1,10}(ms|s|m|h|d)?', expected: a duration such as 30s}
+      seconds: {pattern: '\d{1,10}(ms|s|m|h|d)?', expected: a number of seconds}
+      size: {pattern: '(?i)\d{1,13}|\d{1,8}[kmg]|unlimited', expected: a size such as 10m}
+      status: {pattern: '20[0-24]|30[12378]|40\d|41[0358]|42[1-9]|451|50[0-4]', expected: a common HTTP status code}
+      redirect: {pattern: "30[12378]", expected: "301, 302, 303, 307 or 308"}
+      errors: {pattern: '[45]\d\d', separator: '[,\s]+', expected: a list of status codes from 400 to 599}
+      text: {pattern: ".+", expected: one line of text}
+      lines: {pattern: "(?s).+", expected: text}
+      snippet: {pattern: "(?s).+", expected: HAProxy directives}
+      token: {pattern: '\w[-.\w]*', expected: "a name of letters, digits, dots, dashes and underscores"}
+      tokens: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of names}
+      header: {pattern: '\w[-.\w]*', expected: a header name}
+      headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '\n', expected: a header name and value on each line}
+      piped-headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '[\n|]', expected: "Name: value pairs, separated by line breaks or vertical bars"}
+      claims: {pattern: '\w[-.\w]*:\w[-.\w]*', separator: '[,\s]+', expected: "a list of claim:Header pairs"}
+      media-types: {pattern: '[-.+\w]+/[-.+\w]+', separator: '[,\s]+', expected: a list of media types}
+      host: {pattern: '[-.\w]+', expected: a DNS name}
+      hosts: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of DNS names}
+      address: {pattern: '[\d.]+', expected: an IPv4 address that is not loopback or link-local}
+      networks: {pattern: '!?[\da-fA-F.:/]+', separator: '[,\s]+', expected: a list of IP addresses or CIDRs}
+      origins: {pattern: '\*|null|[a-z][-+.a-z\d]*://(\*\.)?[-.\w]+(:\d+)?/?', separator: '[,\s]+', expected: "a list of origins such as https://*.example.com"}
+      path: {pattern: '/[-.~\w/%@:+=]*', expected: a path}
+      pair: {pattern: '[^\s;~$][^\s$]*[ ]+[^$\n]+|off', expected: "the old and the new text, separated by a space"}
+      regex: {pattern: ".+", expected: a regular expression}
+      rewrites: {pattern: '\S+( +\S+)?', separator: '\n', expected: "a path, or a regular expression and its replacement, on each line"}
+      template: {pattern: ".+", expected: text with supported variables}
+      location: {pattern: '(/|(https?|\$scheme)://)[!-~]*', expected: a URL or path with supported variables}
+      url: {pattern: '(https?|svc|service|\$scheme)://[!-~]+', expected: an http or https URL with supported variables}
+      reference: {pattern: '(secret://)?([a-z\d][-a-z\d]*/)?[a-z\d][-a-z\d.]*', expected: a name or namespace/name}
+      service: {pattern: '[a-z\d][-a-z\d]*(:[-a-z\d]+)?', expected: "a Service name, optionally with :port"}
+      ciphers: {pattern: '[-\w:+!@=.]+', expected: an OpenSSL cipher list}
+      tls-versions: {pattern: 'TLSv1(\.[123])?', separator: '[,\s]+', expected: a list of versions such as TLSv1.2}
+      alpn: {pattern: 'h2|http/1\.[01]', separator: '[,\s]+', expected: a list of h2 and http/1.1}
+      health-check: {pattern: '([A-Z]+ )?/[!-~]*( HTTP/1\.[01])?', expected: "a path, optionally with a method and HTTP version"}
+      samples: {pattern: '(req\.)?(f?hdr|cook(ie)?|url_?p(aram)?)\([-\w]+\)|src|path|method', separator: '\n', expected: "hdr(NAME), cookie(NAME), url_param(NAME), src, path or method on each line"}
+      cookie-keywords: {pattern: indirect|nocache|postonly|preserve|httponly|secure, separator: '\s+', expected: "a list of indirect, nocache, postonly, preserve, httponly and secure"}
+      balance:
+        pattern: 'roundrobin|static-rr|leastconn|first|source|random(\([1-9]\))?|uri( (whole|path-only|(len|depth) [1-9]\d?))*|url_param [-\w]+|hdr\([-\w]+\)( use_domain_only)?'
+        expected: an algorithm such as roundrobin, leastconn, source or hdr(NAME)
+      retry-conditions:
+        pattern: none|conn-failure|empty-response|junk-response|response-timeout|all-retryable-errors|40[1348]|425|50[0-4]
+        separator: '[,\s]+'
+        expected: a list of HAProxy retry-on conditions

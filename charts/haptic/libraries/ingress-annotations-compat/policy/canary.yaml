@@ -1,0 +1,66 @@
+# A canary has no routes of its own. The main Ingress adds a step, so its access rules cover both Services.
+templateSnippets:
+  annotation-input-100-canary:
+    template: |
+      {%%-
+        if not s.canary or a.closed {
+          return
+        }
+        claimed := []string{}
+        claim := func(host string, path any) {
+          key := join_key(" ", item.metadata.namespace, host, path.path)
+          claimed = append(claimed, key)
+          shared.PublishRanked("canaries", key, rank, map[string]any{"name": item.metadata.name, "path": path, "settings": s})
+        }
+        for _, rule := range item.spec.rules {
+          for _, path := range rule.http.paths {
+            claim(rule.host, path)
+          }
+        }
+        if not claimed and item.spec.defaultBackend {
+          claim("", map[string]any{"backend": item.spec.defaultBackend})
+        }
+        shared.Publish("canary-claims", item.metadata.namespace + "/" + item.metadata.name, claimed)
+      -%%}
+
+  annotation-policy-550-canary:
+    template: |
+      {%- import "ingress-backend" for BackendFor -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        if s["consistent-hash-by"] {
+          show Filter("hash_key", s["consistent-hash-by"])
+        }
+        if not canary {
+          return
+        }
+        shared.Publish("canaries", canaryKey, canary.name)
+        own, inherited := canary.settings, merge(options, nil)
+        backend := BackendFor(ingress, inherited, canary.path)
+        cookie := ""
+        if s.affinity and fallback(own["canary-sticky"], true) {
+          cookie = s["session-cookie-name"] + "-canary-" + sha256(canary.name)[:6]
+        }
+        if not inherited.backendClosed {
+          show Filter("canary", backend, own["canary-by-header"], own["canary-by-header-value"], own["canary-by-header-pattern"],
+            own["canary-by-cookie"], toint(own["canary-weight"]), own["canary-weight-total"] | fallback(100), cookie)
+        }
+      -%%}
+
+  status-patches-600-canaries:
+    requires: [ingresses]
+    incremental:
+      source: ingresses
+      whenAnyPathExists: [metadata.annotations]
+      consumes: [route-inputs, routes]
+      effects: [recordEvent]
+    template: |
+      {%%-
+        claimed, _ := shared.Select("route-inputs", "canary-claims", item.metadata.namespace + "/" + item.metadata.name)
+        for _, key := range claimed {
+          if used, _ := shared.Select("routes", "canaries", key); used != item.metadata.name {
+            rule := toJSON(join(split(key, " ")[1:], ""))
+            recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. It needs a main Ingress with this host and path in its namespace, and no older canary.")
+          }
+        }
+      -%%}

@@ -1,0 +1,52 @@
+templateSnippets:
+  annotation-policy-100-https:
+    template: |
+      {%- import "ingress-certificates" for HasTLS -%}
+      {%- import "util-annotations" for Flag -%}
+      {%- import "util-escape" for MapValue -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        redirect := route.flags contains "https-redirect"
+        if not isNil(coalesce(s["https-redirect"], s["https-redirect-tls-hosts"])) {
+          redirect = s["https-redirect"] or s["https-redirect-tls-hosts"] and HasTLS(ingress, route.host)
+        }
+        route["flags"] = toStringSlice(route.flags) | reject(flag => flag == "https-redirect")
+        if redirect and (s["https-redirect-code"] or s["https-redirect-port"]) {
+          port := trimSuffix(":" + dig_string(s, extraContext.publicPorts.https, "https-redirect-port"), ":443")
+          show Filter("https_redirect", s["https-redirect-code"] | fallback(extraContext.sslRedirect.code), port)
+        } else if redirect {
+          Flag(route, "https-redirect")
+        }
+
+        if not isNil(s.hsts) {
+          Flag(route, "hsts")
+        }
+        if s.hsts {
+          value := "max-age=" + dig_string(s, extraContext.hsts.maxAge, "hsts-max-age")
+          if s["hsts-include-subdomains"] | fallback(extraContext.hsts.includeSubdomains) {
+            value += "; includeSubDomains"
+          }
+          if s["hsts-preload"] | fallback(extraContext.hsts.preload) {
+            value += "; preload"
+          }
+          MapEntry("hsts.map", route.id, MapValue(value), rank)
+        }
+      -%%}
+
+  annotation-policy-500-redirects:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        if s["root-redirect"] {
+          show Filter("root_redirect", s["root-redirect"])
+        }
+        for name in []string{"temporary-redirect", "permanent-redirect"} {
+          if s[name] {
+            show Filter("redirect", s[name + "-code"], s[name])
+          }
+        }
+        if s["fixed-response"] {
+          show Filter("respond", s["fixed-response-code"], s["fixed-response-body"], s["fixed-response-content-type"])
+        }
+      -%%}

@@ -1,0 +1,91 @@
+# The handshake asks for a client certificate per host. Each route then decides whether it needs one.
+templateSnippets:
+  annotation-input-200-client-ca:
+    template: |
+      {%- import "util-annotation-references" for CAOptions -%}
+      {%%-
+        if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
+          ca := CAOptions(a, "auth-tls-secret", "")
+          for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), (toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts)))...) {
+            if ca != "" {
+              shared.PublishRanked("client-cas", item.metadata.namespace + " " + tostring(host), rank, ca)
+            }
+          }
+        }
+      -%%}
+
+  ingress-tls-500-annotations:
+    template: |
+      {%%-
+        ca, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + tls.host)
+        if ca or options.annotations {
+          _ = render "annotation-tls" inherit_context
+        }
+      -%%}
+
+  annotation-tls:
+    template: |
+      {%- import "util-annotation-hosts" for RedirectingHosts -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-serve-certificate" for ServeCertificate -%}
+      {%%-
+        s, words := options.annotations.settings, tostring(tls.options)
+        for name in []string{"ciphers", "ciphersuites"} {
+          if value := s["ssl-" + name]; value {
+            words += " " + name + " " + value
+          }
+        }
+        if s["tls-alpn"] {
+          words += " alpn " + join(s["tls-alpn"], ",")
+        }
+        if ca {
+          words += " verify optional " + ca
+          shared.PublishRanked("client-cas", ca, ca, ca)
+        }
+        tls["options"] = strip(words)
+
+        ranks := map[string]string{}
+        for other in append(RedirectingHosts(s, tls.host), toStringSlice(s["host-alias"])...) {
+          if names := certificate.Info.dnsNames; names contains other or names contains regexp(`^[^.]+`).ReplaceAll(other, "*") {
+            ranks[other] = "~" + rank
+            _ = ServeCertificate("certificates.list", certificate, other, tls.options, ranks[other])
+          }
+        }
+        ranks[tls.host] = rank
+        for name, order := range ranks {
+          if ca {
+            MapEntry("annotation-data.map", "ca/" + name, sha256(ca)[:32], order)
+          }
+        }
+      -%%}
+
+  # A resumed session is not verified again, even under another SNI name. The reload for a new CA discards all sessions.
+  global-settings-610-client-certificates:
+    template: |
+      {% cas := incremental_values("routes", "client-cas") %}
+      {% if cas %}
+          # Client CAs: {{ sha256(join(sort_strings(cas), " "))[:16] }}
+      {% end %}
+      {% if len(cas) > 1 %}
+          ssl-default-bind-options no-tls-tickets
+          tune.ssl.cachesize 0
+      {% end %}
+
+  annotation-policy-210-client-certificates:
+    template: |
+      {%- import "util-annotation-references" for CAOptions -%}
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        mode := s["auth-tls-verify-client"] | fallback("required")
+        if not s["auth-tls-secret"] or not mode {
+          return
+        }
+        ca := CAOptions(a, "auth-tls-secret", "")
+        if winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host); ca != "" and winner and winner != ca {
+          Unresolved(a, "auth-tls-secret", "an older Ingress uses another CA for " + toJSON(route.host))
+        } else if not (toSlice(ingress.spec.tls) | filter(entry => entry.secretName)) {
+          Unresolved(a, "auth-tls-secret", "it needs an entry with a secretName in spec.tls")
+        }
+        show Filter("client_certificate", sha256(ca)[:32], mode, s["auth-tls-match-cn"], s["auth-tls-error-page"], s["auth-tls-cert-header"])
+      -%%}

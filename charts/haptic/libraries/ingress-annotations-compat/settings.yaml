@@ -1,0 +1,25 @@
+watchedResources:
+  configMaps:
+    apiVersion: v1
+    resources: configmaps
+    indexBy: [metadata.namespace, metadata.name]
+    store: on-demand
+
+templatingSettings:
+  extraContext:
+    annotations:
+      # Raw HAProxy configuration gives every Ingress author control of the whole proxy.
+      allowSnippets: false
+      # Also covers ConfigMaps.
+      allowCrossNamespaceSecrets: false
+      # Full annotation keys that are treated as absent.
+      ignore: []
+      # Verifies https:// auth and mirror URLs: a file in the HAProxy pod, or @system-ca. "" verifies nothing.
+      caFile: ""
+      # An unknown annotation with such a name is probably a misspelled access rule, so it fails closed.
+      securityPattern: auth|(allow|deny|white|black)-?list|source-range|jwt|api-key|waf|modsec
+      # Names the library to enable when no dialect claims a prefix.
+      libraries:
+        nginx.ingress.kubernetes.io/: nginx-ingress
+        haproxy.org/: haproxytech
+        haproxy-ingress.github.io/: haproxy-ingress

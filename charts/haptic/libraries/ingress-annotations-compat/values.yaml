@@ -1,0 +1,123 @@
+templateSnippets:
+  util-annotation-values:
+    template: |
+      {%- import "util-names" for IsCIDR, IsHostname -%}
+      {%- import "util-route-filters" for IsModifiableHeader -%}
+      {%- import "util-services" for IsExternalHost -%}
+      {%%
+        // HAProxy runs PCRE. This accepts RE2 with lookahead, minus the forms that PCRE rejects or reads differently.
+        var IsRegex = func(pattern string) bool {
+          plain := pattern | replace("(?=", "(?:") | replace("(?!", "(?:")
+          return len(pattern) <= 1024 and regex_error(plain) == "" and not regex_search(pattern, `[^ -~]|\\[QpPC]|\\x\{|\[[^\]]*\\[wdsWDS]-[^\]]|(^|[^\\\[])[$^][*+?{]`)
+        }
+
+        // Whether annotation-variables.lua knows every variable in the text.
+        var IsTemplate = func(text string) bool {
+          names := `(?:host|best_http_host|server_name|server_port|scheme|pass_access_scheme|uri|request_uri|escaped_request_uri|args|query_string|is_args|request_method|remote_addr|binary_remote_addr|request_id|req_id|namespace|ingress_name|service_name|service_port|(?:http|cookie|arg)_\w+)`
+          return regexp(`\$(\d|` + names + `\b|\{(\d|` + names + `)\})`).ReplaceAll(text, "") not contains "$"
+        }
+
+        var Unquote = func(text string) string {
+          return regexp(`^"(.*)"$|^'(.*)'$`).ReplaceAll(text, "$1$2")
+        }
+
+        var scale = func(text string, units map[string]int) int {
+          digits := regexp(`^\d*`).Find(text)
+          return toint(digits) * units[toLower(text[len(digits):])]
+        }
+
+        // Durations become milliseconds, sizes bytes, and headers and rewrites pairs.
+        var convert = func(kind string, text string) (any, bool) {
+          switch kind {
+          case "bool":
+            return regex_search(text, `^(?i)(true|on|1)$`), true
+          case "number", "positive", "port", "weight":
+            return toint(text), true
+          case "duration", "seconds":
+            if kind == "seconds" and isdigit(text) {
+              text += "s"
+            }
+            time := scale(text, map[string]int{"": 1, "ms": 1, "s": 1000, "m": 60000, "h": 3600000, "d": 86400000})
+            return min(time, 24 * 86400000), time > 0
+          case "size":
+            return scale(text, map[string]int{"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}), true
+          case "networks":
+            return text, IsCIDR(trimPrefix(text, "!"))
+          case "address":
+            return text, IsExternalHost(text) and extraContext.externalName.enabled
+          case "host":
+            return toLower(text), IsHostname(trimPrefix(toLower(text), "."))
+          case "hosts":
+            return toLower(text), IsHostname(toLower(text))
+          case "origins":
+            return trimSuffix(text, "/"), true
+          case "regex":
+            return text, IsRegex(text)
+          case "template", "location", "url":
+            return text, IsTemplate(text)
+          case "header":
+            return text, IsModifiableHeader(text)
+          case "headers", "piped-headers":
+            parts := regexp(`^([-.\w]+):?\s*(.*)`).FindSubmatch(text)
+            return []string{parts[1], Unquote(parts[2])}, IsModifiableHeader(parts[1])
+          case "rewrites":
+            words := regexp(` +`).Split(text, 2)
+            if len(words) == 1 {
+              words = []string{"(.*)", text}
+            }
+            target := regexp(`\\(\d)`).ReplaceAll(words[1], "$$$1")
+            return []string{words[0], target}, IsRegex(words[0]) and IsTemplate(target)
+          }
+          return text, true
+        }
+
+        var parseChoice = func(values any, text string) (any, string) {
+          choices, isMap := values.(map[string]any)
+          if not isMap {
+            choices = map[string]any{}
+            for _, value := range toStringSlice(values) {
+              choices[value] = value
+            }
+          }
+          for name, value := range choices {
+            if toLower(name) == toLower(text) {
+              return value, ""
+            }
+          }
+          return nil, "one of " + join(keys(choices), ", ")
+        }
+
+        // Returns the value, or else what was expected.
+        var ParseValue = func(entry map[string]any, text string) (any, string) {
+          if entry.values {
+            value, expected := parseChoice(entry.values, text)
+            return value, expected
+          }
+          kind := extraContext.annotationTypes[tostring(entry["type"])]
+          items := []string{text}
+          if kind.separator {
+            items = regexp(kind.separator).Split(text, -1) | map(each => strip(each)) | filter(each => each != "")
+          }
+          values := []any{}
+          for _, each := range items {
+            if len(each) > 6000 {
+              return nil, "at most 6000 bytes"
+            }
+            if regex_search(each, `[\x00-\x08\x0b-\x1f\x7f]`) or not regex_search(each, "^(?:" + kind.pattern + ")$") {
+              return nil, kind.expected
+            }
+            value, valid := convert(entry["type"], each)
+            if not valid or kind.max and toint(value) > toint(kind.max) {
+              return nil, kind.expected
+            }
+            values = append(values, value)
+          }
+          if not values {
+            return nil, kind.expected
+          }
+          if kind.separator {
+            return values, ""
+          }
+          return values[0], ""
+        }
+      %%}

@@ -1,0 +1,91 @@
+# Annotations whose meaning needs more than a new name.
+templateSnippets:
+  annotation-dialect-700-nginx:
+    template: |
+      {%- import "util-annotations" for Derive -%}
+      {%%-
+        if s["proxy-read-timeout"] or s["proxy-send-timeout"] {
+          time := max(toint(s["proxy-read-timeout"] | fallback(60000)), toint(s["proxy-send-timeout"]))
+          Derive(a, "proxy-read-timeout", "timeout-server", time)
+          Derive(a, "proxy-read-timeout", "timeout-tunnel", time)
+        }
+        for from, to := range map[string]string{"limit-rate": "download-bandwidth-limit", "limit-rate-after": "download-bandwidth-threshold"} {
+          if s[from] {
+            Derive(a, from, to, toint(s[from]) * 1024)
+          }
+        }
+        if s["session-cookie-expires"] {
+          Derive(a, "session-cookie-expires", "session-cookie-max-age", s["session-cookie-expires"])
+        }
+        // force-ssl-redirect: "false" leaves the decision to ssl-redirect.
+        if a.sources["https-redirect"].library == "nginx-ingress" and not s["https-redirect"] {
+          delete(s, "https-redirect")
+        }
+        if []string{"off", "default"} contains tostring(s["response-location-rewrite-from"]) {
+          delete(s, "response-location-rewrite-from")
+        }
+      -%%}
+
+  annotation-dialect-710-nginx-retries:
+    template: |
+      {%- import "util-annotations" for Derive, Invalid -%}
+      {%%-
+        names := map[string]string{"error": "conn-failure empty-response", "timeout": "conn-failure response-timeout", "invalid_header": "junk-response", "off": "none"}
+        conditions := []string{}
+        for word in toStringSlice(s["proxy-next-upstream"]) {
+          if names contains word {
+            conditions = append(conditions, split(names[word], " ")...)
+          } else if regex_search(word, `^http_(40[34]|50[0234])$`) {
+            conditions = append(conditions, word[5:])
+          } else if word != "non_idempotent" and word != "http_429" {
+            Invalid(a, "proxy-next-upstream", "the value is invalid. Use conditions such as error, timeout or http_502")
+          }
+        }
+        if s["proxy-next-upstream"] {
+          Derive(a, "proxy-next-upstream", "retry-on", unique(conditions))
+        }
+        if tries := s["proxy-next-upstream-tries"]; tries {
+          Derive(a, "proxy-next-upstream-tries", "retries", toint(tries) - 1)
+        }
+      -%%}
+
+  annotation-dialect-720-nginx-backend-tls:
+    template: |
+      {%- import "util-annotation-references" for SecretData -%}
+      {%- import "util-annotations" for Derive -%}
+      {%%-
+        if secret := s["proxy-ssl-secret"]; secret {
+          if data := SecretData(a, "proxy-ssl-secret"); not data or data contains "tls.key" {
+            Derive(a, "proxy-ssl-secret", "backend-crt-secret", secret)
+          }
+          if s["proxy-ssl-verify"] {
+            Derive(a, "proxy-ssl-secret", "backend-ca-secret", secret)
+            Derive(a, "proxy-ssl-verify", "backend-verify", true)
+            Derive(a, "proxy-ssl-name", "backend-verify-host", s["proxy-ssl-name"])
+          }
+        }
+        if s["proxy-ssl-server-name"] {
+          Derive(a, "proxy-ssl-name", "backend-sni", s["proxy-ssl-name"])
+        }
+      -%%}
+
+  # Expressions are matched one by one for every request, so paths stay prefixes where possible.
+  annotation-policy-005-nginx-regex:
+    template: |
+      {%%-
+        if route.match == "prefix" and route.path != "/" and (s["use-regex"] or s["rewrite-target"] and indexAny(route.path, `()[]{}*+?|^$\`) >= 0) {
+          route["pattern"] = "(?i)" + trimPrefix(route.path, "^")
+        }
+      -%%}
+
+  annotation-policy-710-nginx-rewrite:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        target := tostring(s["rewrite-target"])
+        if regex_search(target, `^(https?|\$scheme)://`) {
+          show Filter("redirect", 302, trimSuffix(target, "?") + map[bool]string{false: "$is_args$args"}[target contains "?"])
+        } else if target != "" and target != tostring(path.path) {
+          show Filter("rewrite", "^(?:" + tostring(route.pattern) + ")", target)
+        }
+      -%%}

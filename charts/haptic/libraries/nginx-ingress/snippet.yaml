@@ -1,0 +1,67 @@
+templateSnippets:
+  util-nginx-snippet:
+    template: |
+      {%- import "util-annotation-values" for IsTemplate, Unquote -%}
+      {%- import "util-names" for IsHeaderName -%}
+      {%- import "util-route-filters" for Filter, IsHeaderValue, IsModifiableHeader -%}
+      {%%
+        // The steps for one directive, and whether it could be translated.
+        var translate = func(directive string, words []string) (string, bool) {
+          steps, valid := "", true
+          header := func(operation string, name string, value string) {
+            valid = valid and IsHeaderName(name) and not hasPrefix(name, "-") and IsModifiableHeader(name) and IsHeaderValue(value) and IsTemplate(value)
+            steps += Filter("header", operation, name, value)
+          }
+          switch {
+          case directive == "proxy_set_header" and len(words) == 2:
+            // HAProxy handles WebSocket upgrades itself.
+            if not regex_search(words[0], `^(?i)(upgrade|connection)$`) {
+              header("set_request_header", words[0], words[1])
+            }
+          case directive == "add_header" and (len(words) == 2 or len(words) == 3 and words[2] == "always"):
+            header("add_response_header", words[0], words[1])
+          case directive == "more_set_headers" or directive == "more_clear_headers":
+            for word in words {
+              parts := append(splitN(word, ":", 2), "")
+              header("set_response_header", strip(parts[0]), strip(parts[1]))
+            }
+          default:
+            valid = false
+          }
+          return steps, valid
+        }
+
+        // The steps for NGINX header directives, or else the first directive that cannot be translated.
+        var TranslateSnippet = func(text string) (string, string) {
+          steps, words := "", []string{}
+          for token in regexp(`#.*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|;|[^\s;]+`).FindAll(text, -1) {
+            if token == ";" and words {
+              more, valid := translate(words[0], words[1:])
+              if not valid {
+                break
+              }
+              steps, words = steps + more, []string{}
+            } else if token != ";" and not hasPrefix(token, "#") {
+              words = append(words, regexp(`\\(["'\\])`).ReplaceAll(Unquote(regexp(`\s*\n\s*`).ReplaceAll(token, " ")), "$1"))
+            }
+          }
+          if words {
+            return "", toJSON(abbreviate(words[0], 60))
+          }
+          return steps, ""
+        }
+      %%}
+
+  annotation-policy-155-nginx-snippet:
+    template: |
+      {%- import "util-annotations" for Invalid -%}
+      {%- import "util-nginx-snippet" for TranslateSnippet -%}
+      {%%-
+        if s["configuration-snippet"] {
+          steps, directive := TranslateSnippet(s["configuration-snippet"])
+          if directive != "" {
+            Invalid(a, "configuration-snippet", "the directive " + directive + " cannot be translated. Use only plain header directives and supported variables")
+          }
+          show steps
+        }
+      -%%}
