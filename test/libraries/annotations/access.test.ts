@@ -240,7 +240,7 @@ trafficSuite(
         { aud: undefined },
         { sub: undefined },
       ])
-        assert.is((await get("jwt", bearer(claims))).status, 401, JSON.stringify(claims));
+        assert.equal([claims, (await get("jwt", bearer(claims))).status], [claims, 401]);
       for (const options of [{}, bearer({}, stranger), bearer({}, issuer, "none")])
         assert.is((await get("jwt", options)).status, 401);
     });

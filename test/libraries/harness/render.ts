@@ -110,14 +110,14 @@ export class Libraries {
       .map(({ store }) => store);
   }
 
-  /** Throws if any template fails, even for a single object. */
-  async render(): Promise<Rendered> {
+  /** Throws if any template fails, even for a single object. With a subject, it renders as admission does. */
+  async render(subject?: { alias: string; id: string }): Promise<Rendered> {
     const { result, problems, isolated } = await this.#service.render(
       {
         snapshot: this.#stores.snapshot(),
         haproxyPods: undefined,
         capabilities: capabilitiesOf(this.#version),
-        renderMode: "reconcile",
+        ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),
       },
       new AbortController().signal,
     );

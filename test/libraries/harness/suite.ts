@@ -27,7 +27,8 @@ export function trafficSuite(
       assert.is(
         site.proxy
           .stderr()
-          .match(/^\[(ALERT|WARNING).* config : .*/gm)
+          // The warning about slow password hashes depends on the load of the machine.
+.match(/^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify).*/gm)
           ?.join("\n"),
         undefined,
       );

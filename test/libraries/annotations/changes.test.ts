@@ -1,0 +1,65 @@
+/** Admission, options, and what a change of annotations costs. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { diffPlans } from "../../../src/plan/index.ts";
+import { endpointSlice, ingress, Libraries, reasons, service } from "../harness/index.ts";
+import { allDialects, native, nginx, opaque, site } from "./fixtures.ts";
+
+const pods = (...numbers) => endpointSlice("web", { endpoints: numbers.map((n) => ({ addresses: [`192.0.2.${n}`] })) });
+
+test("admission denies invalid values of the proposed Ingress only, and tolerates missing objects", async () => {
+  const live = allDialects().put(service("web"), site("stored", nginx({ "limit-rps": "many" })));
+  const denial = (annotations) =>
+    live.put(site("new", nginx(annotations))).render({ alias: "ingresses", id: "default/new" }).then(() => "", ({ message }) => message);
+  assert.is(await denial({ "auth-secret": "later", "proxy-buffering": "on", novelty: 1, "proxy-body-size": "" }), "");
+  assert.match(await denial({ "proxy-body-size": "big" }), "proxy-body-size: the value is invalid. Use a size such as 10m.");
+  assert.match(await denial({ "auth-secret": "other/users" }), "allowCrossNamespaceSecrets");
+  assert.match(await denial({ "server-snippet": "deny all;" }), "not supported");
+  assert.match(await denial({ "auth-url": "http://localhost/" }), "loopback");
+  assert.match(await denial({ "auth-url": "http://$http_x_target/" }), "fixed host");
+  assert.match(await denial({ "permanent-redirect": "/$unknown" }), "supported variables");
+});
+
+test("options allow references, ignore annotations and add a dialect", async () => {
+  const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } } };
+  const annotations = { allowCrossNamespaceSecrets: true, ignore: ["haproxy-haptic.org/waf-policy"] };
+  const rendered = await new Libraries({ extraContext: { annotations, migrationCoverage: { company } } })
+    .put(service("web"), opaque("keys", { keys: "key" }, "other"))
+    .put(site("a", { ...native({ "api-key-secret": "other/keys", "waf-policy": "strict" }), "example.com/office-only": "true" }))
+    .put(site("b", nginx({ "limit-rps": 1, "auth-secret": "users" })))
+    .render();
+  assert.match(rendered.map("path-prefix.map")[0], /allow,10\.0\.0\.0.*api_key/);
+  assert.equal(reasons(rendered, "Ingress default/a"), []);
+  assert.equal(reasons(rendered, "Ingress default/b"), ["AnnotationLibraryDisabled"]);
+});
+
+for (const version of ["3.0", "3.4"]) {
+  test(`values and pods change without a reload on HAProxy ${version}`, async () => {
+    const live = allDialects({ version }).put(service("web"), pods(1), site("plain", {}), site("a", {}));
+    live.put(site("tuned", nginx({ "proxy-read-timeout": 5, "limit-rps": 1 })));
+    live.put(site("servers", native({ affinity: "cookie", "consistent-hash-by": "$uri", check: true, "backend-tls": true, "initial-weight": 5, "maxconn-server": 9 })));
+    const annotate = (annotations) => site("a", nginx(annotations));
+    const steps = [
+      annotate({ "allowlist-source-range": "10.0.0.0/8", "enable-cors": true, "rewrite-target": "/b", hsts: true, "server-alias": "b.test" }),
+      annotate({ "denylist-source-range": Array.from({ length: 999 }, (_, i) => `2001:db8::${i}`) }),
+      annotate({ "auth-secret": "users", "limit-rps": 7, "auth-url": "http://$host/auth" }),
+      opaque("users", { auth: "user:{PLAIN}first" }),
+      opaque("users", { auth: "user:{PLAIN}second" }),
+      ingress("canary", { "a.test/": "web" }, {}, nginx({ canary: true, "canary-weight": 5 })),
+      site("tuned", nginx({ "proxy-read-timeout": 9, "limit-rps": 2 })),
+      pods(2, 3),
+      annotate({}),
+    ];
+    let before = await live.render();
+    for (const [index, object] of steps.entries()) {
+      const after = await live.put(object).render();
+      const diff = diffPlans(after.result.plan, before.result.plan, { haproxyVersion: version, agentOps: new Set(agentOpsBeside(version)) });
+      assert.equal([index, diff.verdict, diff.reasons], [index, "runtime", []]);
+      assert.ok(after.result.stats.executed <= 8, `step ${index} ran ${after.result.stats.executed} templates`);
+      before = after;
+    }
+  });
+}
+
+test.run();
