@@ -260,7 +260,7 @@ const OUTPUTS: readonly Provided[] = [
   {
     name: "planRegistry.SensitiveFile",
     where: "root",
-    doc: "Like SensitiveMap, for a general file such as an entry of spec.files.",
+    doc: "Like SensitiveMap, for haproxy.cfg or a general file such as an entry of spec.files.",
     examples: [['{{ planRegistry.SensitiveFile("tickets.keys") }}done', "done\n"]],
   },
   {

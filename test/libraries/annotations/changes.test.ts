@@ -11,9 +11,18 @@ const pods = (...numbers) => endpointSlice("web", { endpoints: numbers.map((n) =
 test("admission denies invalid values of the proposed Ingress only, and tolerates missing objects", async () => {
   const live = allDialects().put(service("web"), site("stored", nginx({ "limit-rps": "many" })));
   const denial = (annotations) =>
-    live.put(site("new", nginx(annotations))).render({ alias: "ingresses", id: "default/new" }).then(() => "", ({ message }) => message);
+    live
+      .put(site("new", nginx(annotations)))
+      .render({ alias: "ingresses", id: "default/new" })
+      .then(
+        () => "",
+        ({ message }) => message,
+      );
   assert.is(await denial({ "auth-secret": "later", "proxy-buffering": "on", novelty: 1, "proxy-body-size": "" }), "");
-  assert.match(await denial({ "proxy-body-size": "big" }), "proxy-body-size: the value is invalid. Use a size such as 10m.");
+  assert.match(
+    await denial({ "proxy-body-size": "big" }),
+    "proxy-body-size: the value is invalid. Use a size such as 10m.",
+  );
   assert.match(await denial({ "auth-secret": "other/users" }), "allowCrossNamespaceSecrets");
   assert.match(await denial({ "server-snippet": "deny all;" }), "not supported");
   assert.match(await denial({ "auth-url": "http://localhost/" }), "loopback");
@@ -22,11 +31,19 @@ test("admission denies invalid values of the proposed Ingress only, and tolerate
 });
 
 test("options allow references, ignore annotations and add a dialect", async () => {
-  const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } } };
+  const company = {
+    detect: { annotationPrefixes: ["example.com/"] },
+    annotations: { "office-only": { setting: "allowlist-source-range", values: { true: ["10.0.0.0/8"] } } },
+  };
   const annotations = { allowCrossNamespaceSecrets: true, ignore: ["haproxy-haptic.org/waf-policy"] };
   const rendered = await new Libraries({ extraContext: { annotations, migrationCoverage: { company } } })
     .put(service("web"), opaque("keys", { keys: "key" }, "other"))
-    .put(site("a", { ...native({ "api-key-secret": "other/keys", "waf-policy": "strict" }), "example.com/office-only": "true" }))
+    .put(
+      site("a", {
+        ...native({ "api-key-secret": "other/keys", "waf-policy": "strict" }),
+        "example.com/office-only": "true",
+      }),
+    )
     .put(site("b", nginx({ "limit-rps": 1, "auth-secret": "users" })))
     .render();
   assert.match(rendered.map("path-prefix.map")[0], /allow,10\.0\.0\.0.*api_key/);
@@ -38,10 +55,28 @@ for (const version of ["3.0", "3.4"]) {
   test(`values and pods change without a reload on HAProxy ${version}`, async () => {
     const live = allDialects({ version }).put(service("web"), pods(1), site("plain", {}), site("a", {}));
     live.put(site("tuned", nginx({ "proxy-read-timeout": 5, "limit-rps": 1 })));
-    live.put(site("servers", native({ affinity: "cookie", "consistent-hash-by": "$uri", check: true, "backend-tls": true, "initial-weight": 5, "maxconn-server": 9 })));
+    live.put(
+      site(
+        "servers",
+        native({
+          affinity: "cookie",
+          "consistent-hash-by": "$uri",
+          check: true,
+          "backend-tls": true,
+          "initial-weight": 5,
+          "maxconn-server": 9,
+        }),
+      ),
+    );
     const annotate = (annotations) => site("a", nginx(annotations));
     const steps = [
-      annotate({ "allowlist-source-range": "10.0.0.0/8", "enable-cors": true, "rewrite-target": "/b", hsts: true, "server-alias": "b.test" }),
+      annotate({
+        "allowlist-source-range": "10.0.0.0/8",
+        "enable-cors": true,
+        "rewrite-target": "/b",
+        hsts: true,
+        "server-alias": "b.test",
+      }),
       annotate({ "denylist-source-range": Array.from({ length: 999 }, (_, i) => `2001:db8::${i}`) }),
       annotate({ "auth-secret": "users", "limit-rps": 7, "auth-url": "http://$host/auth" }),
       opaque("users", { auth: "user:{PLAIN}first" }),
@@ -54,7 +89,10 @@ for (const version of ["3.0", "3.4"]) {
     let before = await live.render();
     for (const [index, object] of steps.entries()) {
       const after = await live.put(object).render();
-      const diff = diffPlans(after.result.plan, before.result.plan, { haproxyVersion: version, agentOps: new Set(agentOpsBeside(version)) });
+      const diff = diffPlans(after.result.plan, before.result.plan, {
+        haproxyVersion: version,
+        agentOps: new Set(agentOpsBeside(version)),
+      });
       assert.equal([index, diff.verdict, diff.reasons], [index, "runtime", []]);
       assert.ok(after.result.stats.executed <= 8, `step ${index} ran ${after.result.stats.executed} templates`);
       before = after;

@@ -33,13 +33,18 @@ function assertValid({ files, version }) {
     mkdirSync(join(cwd, dirname(path)), { recursive: true });
     writeFileSync(join(cwd, path), content);
   }
-  const { status, stderr } = spawnSync(testHaproxy(version), ["-c", "-f", join(cwd, "haproxy.cfg")], { cwd, encoding: "utf8" });
+  const { status, stderr } = spawnSync(testHaproxy(version), ["-c", "-f", join(cwd, "haproxy.cfg")], {
+    cwd,
+    encoding: "utf8",
+  });
   rmSync(cwd, { recursive: true });
   assert.ok(status === 0, stderr);
 }
 
 for (const { library, detect, annotations } of loadCoverage()) {
-  const { object } = withBundledLibraries([library]).libraries.find((each) => each.object.metadata.name === `haptic-${library}`);
+  const { object } = withBundledLibraries([library]).libraries.find(
+    (each) => each.object.metadata.name === `haptic-${library}`,
+  );
   const { ingresses, ...others } = object.spec.validationTests[`${library}-coverage`].fixtures;
   const keyOf = ({ name }) => detect.annotationPrefixes[0] + name;
   const exampleOf = (annotation) => ingresses.findLast(({ metadata }) => keyOf(annotation) in metadata.annotations);
@@ -53,7 +58,8 @@ for (const { library, detect, annotations } of loadCoverage()) {
 
   test(`${library}: no special character in any annotation leaves its token`, async () => {
     const live = allDialects();
-    for (const [alias, objects] of Object.entries(others)) live.put(objects.map((each) => ({ kind: KINDS[alias], ...each })));
+    for (const [alias, objects] of Object.entries(others))
+      live.put(objects.map((each) => ({ kind: KINDS[alias], ...each })));
     let count = 0;
     for (const annotation of annotations) {
       // The rest of the example enables the feature. Snippets are not allowed here and would close the route.
@@ -67,7 +73,12 @@ for (const { library, detect, annotations } of loadCoverage()) {
       }
     }
     const rendered = await live.render();
-    const lines = [...rendered.files].flatMap(([path, text]) => text.split("\n").filter((line) => line.includes("zzz")).map((line) => `${path} ${line.trim()}`));
+    const lines = [...rendered.files].flatMap(([path, text]) =>
+      text
+        .split("\n")
+        .filter((line) => line.includes("zzz"))
+        .map((line) => `${path} ${line.trim()}`),
+    );
     const contained = [
       /^maps\/path-\w+\.map \S+ BACKEND:[-\w%.,:;=/~]+$/,
       /^maps\/host\.map zzz zzz$/,
@@ -75,7 +86,10 @@ for (const { library, detect, annotations } of loadCoverage()) {
       /^haproxy\.cfg http-check send meth \w+ uri '[^']*'(\\''[^']*')* ver HTTP\/1\.1 hdr Host 'web'$/,
     ];
     assert.ok(lines.length > 0);
-    assert.equal(lines.filter((line) => !contained.some((pattern) => pattern.test(line))), []);
+    assert.equal(
+      lines.filter((line) => !contained.some((pattern) => pattern.test(line))),
+      [],
+    );
     assertValid(rendered);
   });
 }

@@ -28,7 +28,7 @@ export function trafficSuite(
         site.proxy
           .stderr()
           // The warning about slow password hashes depends on the load of the machine.
-.match(/^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify).*/gm)
+          .match(/^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify).*/gm)
           ?.join("\n"),
         undefined,
       );

@@ -90,11 +90,11 @@ local function has_audience(txn, claim, audience)
   return false
 end
 
-function A.access.jwt(txn, state, _, issuer, audience, required, forwarded)
+function A.access.jwt(txn, state, key, issuer, audience, required, forwarded)
   local token = txn:get_var("txn.jwt")
   if not token then return challenge("Bearer") end
   local invalid = challenge('Bearer error="invalid_token"')
-  if txn:get_var("txn.jwt_signature") ~= 1 then return invalid end
+  if txn:get_var("txn.jwt_signature") ~= 1 or txn.c:jwt_header_query(token, "$.alg") ~= key:match("^%w+") then return invalid end
 
   local payload = txn.sc:ub64dec(token:match("%.([^.]*)"))
   -- json_query rounds a number to six digits, unless it is an integer and requested as one.
