@@ -6,6 +6,8 @@ import { join } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { drain } from "../../../src/agent/index.ts";
+import { startDrain } from "../../../src/agent/lifecycle/drain.ts";
+import { RuntimeSession } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { get, removeScratch, scratch, until } from "./harness.ts";
@@ -16,6 +18,7 @@ const test = needing(base, binary === undefined ? "HAProxy 3.4 is not here" : un
 const root = scratch("drain");
 const ADDRESS = "127.77.40.1";
 const workerSocket = join(root, "w.sock");
+const masterSocket = join(root, "m.sock");
 let haproxy: ChildProcess | undefined;
 
 const status = async (port: number): Promise<number> => (await get(ADDRESS, "any", port)).status;
@@ -40,7 +43,7 @@ frontend http
     http-request return status 200
 `,
   );
-  haproxy = spawn(binary!, ["-db", "-f", config], { stdio: "ignore" });
+  haproxy = spawn(binary!, ["-W", "-S", masterSocket, "-db", "-f", config], { stdio: "ignore" });
   await until("HAProxy listens", async () =>
     status(8080).then(
       (code) => code === 200,
@@ -50,7 +53,7 @@ frontend http
 });
 
 test.after(() => {
-  haproxy?.kill("SIGKILL");
+  haproxy?.kill("SIGTERM");
   removeScratch(root);
 });
 
@@ -88,6 +91,15 @@ test("Clients that do not stop coming are left at the limit", async () => {
   const { end, came } = await drained;
   assert.is(end, "limit");
   assert.ok(came > 0);
+});
+
+test("The agent disconnects from a stopping worker that the master still reaches, so HAProxy exits", async () => {
+  const session = await RuntimeSession.connect(workerSocket);
+  const options = { workerSocket, masterSocket, quietMs: 100, limitMs: 1_000, ignoredFrontends: [] };
+  await startDrain(options, () => session.close()).over;
+  haproxy.kill("SIGUSR1");
+  await until("HAProxy has exited", () => haproxy.exitCode !== null);
+  assert.is(haproxy.exitCode, 0);
 });
 
 test.run();
