@@ -44,7 +44,7 @@ controller:
   metricsPort: 9090
   webhook:
     # Validate writes of the watched resources that set enableValidationWebhook.
-    enabled: false
+    enabled: true
     # Container port.
     port: 9443
     # Fail or Ignore: what the API server does when no controller responds.

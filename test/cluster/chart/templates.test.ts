@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { test as base } from "uvu";
 import { withBundledLibraries } from "../../../src/config/bundled.ts";
 import { missingPrograms } from "../../parts/index.ts";
@@ -129,6 +130,20 @@ test("a provided caBundle replaces the generated webhook certificate", async () 
   assert.equal(get("Secret", "haptic-webhook-tls"), undefined);
   assert.equal(get("ValidatingWebhookConfiguration").webhooks[0].clientConfig.caBundle, btoa(caBundle));
   assert.ok(pod("controller").containers[0].args.includes("--webhook-client-ca=/etc/webhook/certs/client-ca.crt"));
+});
+
+test("the start command binds IPv6 only in a pod with an IPv6 address", async () => {
+  const { pod } = await renderChart({ config: { create: false } });
+  const script = pod("haproxy").containers[0].args[0].replace(/config=.*/, 'printf %s "${HAPTIC_BIND_ADDRESS-*}"');
+  const pods = [
+    { POD_IPS: "10.0.0.1" },
+    { POD_IPS: "10.0.0.1,fd00::1" },
+    { POD_IPS: "fd00::1", HAPTIC_BIND_ADDRESS: "mine" },
+  ];
+  assert.deepEqual(
+    pods.map((env) => execFileSync("/bin/sh", ["-c", script], { env, encoding: "utf8" })),
+    ["*", "[::]", "mine"],
+  );
 });
 
 test("a DaemonSet gets a disruption budget only with an integer minAvailable", async () => {

@@ -20,6 +20,15 @@ const upgrade = (values = {}, ...args) =>
     chart,
     ...args,
   );
+const createIngress = (path) =>
+  node.kubectl(
+    "create",
+    "ingress",
+    "new",
+    "--dry-run=server",
+    "--class=haptic",
+    `--rule=new.example.com${path}=web:80`,
+  );
 let node;
 
 test.before(async () => {
@@ -42,6 +51,11 @@ test("helm installs it into a restricted namespace, and an Ingress is served and
     (await release.warnings()).filter((line) => /forbidden/i.test(line)),
     [],
   );
+});
+
+test("The webhook admits a valid Ingress and denies an invalid one", async () => {
+  await createIngress("/fine");
+  assert.match(await createIngress("/a b").catch(String), "denied the request");
 });
 
 test("Controllers and agents export the expiry of their certificates", async () => {
@@ -207,7 +221,16 @@ test("A pod that is deleted while it starts is gone long before its grace period
   await kubectl("rollout", "status", "deployment/haptic-controller", "--timeout=120s");
 });
 
-test("helm uninstall leaves the CRDs and nothing else of ours", async () => {
+test("With all controllers down, traffic, deletion and rollback work, and uninstall leaves only the CRDs", async () => {
+  const settings = ["--reuse-values", "--no-hooks", "--set=controller.replicas=0"];
+  await helm("upgrade", chart, ...settings);
+  await until("the webhook is down", async () =>
+    (await createIngress("/fine").catch(String)).includes("failed calling webhook"),
+  );
+  assert.match(await curl(), "hello");
+  await node.kubectl("delete", "ingress", "web");
+  await helm("upgrade", chart, ...settings, "--set=haproxy.maxconn=1000");
+  await helm("rollback");
   await helm("uninstall");
   await until("the pods are gone", async () => (await kubectl("get", "pods", "-o", "name")) === "");
   // What the garbage collector takes goes after its owner.

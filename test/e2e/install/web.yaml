@@ -19,6 +19,8 @@ spec:
               const server = require("http").createServer((request, response) => response.end("hello\n")).listen(8080);
               server.keepAliveTimeout = 120000;
               process.on("SIGTERM", () => setTimeout(() => process.exit(), 3000));
+          # Without a request, starting controllers starve this pod on a busy machine.
+          resources: {requests: {cpu: 100m}}
           ports: [{name: http, containerPort: 8080}]
           readinessProbe: {httpGet: {path: /, port: http}, periodSeconds: 1, timeoutSeconds: 20, failureThreshold: 10}
 ---

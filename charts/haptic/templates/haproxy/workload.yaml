@@ -61,7 +61,8 @@ spec:
             - --listen=:{{ $agent.port }}
             - --tls-client-name={{ include "haptic.controllerTlsName" . }}
             - --metrics-listen=:{{ $agent.metricsPort }}
-            - --reload-interval-min={{ dig "dataplane" "minDeploymentInterval" $agent.reloadInterval .haptic.spec }}
+            {{- /* The controller sends minDeploymentInterval with each apply, unless it equals the CRD's default. */}}
+            - --reload-interval-min={{ eq (dig "dataplane" "minDeploymentInterval" "" .haptic.spec) "2s" | ternary "2s" $agent.reloadInterval }}
             - --reload-interval-max={{ $agent.reloadIntervalMax }}
             - --old-workers-memory={{ $agent.oldWorkersMemory }}
             - --drain-quiet-period={{ $values.drain.quietPeriod }}
