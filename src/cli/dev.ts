@@ -13,7 +13,7 @@ import {
 } from "../devcluster/index.ts";
 import { HapticError, UsageError } from "../errors.ts";
 import { packagePath } from "../package-path.ts";
-import { haproxyFlag, integer, libraryFlag } from "./program/flags.ts";
+import { haproxyFlag, inspectFlag, integer, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -38,20 +38,21 @@ const flagSpecs = {
     help: "Frontend port for readiness probes",
   },
   "no-webhook": { help: "Do not register the admission webhook" },
+  inspect: inspectFlag,
   once: { help: "Run a smoke test (traffic, scaling, a new host) and exit within 50 s" },
   json: { help: "Print one JSON object per line" },
   keep: { help: "Keep the temporary directory with the configuration, certificates and kubeconfig" },
   verbose: { help: "Print the output of all processes" },
 } as const;
 
-/** The proof gives up, with what it has, before the promised 50 s are over. */
+/** Leaves the smoke test time to shut down within its 50 s. */
 const ONCE_LIMIT_MS = 46_000;
 
 function manifestFolder(wanted: string | undefined): string {
   if (wanted === undefined) return packagePath("examples/demo");
   const folder = resolve(wanted);
   if (!existsSync(folder) || !statSync(folder).isDirectory())
-    throw new UsageError(`--manifests: ${folder} is no folder`);
+    throw new UsageError(`--manifests: ${folder} is not a directory`);
   return folder;
 }
 
@@ -72,19 +73,19 @@ function outletOf(json: boolean): Outlet {
   };
 }
 
-/** Says of real requests that they were answered; of manifests whose hosts are not known, that HAProxy is ready. */
+/** Sends a request through each pod, if the manifests have a known host, and describes the result. */
 async function traffic(cluster: DevCluster): Promise<string> {
   const host = demoRoute(cluster.session)?.host;
-  if (host === undefined) return "HAProxy serves";
+  if (host === undefined) return "HAProxy is ready";
   const answers = cluster.session.pods.map(async ({ spec }) => `${await firstAnswer(spec, host)} through ${spec.name}`);
   try {
-    return `live traffic: ${host} is answered by ${(await Promise.all(answers)).join(", ")}`;
+    return `live traffic: ${host} is served by ${(await Promise.all(answers)).join(", ")}`;
   } catch (error) {
-    return `HAProxy serves, but ${error instanceof Error ? error.message : String(error)};`;
+    return `HAProxy is ready, but ${error instanceof Error ? error.message : String(error)};`;
   }
 }
 
-/** What the parts said last, when there is no live traffic. */
+/** Prints each process's last output after a failed start. */
 function explain({ narrator, session }: DevCluster): void {
   for (const source of narrator.sources) {
     process.stderr.write(`--- last lines of ${source}\n${narrator.tail(source).join("\n")}\n`);
@@ -94,9 +95,9 @@ function explain({ narrator, session }: DevCluster): void {
 
 async function prove(cluster: DevCluster, outlet: Outlet, stopped: Promise<unknown>): Promise<number> {
   const startMs = age();
-  outlet.line(`live after ${Math.round(startMs)} ms; proving`, { type: "live", startMs });
+  outlet.line(`live after ${Math.round(startMs)} ms; running the smoke test`, { type: "live", startMs });
   const late = new Promise<string>((done) => {
-    setTimeout(() => done("the time is over"), Math.max(0, ONCE_LIMIT_MS - age())).unref();
+    setTimeout(() => done("the smoke test timed out"), Math.max(0, ONCE_LIMIT_MS - age())).unref();
   });
   const interrupted = Promise.race([late, stopped.then(() => "stopped")]);
   const outcome = await Promise.race([proveOnce(cluster, startMs), interrupted]);
@@ -133,6 +134,7 @@ export const command = defineCommand({
         haproxy: flags.haproxy,
         apiPort: flags.port,
         httpPort: flags["http-port"],
+        inspectorUrl: flags.inspect,
         keep: flags.keep,
         webhook: !flags["no-webhook"],
         configName: flags["crd-name"],
@@ -162,12 +164,12 @@ export const command = defineCommand({
     const lines = introduction(cluster.session);
     if (flags.json) outlet.line(lines.join("\n"), { type: "live", startMs: Math.round(age()) });
     else process.stdout.write(`\n${lines.join("\n")}\n`);
-    // Requests that are not answered yet are no reason to wait once somebody wants the end.
+    // Pending requests must not delay Ctrl-C.
     const said = await Promise.race([traffic(cluster), stopped.then(() => undefined)]);
     if (said !== undefined)
-      outlet.line(`${said} after ${(age() / 1_000).toFixed(1)} s; Ctrl-C ends it`, { type: "note" });
+      outlet.line(`${said} after ${(age() / 1_000).toFixed(1)} s; press Ctrl-C to stop`, { type: "note" });
     await cluster.ended;
-    outlet.line("stopped, nothing is left behind", { type: "stopped" });
+    outlet.line("stopped all processes", { type: "stopped" });
     return 0;
   },
 });

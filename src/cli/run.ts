@@ -9,7 +9,7 @@ import { UsageError } from "../errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
-import { haproxyFlag, kubeconfigFlag, milliseconds, port } from "./program/flags.ts";
+import { haproxyFlag, inspectFlag, kubeconfigFlag, milliseconds, port } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -44,6 +44,7 @@ const flagSpecs = {
     help: "Port of the live page, /debug and health checks; 0 disables it",
   },
   "debug-address": { value: "host", default: "127.0.0.1", help: "Listen address of the debug port" },
+  inspect: inspectFlag,
   "metrics-port": {
     value: "port",
     env: "METRICS_PORT",
@@ -191,6 +192,7 @@ export const command = defineCommand({
       relativeBaseDir: flags["relative-base-dir"],
       ...(leaseTimes !== undefined && { leaseTimes }),
       ...(debugPort > 0 && { debugPort }),
+      inspectorUrl: flags.inspect,
       debugHost: flags["debug-address"],
       ...(metricsPort > 0 && { metricsPort }),
       ...(flags["metrics-address"] !== undefined && { metricsHost: flags["metrics-address"] }),

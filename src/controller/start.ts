@@ -7,7 +7,7 @@ import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.t
 import { systemClock } from "../kube/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
-import { LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
+import { connectInspector, LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
 import type { LogLevel, MetricsServer, ActiveFault } from "../observe/index.ts";
 import { connectAgents } from "./agents/connection.ts";
 import { followCredentials } from "./agents/credentials.ts";
@@ -42,6 +42,8 @@ export interface ControllerOptions {
   readonly debugHost?: string;
   /** Absent = no admission webhook. */
   readonly webhook?: WebhookOptions;
+  /** WebSocket URL of a Stately Inspector relay. */
+  readonly inspectorUrl?: string | undefined;
   /** Port of `/metrics`; 0 = any free one, absent = none. */
   readonly metricsPort?: number;
   /** Default: every address. */
@@ -148,6 +150,10 @@ export async function startController(options: ControllerOptions): Promise<Contr
             live: new LiveServer(core.observation.feed),
           });
     if (server !== undefined) closers.push(() => server.close());
+    if (options.inspectorUrl !== undefined) {
+      const disconnect = connectInspector(options.inspectorUrl, core.observation.feed, log);
+      closers.push(async () => disconnect());
+    }
     if ("tls" in options.agents && "dir" in options.agents.tls)
       exportCertificateExpiry(core.observation.metrics.registry, options.agents.tls.dir);
     const metrics = await openMetrics(core, options);

@@ -27,6 +27,8 @@ export interface DevOptions {
   /** `--library`: bundled libraries to load in addition to the default set. */
   readonly libraries?: readonly string[];
   readonly pods: number;
+  /** WebSocket URL of a Stately Inspector relay. */
+  readonly inspectorUrl?: string | undefined;
   readonly controllers: number;
   /** `--haproxy`: a path or a version. */
   readonly haproxy: string | undefined;
@@ -103,6 +105,8 @@ export class DevSession {
           host: this.#there(this.#addresses).api,
           config: this.config,
           webhook: this.#webhook,
+          // Actor ids are unique only within a process, so a relay can show one controller.
+          inspectorUrl: index === 0 ? options.inspectorUrl : undefined,
           onLine: (source, line) => this.#listener.output(source, line),
         })),
     );
@@ -276,15 +280,15 @@ export class DevSession {
     if (chosen.length === 1) return chosen[0]!;
     if (all.length === 0)
       throw new DevClusterError(
-        `${manifests} holds no HAProxyTemplateConfig that the API takes`,
-        "what was refused is named above; where nothing is, the folder lacks one: examples/ingress/config.yaml is one to begin with",
+        `${manifests} contains no valid HAProxyTemplateConfig`,
+        "fix any errors above, or start from a copy of examples/minimal",
       );
     const names = all.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
     throw chosen.length === 0
-      ? new DevClusterError(`${manifests} holds no HAProxyTemplateConfig ${configName}`, `it holds ${names}`)
+      ? new DevClusterError(`${manifests} contains no HAProxyTemplateConfig ${configName}`, `set --crd-name to one of: ${names}`)
       : new DevClusterError(
-          `${manifests} holds ${all.length} HAProxyTemplateConfigs (${names}), and it is not clear which one is meant`,
-          configName === undefined ? "name it with --crd-name" : "leave one of that name in the folder",
+          `${manifests} contains ${all.length} HAProxyTemplateConfigs (${names})`,
+          configName === undefined ? "select one with --crd-name" : "keep only one with that name",
         );
   }
 
@@ -301,7 +305,7 @@ export class DevSession {
   }
 
   #there<T>(part: T | undefined): T {
-    if (part === undefined) throw new DevClusterError("a part was asked for before it was there, or after it went");
+    if (part === undefined) throw new DevClusterError("the dev cluster is not running");
     return part;
   }
 }

@@ -11,4 +11,5 @@ export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } fr
 export { isLogLevel, LOG_LEVELS, type LogLevel, readLogLevel } from "./logging/log-level.ts";
 export { ControllerMetrics, type MetricSources } from "./metrics.ts";
 export { type MetricsServer, startMetricsServer } from "../metrics-server.ts";
+export { connectInspector } from "./live/inspector-relay.ts";
 export { messageOf } from "./live/inspector.ts";

@@ -5,12 +5,14 @@ import { mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Browser, Page } from "playwright-core";
 import { test as base } from "uvu";
+import { createMachine } from "xstate";
 import { WebSocket } from "ws";
 import * as assert from "uvu/assert";
 import { type DevCluster, startDevCluster } from "../../src/devcluster/cluster.ts";
 import { testHaproxy } from "../support/parts.ts";
 import { needing } from "../support/skip.ts";
 import { findChromium, launch, watchPage } from "./chromium.ts";
+import { reserveRelay } from "../support/inspector-relay.ts";
 import { isFullTier } from "../support/tier.ts";
 
 type Controller = DevCluster["session"]["controllers"][number];
@@ -34,6 +36,7 @@ const lines: string[] = [];
 let cluster: DevCluster;
 let browser: Browser;
 let page: Page;
+let inspector;
 let complaints: readonly string[] = [];
 /** Everything that the stream told, from the beginning of the tests on. */
 let streamed = "";
@@ -121,9 +124,12 @@ async function picture(name: string, of: Page, { stay = false, stir = true } = {
 }
 
 test.before(async () => {
+  const relay = await reserveRelay();
+  inspector = relay.start();
   cluster = startDevCluster(
     {
       manifests: join(root, "examples/ingress"),
+      inspectorUrl: relay.url,
       pods: 2,
       controllers: 2,
       haproxy,
@@ -148,6 +154,7 @@ test.before(async () => {
 });
 test.after(async () => {
   leave.abort();
+  inspector.stop();
   await browser?.close();
   await cluster.stop();
 });
@@ -158,7 +165,7 @@ test("the page opens on `haptic dev` and shows who leads, pods, stores and every
   await page.locator("#chips", { hasText: "leading" }).waitFor();
   assert.is(await page.locator("#pods li").count(), 2);
   assert.match(await text("#stores"), "endpointSlices");
-  assert.match(await text("#held"), "Nothing is held");
+  assert.match(await text("#held"), "No faults");
   const actors = await page.locator("#actors button").count();
   assert.ok(actors >= 15, `${actors} actors`);
   await page.keyboard.press("a");
@@ -169,6 +176,27 @@ test("the page opens on `haptic dev` and shows who leads, pods, stores and every
   await page.keyboard.press("a");
   assert.is(await page.locator("#chart figure").count(), 1);
   assert.equal(complaints, []);
+});
+
+test("only the main data path is drawn until a component is selected", async () => {
+  const sideEdges = page.locator(".flow:not(.main):visible");
+  assert.is(await sideEdges.count(), 0);
+  await page.locator('[data-component="isolator"]').click();
+  await page.locator("#mapTitle").click({ position: { x: 5, y: 5 } });
+  const shown = await sideEdges.allTextContents();
+  assert.ok(shown.length > 1 && shown.every((title) => title.includes("isolator")), shown.join("\n"));
+  await page.keyboard.press("Escape");
+  assert.is(await sideEdges.count(), 0);
+});
+
+test("--inspect sends the relay a loadable definition of each actor before its events", () => {
+  const machines = new Map();
+  for (const { type, sessionId, definition } of inspector.messages) {
+    if (type === "@xstate.actor") machines.set(sessionId, createMachine(JSON.parse(definition)).id);
+    else assert.ok(machines.has(sessionId));
+  }
+  for (const id of ["controller", "watcher", "isolator"]) assert.ok([...machines.values()].includes(id), id);
+  assert.match(lines.join("\n"), "Connected to the inspector relay");
 });
 
 test("a change of a Service is followed across the page, from watcher to pods", async () => {
@@ -237,6 +265,8 @@ test("components and edges light as events pass, and states that last no time ar
   ])
     await until(mark, `window.seen.has(${JSON.stringify(mark)})`);
   assert.equal(complaints, []);
+  await page.keyboard.press("Escape");
+  await page.evaluate("document.activeElement.blur()");
   await picture("live-laptop", page);
   await page.locator("#actors button", { hasText: "coordinator" }).click();
   await page.locator("#chartsTitle").scrollIntoViewIfNeeded();
@@ -269,6 +299,7 @@ test("a planted Secret is nowhere on the page and nowhere in the streams of both
   for (const [where, text] of [
     ["the page", dom],
     ["the stream", streamed],
+    ["the inspector relay", JSON.stringify(inspector.messages)],
   ] as const) {
     for (const word of [SECRET, encoded, key, keyText, "PRIVATE KEY"])
       assert.not.ok(text.includes(word), `${where} holds ${word.slice(0, 24)}`);

@@ -293,7 +293,7 @@ test("whoever inspects disturbs nothing: actors come while Stately's tool listen
   const messages: string[] = [];
   let count = 0;
   const leave = feed.inspect((event) => {
-    messages.push(JSON.stringify(messageOf(event, (count += 1))) ?? "");
+    messages.push(JSON.stringify(messageOf(event, (count += 1), 0)) ?? "");
   });
   const leaveToo = feed.inspect(() => {
     throw new Error("a listener failed");

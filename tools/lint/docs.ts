@@ -84,7 +84,7 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
 /** Words that have no place in a published repository: hosts of package registries, paths of one machine. */
 function checkWords(): void {
   const forbidden: readonly (readonly [RegExp, string])[] = [
-    [/registry\.npmjs|npmmirror|artifactory|"resolved":/i, "a package registry"],
+    [/registry\.npmjs|npmmirror|artifactory|"resolved":\s*"/i, "a package registry"],
     [/(?:^|[\s"'`(])\/work\//m, "a path of one machine"],
     [/\bissue #?\d+\b|\bthe lead\b|\bowner [A-H]\b|\bsub-?agents?\b/i, "how the work is organised"],
     [/\bT[O]DO\b|\bF[I]XME\b/, "unfinished work"],

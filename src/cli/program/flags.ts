@@ -25,6 +25,19 @@ export const libraryFlag = {
   help: "Add the default bundled libraries and this one; `default` adds only the default set",
 } as const;
 
+/** The relay's own default port is 8080 on all addresses, which HAProxy needs under `haptic dev`. */
+const RELAY_URL = "ws://localhost:8090";
+
+export const inspectFlag = {
+  value: "url",
+  preset: RELAY_URL,
+  help: "Stream the controller's statecharts to a Stately Inspector relay",
+  parse: (name: string, text: string): string => {
+    if (/^wss?:\/\/[^#]+$/.test(text) && URL.canParse(text)) return text;
+    throw new UsageError(`${name} requires a WebSocket URL such as ${RELAY_URL}`);
+  },
+} as const;
+
 export const outputFlag = {
   short: "o",
   value: "format",

@@ -13,12 +13,14 @@ export function commandPath(program: Program): string {
 
 function createOption(name: string, flag: Flag): Option {
   const short = flag.short === undefined ? "" : `-${flag.short}, `;
-  const value = flag.value === undefined ? "" : ` <${flag.value}>`;
+  const placeholder = flag.preset === undefined ? ` <${flag.value}>` : ` [${flag.value}]`;
+  const value = flag.value === undefined ? "" : placeholder;
   const option = new Option(`${short}--${name}${value}`, flag.multiple ? `${flag.help}; repeatable` : flag.help);
   // --no-x is a switch of its own, not the negation of --x.
   option.negate = false;
   if (flag.choices !== undefined) option.choices(flag.choices);
   if (flag.default !== undefined) option.default(flag.default, flag.default);
+  if (flag.preset !== undefined) option.preset(flag.preset);
   if (flag.env !== undefined) option.env(flag.env);
   if (flag.required) option.makeOptionMandatory();
   if (flag.multiple) {

@@ -85,6 +85,7 @@ export class ControllerObserver {
     this.feed = new LiveFeed({
       history: this.history,
       lives: this.lives,
+      wallClock,
       board: new ActorStates(actors),
       about,
       panels,

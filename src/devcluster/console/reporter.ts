@@ -40,6 +40,7 @@ interface LogLine {
   readonly pod?: string;
   readonly plan?: string;
   readonly mode?: string;
+  readonly relay?: string;
   readonly epoch?: number;
   readonly object?: string;
   readonly field?: string;
@@ -170,6 +171,8 @@ export class ConsoleReporter implements DevListener {
     } else if (event === "config.warning") {
       if (!this.#isNews(source, `warning ${object} ${field} ${message}`, true)) return;
       outlet.line(`warning: ${object} ${field}: ${message}`, { type: "warning", object, field, message });
+    } else if (entry.event === "inspector.connected" || entry.event === "inspector.unreachable") {
+      this.say(`${entry.msg} (${entry.relay})`);
     } else if ((entry.level ?? 0) >= 50 && !this.#options.verbose) {
       outlet.line(`${source}: ${msg ?? ""} ${message}`.trimEnd(), { type: "error", message: msg });
     }

@@ -22,6 +22,8 @@ export interface ControllerSurroundings {
   readonly haproxy: string;
   /** Where debug page and metrics listen. */
   readonly host: string;
+  /** WebSocket URL of a Stately Inspector relay. */
+  readonly inspectorUrl?: string | undefined;
   /** Of the configuration object. */
   readonly config: { readonly name: string; readonly namespace: string };
   readonly webhook: WebhookRegistration | undefined;
@@ -63,7 +65,7 @@ export class DevController {
 
   /** Runs it once; resolves with how it ended. */
   run(): Promise<string> {
-    const { keeper, folder, kubeconfig, haproxy, host, config, webhook, onLine } = this.#around();
+    const { keeper, folder, kubeconfig, haproxy, host, config, webhook, inspectorUrl, onLine } = this.#around();
     const [command, ...args] = hapticCommand([
       "run",
       `--crd-name=${config.name}`,
@@ -78,6 +80,7 @@ export class DevController {
       `--webhook-address=${host}`,
       `--webhook-port=${webhook === undefined ? 0 : WEBHOOK_PORT + this.#index}`,
       "--relative-base-dir",
+      ...(inspectorUrl === undefined ? [] : [`--inspect=${inspectorUrl}`]),
       `--lease-times=${LEASE_TIMES}`,
     ]);
     this.#process = keeper.start({

@@ -144,6 +144,8 @@ export class ActorStates {
       if (this.#sights.has(actor)) continue;
       this.#sights.set(actor, { name, passed: new Set(), edges: new Set(), steps: 0, heard: [] });
       this.#changed.add(actor);
+      // The actor may have started before its system was inspected.
+      this.#hear({ type: "@xstate.actor", actorRef: actor, rootId: actor.sessionId });
     }
     for (const [system, subscription] of this.#systems) {
       if (systems.has(system)) continue;

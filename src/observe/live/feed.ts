@@ -20,6 +20,8 @@ export interface Page {
 export interface LiveSources {
   readonly history: EventHistory;
   readonly lives: RenderTraces;
+  /** Milliseconds since the Unix epoch. */
+  readonly wallClock: () => number;
   readonly board: ActorStates;
   /** Who this is; told once. */
   readonly about: () => object;
@@ -139,6 +141,10 @@ export class LiveFeed {
   /** The actors that live, for a tool that begins to look. */
   actors(): readonly AnyActorRef[] {
     return this.#sources.board.actors();
+  }
+
+  wallClock(): number {
+    return this.#sources.wallClock();
   }
 
   close(): void {

@@ -1,8 +1,4 @@
-/**
- * Stately's inspection messages on a WebSocket, for those who have that tool: `@xstate.actor`, `@xstate.event`, `@xstate.snapshot`, each with
- * `sessionId`, `rootId`, `createdAt`, `id`, `_version`. Of a snapshot the state's value and status, of an event its type: no context, input,
- * output or content.
- */
+/** Stately's inspection protocol. Messages carry definitions, state values and event types, but no context, input, output or payload. */
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
@@ -12,20 +8,20 @@ import type { LiveFeed } from "./feed.ts";
 
 const PROTOCOL_VERSION = "0.7.2";
 const MAX_TOOLS = 4;
-/** A tool that takes no more is cut off: it may come again and gets the present state. */
+/** A slower client is disconnected, and gets the current state when it reconnects. */
 const BACKLOG_LIMIT = 4 << 20;
 
-/** A chart's definition without what it closes over: functions become their names. */
-function definitionOf(actor: AnyActorRef): string | undefined {
+/** A machine's definition without data. Functions become their names. */
+function definitionOf(actor: AnyActorRef): string {
   const { logic } = actor as unknown as { readonly logic?: { readonly config?: object } };
-  if (logic?.config === undefined) return undefined;
+  if (typeof logic?.config !== "object") return JSON.stringify({ id: actor.id });
   return JSON.stringify(logic.config, (key, value: unknown) => {
-    if (key === "context" || key === "input" || key === "params") return undefined;
+    if (key === "context" || key === "input" || key === "output" || key === "params") return undefined;
     return typeof value === "function" ? { type: value.name } : value;
   });
 }
 
-/** XState tells of an actor before it can be asked for its snapshot. */
+/** XState announces an actor before its snapshot is readable. */
 function presentOf(actor: AnyActorRef): unknown {
   try {
     return actor.getSnapshot();
@@ -39,14 +35,14 @@ function snapshotOf(snapshot: unknown): object {
   return { status: status ?? "active", ...(value !== undefined && { value }), context: {} };
 }
 
-export function messageOf(event: InspectionEvent, number: number): object | undefined {
+export function messageOf(event: InspectionEvent, number: number, epochMs: number): object | undefined {
   const actor = event.actorRef as AnyActorRef;
   const common = {
     _version: PROTOCOL_VERSION,
     id: String(number),
     sessionId: actor.sessionId,
     rootId: event.rootId,
-    createdAt: String(number),
+    createdAt: String(epochMs),
   };
   const parent = (actor as { readonly _parent?: AnyActorRef })._parent;
   switch (event.type) {
@@ -80,7 +76,36 @@ export function messageOf(event: InspectionEvent, number: number): object | unde
   }
 }
 
-/** Serves it at `path` of the server. Returns the function that ends every connection. */
+const findRoot = (actor: AnyActorRef): AnyActorRef => (actor._parent === undefined ? actor : findRoot(actor._parent));
+
+/** Streams to an open socket until it closes. Each actor is announced once, after its parent and before its events. */
+export function streamInspection(socket: WebSocket, feed: LiveFeed): void {
+  const announced = new WeakSet<AnyActorRef>();
+  let count = 0;
+  const send = (event: InspectionEvent): void => {
+    if (socket.readyState !== socket.OPEN) return;
+    if (socket.bufferedAmount > BACKLOG_LIMIT) return socket.terminate();
+    count += 1;
+    const message = messageOf(event, count, feed.wallClock());
+    if (message !== undefined) socket.send(JSON.stringify(message));
+  };
+  const announce = (actor: AnyActorRef | undefined): void => {
+    if (actor === undefined || announced.has(actor)) return;
+    announced.add(actor);
+    announce(actor._parent);
+    send({ type: "@xstate.actor", actorRef: actor, rootId: findRoot(actor).sessionId });
+  };
+  const unsubscribe = feed.inspect((event) => {
+    announce(event.actorRef as AnyActorRef);
+    if (event.type === "@xstate.event") announce(event.sourceRef as AnyActorRef | undefined);
+    if (event.type !== "@xstate.actor") send(event);
+  });
+  for (const actor of feed.actors()) announce(actor);
+  socket.on("close", unsubscribe);
+  socket.on("error", () => socket.terminate());
+}
+
+/** Accepts inspection clients at `path`. Returns a function that closes all connections. */
 export function serveInspection(
   server: Server,
   path: string,
@@ -88,24 +113,6 @@ export function serveInspection(
   admits: (request: IncomingMessage) => boolean,
 ): () => void {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024 });
-  let count = 0;
-
-  const follow = (socket: WebSocket): void => {
-    const tell = (event: InspectionEvent): void => {
-      if (socket.readyState !== socket.OPEN) return;
-      if (socket.bufferedAmount > BACKLOG_LIMIT) return socket.terminate();
-      count += 1;
-      const message = messageOf(event, count);
-      if (message !== undefined) socket.send(JSON.stringify(message));
-    };
-    const leave = feed.inspect(tell);
-    for (const actor of feed.actors()) {
-      tell({ type: "@xstate.actor", actorRef: actor, rootId: actor.sessionId });
-    }
-    socket.on("close", leave);
-    socket.on("error", () => socket.terminate());
-  };
-
   const upgrade = (request: IncomingMessage, stream: Duplex, head: Buffer): void => {
     // Node takes its own handler off with an upgrade: a client that resets the connection would end the process.
     stream.on("error", () => stream.destroy());
@@ -116,7 +123,7 @@ export function serveInspection(
       stream.end("HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
       return;
     }
-    sockets.handleUpgrade(request, stream, head, follow);
+    sockets.handleUpgrade(request, stream, head, (socket) => streamInspection(socket, feed));
   };
   server.on("upgrade", upgrade);
   return () => {

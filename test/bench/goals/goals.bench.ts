@@ -175,7 +175,7 @@ for (const objects of SIZES) {
         if (bare.length === 0) continue;
         const [own, least] = [distribution(product), distribution(bare)];
         recordRow({
-          name: `${goal} ${TITLES[goal]}`,
+          name: TITLES[goal],
           objects,
           ...own,
           floor: least.p50,
@@ -183,7 +183,7 @@ for (const objects of SIZES) {
           floorP99: least.p99,
           ratioP99: own.p99 / least.p99,
         });
-        recordRow({ name: `${goal} floor: ${TITLES[goal]}`, objects, ...least });
+        recordRow({ name: `baseline: ${TITLES[goal]}`, objects, ...least });
       }
     } catch (error) {
       process.stdout.write(`${rig.tail()}\n`);

@@ -28,7 +28,7 @@ class Chart {
     this.canvas = make("div", { class: "drawing" });
     this.canvas.tabIndex = 0;
     this.canvas.setAttribute("role", "region");
-    this.canvas.setAttribute("aria-label", `Chart of ${actor.name}`);
+    this.canvas.setAttribute("aria-label", `Statechart of ${actor.name}`);
     this.heard = make("p", { class: "heard" });
     this.figure = make("figure", { data: { actor: actor.name } }, this.title, this.canvas, this.heard);
     /** @type {Map<string, Element[]>} */
@@ -40,7 +40,7 @@ class Chart {
   async draw() {
     const svg = await load(this.actor.machine);
     if (svg === undefined) {
-      this.canvas.replaceChildren(make("p", { class: "empty", text: "This chart is not drawn." }));
+      this.canvas.replaceChildren(make("p", { class: "empty", text: "No diagram is available." }));
       return;
     }
     const copy = document.importNode(svg, true);
@@ -78,7 +78,7 @@ class Chart {
     this.actor = actor;
     const now = leaves(actor.states).join(" · ");
     this.title.replaceChildren(make("b", { text: actor.name }), " ", make("span", { class: "now", text: now }));
-    this.heard.textContent = actor.heard.length === 0 ? "" : `heard last: ${actor.heard.slice(0, 6).join(", ")}`;
+    this.heard.textContent = actor.heard.length === 0 ? "" : `recent events: ${actor.heard.slice(0, 6).join(", ")}`;
     const on = new Set(actor.states);
     for (const [key, parts] of this.parts) for (const part of parts) part.classList.toggle("on", on.has(key));
     this.reveal(now);
@@ -135,9 +135,7 @@ export class Charts {
   /** The first actor of a chart. @param {string} machine */
   chooseMachine(machine) {
     const actor = [...this.actors.values()].find((one) => one.machine === machine);
-    if (actor === undefined) return false;
-    this.choose(actor.name);
-    return true;
+    if (actor !== undefined) this.choose(actor.name);
   }
 
   /** Rebuilds list and canvas: actors came or went, or another one was chosen. */

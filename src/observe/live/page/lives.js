@@ -1,4 +1,4 @@
-/** A render's life as a row: what asked for it, a bar of where its time went, what each pod made of it. */
+/** A render trace as a row: its triggers, a bar of its phases and each pod's result. */
 import { make, ms, short } from "./dom.js";
 
 /**
@@ -18,7 +18,21 @@ const WORDS = /** @type {Record<string, string>} */ ({
   drift_prevention: "drift check",
 });
 
-/** What asked for it, in words: `services ×2, drift check`. @param {Life} life */
+/** The states themselves are stable values of the log key `outcome`. */
+const STATE_LABELS = /** @type {Record<string, string>} */ ({
+  "waiting for HAProxy's verdict": "validating",
+  "waiting for its turn": "queued",
+  "in force": "deployed",
+  "in force on some pods": "partly deployed",
+  "nothing to deploy": "unchanged",
+  "replaced by a newer one": "superseded",
+  "refused by HAProxy": "rejected by HAProxy",
+});
+
+/** @param {Life} life */
+export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
+
+/** The triggers of a render: `services ×2, drift check`. @param {Life} life */
 export function cause(life) {
   const changes = Object.entries(life.changes).map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`));
   const reasons = life.reasons.map((reason) => WORDS[reason] ?? reason).filter((word) => word !== "");
@@ -64,7 +78,7 @@ export function row(life, nameOf, onFollow) {
   const head = make(
     "button",
     { class: "head", title: "Follow this change through the page" },
-    make("span", { class: `state ${tone(life)}`, text: life.state }),
+    make("span", { class: `state ${tone(life)}`, text: stateLabel(life) }),
     make("span", { class: "cause", text: cause(life) }),
     make("span", {
       class: "total",
@@ -78,10 +92,8 @@ export function row(life, nameOf, onFollow) {
     life.figures === undefined
       ? ""
       : `${life.figures.cacheState}: ${life.figures.executed} of ${life.figures.components} components ran`,
-    life.judgedMs === undefined
-      ? ""
-      : `HAProxy ${life.passed === true ? "accepts" : "refuses"} after ${ms(life.judgedMs)}`,
-    life.merged === 0 ? "" : `answers ${life.merged + 1} triggers`,
+    life.judgedMs === undefined ? "" : `${life.passed === true ? "validated" : "rejected"} after ${ms(life.judgedMs)}`,
+    life.merged === 0 ? "" : `${life.merged + 1} triggers`,
   ].filter((text) => text !== "");
   const pods = life.pods.map((pod) =>
     make(

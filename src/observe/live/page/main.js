@@ -1,7 +1,7 @@
 /** The live page: takes the stream's frames and shows them. */
 import { Charts } from "./charts.js";
 import { byId, clock, make } from "./dom.js";
-import { cause, row } from "./lives.js";
+import { cause, row, stateLabel } from "./lives.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
 
@@ -21,7 +21,7 @@ const LIVES_KEPT = 40;
 
 const charts = new Charts(byId("actors"), byId("chart"));
 const map = new ComponentMap(byId("map"), (machine) => {
-  if (charts.chooseMachine(machine)) byId("chartsTitle").scrollIntoView({ block: "start" });
+  charts.chooseMachine(machine);
   syncButtons();
 });
 
@@ -176,7 +176,7 @@ function follow(id) {
   byId("following").hidden = followed === "";
   byId("followed").textContent = followed;
   const life = lives.get(followed);
-  byId("followedWhat").textContent = life === undefined ? "" : `${cause(life)}: ${life.state}`;
+  byId("followedWhat").textContent = life === undefined ? "" : `${cause(life)}: ${stateLabel(life)}`;
   drawEvents();
   drawLives();
 }
@@ -206,7 +206,7 @@ function syncButtons() {
 function togglePause() {
   paused = !paused;
   byId("pause").setAttribute("aria-pressed", String(paused));
-  byId("pause").textContent = paused ? "Go on" : "Pause";
+  byId("pause").textContent = paused ? "Resume" : "Pause";
   if (!paused) return connect();
   stream?.close();
   say("paused", "busy");
@@ -245,6 +245,7 @@ document.addEventListener("keydown", (event) => {
   if (event.ctrlKey || event.metaKey || event.altKey) return;
   const typing = event.target instanceof HTMLInputElement;
   if (event.key === "Escape") {
+    map.select("");
     if (typing) /** @type {HTMLElement} */ (event.target).blur();
     else if (followed !== "") follow(followed);
     return;
@@ -263,7 +264,7 @@ setInterval(() => {
   lastCount = count;
   lastCountAt = now;
   byId("rate").textContent =
-    `${count.toLocaleString("en")} events, ${rate < 0.05 ? 0 : rate < 10 ? rate.toFixed(1) : Math.round(rate)} a second`;
+    `${count.toLocaleString("en")} events, ${rate < 0.05 ? 0 : rate < 10 ? rate.toFixed(1) : Math.round(rate)} per second`;
   document.body.dataset["rate"] = rate.toFixed(1);
 }, 1000);
 // A chart that fits a phone's width cannot be read there.

@@ -20,6 +20,7 @@ export class ComponentMap {
     /** @type {readonly Actor[]} */
     this.actors = [];
     this.podCount = 0;
+    this.selected = "";
     const narrow = matchMedia("(max-width: 760px)");
     narrow.addEventListener("change", () => this.draw(narrow.matches));
     this.draw(narrow.matches);
@@ -64,8 +65,6 @@ export class ComponentMap {
     );
     const byId = new Map(nodes.map((node) => [node.id, node]));
     this.lines.clear();
-    /** Edges of each component: brought out while it is pointed at. @type {Map<string, SVGElement[]>} */
-    const near = new Map();
     for (const edge of [...edges].sort((a, b) => Number(a.main ?? false) - Number(b.main ?? false))) {
       const from = byId.get(edge.from);
       const to = byId.get(edge.to);
@@ -73,11 +72,12 @@ export class ComponentMap {
       const line = makeSvg("path", {
         d: curve(at(from), at(to), size),
         class: edge.main === true ? "flow main" : "flow",
-        ...(edge.main === true && { "marker-end": "url(#tip)" }),
+        "marker-end": "url(#tip)",
+        "data-from": edge.from,
+        "data-to": edge.to,
       });
       line.append(makeSvg("title", {}, `${edge.from} → ${edge.to}: ${edge.types.join(", ")}`));
       svg.append(line);
-      for (const end of [edge.from, edge.to]) near.set(end, [...(near.get(end) ?? []), line]);
       for (const type of edge.types) {
         const key = `${edge.source ?? edge.from} ${type}`;
         this.lines.set(key, [...(this.lines.get(key) ?? []), line]);
@@ -97,8 +97,11 @@ export class ComponentMap {
       if (node.outside === undefined) {
         box.setAttribute("tabindex", "0");
         box.setAttribute("role", "button");
-        box.setAttribute("aria-label", `${node.label}: show its chart`);
-        const choose = () => this.onChoose(node.id);
+        box.setAttribute("aria-label", `${node.label}: show its events and statechart`);
+        const choose = () => {
+          this.select(this.selected === node.id ? "" : node.id);
+          this.onChoose(node.id);
+        };
         box.addEventListener("click", choose);
         box.addEventListener("keydown", (event) => {
           if (!(event instanceof KeyboardEvent)) return;
@@ -108,16 +111,28 @@ export class ComponentMap {
           choose();
         });
       }
-      const show = (/** @type {boolean} */ on) => {
-        for (const line of near.get(node.id) ?? []) line.classList.toggle("near", on);
-      };
-      for (const event of ["pointerenter", "focus"]) box.addEventListener(event, () => show(true));
-      for (const event of ["pointerleave", "blur"]) box.addEventListener(event, () => show(false));
+      for (const event of ["pointerenter", "focus"]) box.addEventListener(event, () => this.showEdges(node.id));
+      for (const event of ["pointerleave", "blur"]) box.addEventListener(event, () => this.showEdges(this.selected));
       svg.append(box);
       this.boxes.set(node.id, { box, state });
     }
     this.place.replaceChildren(svg);
     this.show(this.actors, this.podCount);
+    this.select(this.selected);
+  }
+
+  /** Keeps a component's edges visible; "" clears the selection. @param {string} id */
+  select(id) {
+    this.selected = id;
+    for (const [other, { box }] of this.boxes)
+      if (box.hasAttribute("role")) box.setAttribute("aria-pressed", String(other === id));
+    this.showEdges(id);
+  }
+
+  /** Shows a component's edges in addition to the main data path. @param {string} id */
+  showEdges(id) {
+    for (const line of this.place.querySelectorAll("path"))
+      line.classList.toggle("near", line.dataset["from"] === id || line.dataset["to"] === id);
   }
 
   /** Present states. @param {readonly Actor[]} actors @param {number} pods */

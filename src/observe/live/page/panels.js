@@ -10,11 +10,11 @@ import { byId, flash, make, ms, short } from "./dom.js";
  */
 
 const GATE = /** @type {Record<string, string>} */ ({
-  "": "Not leading: this replica keeps warm and deploys nothing.",
-  closed: "HAProxy judges the first plan before it is deployed.",
-  open: "Plans are deployed at once; HAProxy judges each beside its deployment.",
-  holding: "HAProxy refused a plan: renders are held until one passes.",
-  pinned: "HAProxy refuses one plan after the other: the last good one stays in force.",
+  "": "Standby: this replica renders but does not deploy.",
+  closed: "The first plan is validated before it is deployed.",
+  open: "Plans are deployed at once and validated in the background.",
+  holding: "HAProxy rejected a plan. Deployments wait for a valid one.",
+  pinned: "HAProxy rejected consecutive plans. The last valid one stays active.",
 });
 
 const PUBLISHED = /** @type {Record<string, [text: string, tone: string]>} */ ({
@@ -30,11 +30,9 @@ const revisions = new Map();
 export function showPanels(panels) {
   const { term, gate, published, serving, held, stores, pods, counters } = panels;
   chips([
-    term.leading
-      ? ["leading", "good"]
-      : [term.leader === "" ? "following, nobody leads" : `following ${term.leader}`, "quiet"],
+    term.leading ? ["leading", "good"] : [term.leader === "" ? "no leader" : `following ${term.leader}`, "quiet"],
     [`epoch ${term.epoch}`, ""],
-    serving === null ? ["no configuration serves", "bad"] : [`generation ${serving.generation}`, ""],
+    serving === null ? ["no active configuration", "bad"] : [`generation ${serving.generation}`, ""],
     [counted(counters["renders"], "render"), ""],
     [counted(counters["reloads"], "reload"), ""],
     ...(term.leading ? [PUBLISHED[published] ?? [`not published: ${published}`, "bad"]] : []),
@@ -65,7 +63,7 @@ function showHeld(held) {
   button.hidden = held.length === 0;
   list.replaceChildren(
     ...(held.length === 0
-      ? [make("li", { class: "fine", text: "Nothing is held, nothing is at fault." })]
+      ? [make("li", { class: "fine", text: "No faults." })]
       : held.map(({ object, reason, since }) =>
           make(
             "li",
@@ -97,7 +95,7 @@ function showPods(pods) {
   const newest = mostCommon(pods.map((pod) => pod.applied));
   byId("pods").replaceChildren(
     ...(pods.length === 0
-      ? [make("li", { class: "empty", text: "No pod is known that can be deployed to." })]
+      ? [make("li", { class: "empty", text: "No HAProxy pods found." })]
       : pods
           .toSorted((a, b) => (a.name < b.name ? -1 : 1))
           .map((pod) => {
@@ -110,7 +108,7 @@ function showPods(pods) {
               make("b", { text: pod.name }),
               make("span", {
                 class: "muted",
-                text: pod.haproxy === "" ? "HAProxy is not up" : `HAProxy ${pod.haproxy}`,
+                text: pod.haproxy === "" ? "HAProxy is not running" : `HAProxy ${pod.haproxy}`,
               }),
               make(
                 "span",
@@ -119,7 +117,7 @@ function showPods(pods) {
                 make("code", { text: short(pod.applied), title: pod.applied }),
                 pod.running === pod.applied ? "" : " · loaded ",
                 pod.running === pod.applied ? "" : make("code", { text: short(pod.running) }),
-                pod.lastGood === pod.applied ? " · proven" : " · last good ",
+                pod.lastGood === pod.applied ? " · validated" : " · last good ",
                 pod.lastGood === pod.applied ? "" : make("code", { text: short(pod.lastGood) }),
               ),
               last === null
@@ -144,7 +142,7 @@ function mostCommon(words) {
 function showStores(stores) {
   byId("stores").replaceChildren(
     ...(stores.length === 0
-      ? [make("li", { class: "empty", text: "No configuration serves yet." })]
+      ? [make("li", { class: "empty", text: "No active configuration." })]
       : stores.map(({ alias, objects, revision }) => {
           const item = make(
             "li",

@@ -45,6 +45,7 @@ async function start() {
   const feed = new LiveFeed({
     history,
     lives: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    wallClock: Date.now,
     board: new ActorStates({ list: () => actors }),
     about: () => ({ identity: "test" }),
     panels: () => ({}),
