@@ -25,11 +25,11 @@ spec:
           jsonPath: .spec.mapName
         - name: Path
           type: string
-          description: Path below HAProxy's folder.
+          description: Path relative to HAProxy's base directory.
           jsonPath: .spec.path
         - name: Size
           type: integer
-          description: Bytes of the content.
+          description: Size in bytes.
           jsonPath: .spec.size
         - name: Ready
           type: string
@@ -50,7 +50,7 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: HAProxyMapFile is a map that belongs to a published HAProxyCfg. Its name says its content, so that it never changes.
+          description: HAProxyMapFile is an immutable map of a published HAProxyCfg, named by a hash of its content.
           type: object
           required:
             - spec
@@ -73,7 +73,7 @@ spec:
                 - checksum
               x-kubernetes-validations:
                 - rule: self.checksum == oldSelf.checksum && self.path == oldSelf.path && self.entries == oldSelf.entries
-                  message: a published file does not change; another content is another object
+                  message: a published file is immutable; change the template instead
               properties:
                 mapName:
                   description: Name of the map.
@@ -81,16 +81,16 @@ spec:
                   minLength: 1
                   maxLength: 253
                 path:
-                  description: Path of the file below HAProxy's folder in the pod.
+                  description: Path relative to HAProxy's base directory.
                   type: string
                   minLength: 1
                   maxLength: 1024
                 entries:
-                  description: Lines of the map; in base64 where they are compressed.
+                  description: The map entries, base64-encoded if compressed.
                   type: string
                   maxLength: 1500000
                 checksum:
-                  description: SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits.
+                  description: SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256.
                   type: string
                   minLength: 1
                   maxLength: 128
@@ -100,13 +100,13 @@ spec:
                   type: boolean
                   default: false
                 size:
-                  description: Bytes of the content as HAProxy reads it; at most 64 MiB.
+                  description: Uncompressed size in bytes; at most 64 MiB.
                   type: integer
                   format: int64
                   minimum: 0
                   maximum: 67108864
             status:
-              description: Which HAProxy pods have the file. By which plan, and how it came there, is said by the HAProxyCfg.
+              description: Deployment status of the file. The HAProxyCfg has the plan IDs and reload reasons.
               type: object
               properties:
                 observedGeneration:
@@ -115,14 +115,14 @@ spec:
                   format: int64
                   minimum: 0
                 deployedToPods:
-                  description: What each HAProxy pod has at the file's path, by pod.
+                  description: Status of the file on each HAProxy pod.
                   type: array
                   maxItems: 1024
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - podName
                   items:
-                    description: What one HAProxy pod has at the file's path.
+                    description: Status of the file on one pod.
                     type: object
                     required:
                       - podName
@@ -133,12 +133,13 @@ spec:
                         minLength: 1
                         maxLength: 253
                       checksum:
-                        description: Checksum of what the pod has at this path. Equal to spec.checksum once it has this file; absent where nothing is there, or what is there
-                          is not known.
+                        description: >-
+                          Checksum of the pod's file at this path. Equals spec.checksum when it is up to date; absent
+                          if missing or unknown.
                         type: string
                         maxLength: 128
                       lastError:
-                        description: What went wrong with the last apply. Absent once the pod has the file.
+                        description: Error of the last apply. Cleared once the pod has the file.
                         type: string
                         maxLength: 1024
                       consecutiveErrors:
@@ -190,6 +191,6 @@ spec:
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: Message for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 32768

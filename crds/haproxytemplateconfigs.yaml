@@ -49,7 +49,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What one controller watches, renders, proves and deploys.
+              description: Watched resources, templates and controller settings.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.podSelector)
@@ -60,8 +60,9 @@ spec:
                   message: "haproxyConfig is required: inline, or through libraryRefs"
               properties:
                 credentialsSecretRef:
-                  description: "Names the Secret with the agent credentials, for readers and tools. The controller does not read it: it
-                    takes the name given by --secret-name or SECRET_NAME."
+                  description: >-
+                    Informational reference to the agent credentials Secret. The controller uses --secret-name or
+                    SECRET_NAME instead.
                   type: object
                   required:
                     - name
@@ -138,23 +139,24 @@ spec:
                         type: string
                         maxLength: 4096
                       fieldSelector:
-                        description: "Field selector that the controller applies: field.path=value, any field."
+                        description: Filter of the form field.path=value, on any field.
                         type: string
                         maxLength: 4096
                       store:
-                        description: full keeps whole objects; on-demand keeps references and reads bodies when a template asks.
+                        description: full caches whole objects; on-demand fetches an object when a template reads it.
                         type: string
                         enum:
                           - full
                           - on-demand
                         default: full
                       enableValidationWebhook:
-                        description: Whether writes of this resource are judged by the admission webhook.
+                        description: Whether the admission webhook validates creates and updates of this resource.
                         type: boolean
                         default: false
                       debounceInterval:
-                        description: How long after a change further ones are gathered, e.g. 250ms. Empty or not readable means 100ms, 0 means
-                          not at all.
+                        description: >-
+                          How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0
+                          disables debouncing.
                         type: string
                         maxLength: 64
                       ignoreFields:
@@ -295,12 +297,12 @@ spec:
                             minLength: 1
                             maxLength: 253
                           root:
-                            description: Groups components for execution.
+                            description: Execution hint, accepted for compatibility. It has no effect.
                             type: string
                             minLength: 1
                             maxLength: 253
                           effects:
-                            description: What the snippet may do besides giving text.
+                            description: Side effects that the snippet may use.
                             type: array
                             maxItems: 6
                             x-kubernetes-list-type: set
@@ -340,7 +342,7 @@ spec:
                       - template
                     properties:
                       template:
-                        description: "Text of the map: one `key value` a line."
+                        description: Template of the map, with one key and value per line.
                         type: string
                         minLength: 1
                         maxLength: 1048576
@@ -516,7 +518,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
                 templatingSettings:
-                  description: Settings of the template engine and variables of the user's own.
+                  description: Template engine settings and custom variables.
                   type: object
                   properties:
                     extraContext:
@@ -524,7 +526,7 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     testExtraContext:
-                      description: What validation tests read as extraContext instead.
+                      description: Replaces this configuration's extraContext in validation tests.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     engine:
@@ -544,7 +546,7 @@ spec:
                       - assertions
                     properties:
                       description:
-                        description: What the test shows.
+                        description: Description of the test.
                         type: string
                         maxLength: 4096
                       fixtures:
@@ -559,7 +561,7 @@ spec:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                       assertions:
-                        description: What must be true of the rendered output.
+                        description: Assertions on the rendered output.
                         type: array
                         maxItems: 1024
                         items:
@@ -581,12 +583,13 @@ spec:
                                 - match_order
                                 - deterministic
                             description:
-                              description: What the assertion shows.
+                              description: Description of the assertion.
                               type: string
                               maxLength: 4096
                             target:
-                              description: "What is looked at: haproxy.cfg (or empty), map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME,
-                                status:NAMESPACE/NAME:PHASE, events, rendering_error."
+                              description: >-
+                                Output to check. One of haproxy.cfg (the default), map:NAME, file:NAME, cert:NAME,
+                                crt-list:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error.
                               type: string
                               maxLength: 1024
                             pattern:
@@ -594,7 +597,7 @@ spec:
                               type: string
                               maxLength: 65536
                             expected:
-                              description: Expected value, text even where it is a number.
+                              description: Expected value as a string; quote numbers.
                               type: string
                               maxLength: 1048576
                             jsonpath:
@@ -609,26 +612,26 @@ spec:
                                 type: string
                                 maxLength: 65536
                       httpResources:
-                        description: Answers that http.Fetch gives in the test.
+                        description: Mock responses for http.Fetch.
                         type: array
                         maxItems: 256
                         items:
-                          description: One answer.
+                          description: One mock response.
                           type: object
                           required:
                             - url
                           properties:
                             url:
-                              description: URL as the template asks for it.
+                              description: URL passed to http.Fetch.
                               type: string
                               minLength: 1
                               maxLength: 4096
                             content:
-                              description: Body of the answer.
+                              description: Response body.
                               type: string
                               maxLength: 1048576
                             pending:
-                              description: Whether a newer body waits for its acceptance.
+                              description: Whether newer content is awaiting validation.
                               type: boolean
                       currentServers:
                         description: "Servers of a previous deployment: backend, then server; templates see them as currentConfig.ServerIndex."
@@ -690,7 +693,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
                 validators:
-                  description: Sidecars that are asked about rendered files before these are published or deployed.
+                  description: Sidecars that validate rendered files.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: map
@@ -717,7 +720,7 @@ spec:
                         maxLength: 107
                         pattern: ^/
                       files:
-                        description: Glob patterns of the rendered paths that the validator judges.
+                        description: Glob patterns of the rendered paths to validate.
                         type: array
                         minItems: 1
                         maxItems: 128
@@ -752,7 +755,7 @@ spec:
                   type: object
                   properties:
                     leaderElection:
-                      description: How one replica is chosen to act.
+                      description: Leader election settings.
                       type: object
                       properties:
                         enabled:
@@ -764,12 +767,12 @@ spec:
                           type: string
                           maxLength: 253
                         leaseDuration:
-                          description: How long a leadership lasts unless it is renewed.
+                          description: How long standby replicas wait after the last renewal before taking over.
                           type: string
                           maxLength: 64
                           default: 30s
                         renewDeadline:
-                          description: How long the leader tries to renew before it gives up.
+                          description: How long the leader tries to renew before stepping down.
                           type: string
                           maxLength: 64
                           default: 20s
@@ -789,7 +792,7 @@ spec:
                           default: 1048576
                           minimum: 0
                 logging:
-                  description: Settings of the log.
+                  description: Logging settings.
                   type: object
                   properties:
                     level:
@@ -798,7 +801,7 @@ spec:
                       maxLength: 5
                       pattern: ^([Tt][Rr][Aa][Cc][Ee]|[Dd][Ee][Bb][Uu][Gg]|[Ii][Nn][Ff][Oo]|[Ww][Aa][Rr][Nn]|[Ee][Rr][Rr][Oo][Rr])?$
                 dataplane:
-                  description: Connection to the agent in each HAProxy pod, pace of changes, and paths.
+                  description: Agent connection, timeouts, rate limits and paths in the HAProxy pods.
                   type: object
                   properties:
                     port:
@@ -809,32 +812,32 @@ spec:
                       minimum: 1
                       maximum: 65535
                     minDeploymentInterval:
-                      description: Least time between two reloads of a pod; at most 60s.
+                      description: Minimum time between reloads of a pod; at most 60s.
                       type: string
                       maxLength: 64
                       default: 2s
                     driftPreventionInterval:
-                      description: How often each pod is asked to hash its files again.
+                      description: How often each pod verifies its files.
                       type: string
                       maxLength: 64
                       default: 60s
                     deploymentTimeout:
-                      description: How long one deployment may take.
+                      description: Timeout for one apply, including its reload.
                       type: string
                       maxLength: 64
                       default: 30s
                     configPublishInterval:
-                      description: Least time between two publications of the rendered configuration.
+                      description: Minimum time between publications of the rendered configuration.
                       type: string
                       maxLength: 64
                       default: 10s
                     reloadVerificationTimeout:
-                      description: How long a reload may take until its verdict; at most 60s.
+                      description: Timeout for a reload's result; at most 60s.
                       type: string
                       maxLength: 64
                       default: 60s
                     syncTimeout:
-                      description: How long one pod may take to take a configuration over.
+                      description: Timeout for each request that synchronizes a pod.
                       type: string
                       maxLength: 64
                       default: 2m
@@ -867,7 +870,7 @@ spec:
                       default: /etc/haproxy/haproxy.cfg
                       pattern: ^/
             status:
-              description: What the controller found when it validated the configuration.
+              description: Validation status of the configuration.
               type: object
               properties:
                 observedGeneration:
@@ -891,11 +894,11 @@ spec:
                     - Invalid
                     - Unknown
                 validationMessage:
-                  description: Summary for people.
+                  description: Human-readable summary.
                   type: string
                   maxLength: 32768
                 validationErrors:
-                  description: What is wrong, each entry with its template and place. Empty while valid.
+                  description: Errors with their source locations. Empty while valid.
                   type: array
                   maxItems: 256
                   items:
@@ -946,6 +949,6 @@ spec:
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: Message for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 32768

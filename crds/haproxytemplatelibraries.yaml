@@ -28,8 +28,8 @@ spec:
           jsonPath: .metadata.creationTimestamp
       schema:
         openAPIV3Schema:
-          description: HAProxyTemplateLibrary is a reusable collection of templates and tests that configurations take in through
-            libraryRefs.
+          description: >-
+            HAProxyTemplateLibrary holds reusable templates and tests that configurations include through libraryRefs.
           type: object
           required:
             - spec
@@ -43,8 +43,8 @@ spec:
             metadata:
               type: object
             spec:
-              description: Content that configurations share. It cannot say what is watched, which pods are managed or how the
-                controller runs.
+              description: >-
+                Shared templates and tests. A library cannot set watches, pod selectors or controller settings.
               type: object
               required:
                 - revision
@@ -153,12 +153,12 @@ spec:
                             minLength: 1
                             maxLength: 253
                           root:
-                            description: Groups components for execution.
+                            description: Execution hint, accepted for compatibility. It has no effect.
                             type: string
                             minLength: 1
                             maxLength: 253
                           effects:
-                            description: What the snippet may do besides giving text.
+                            description: Side effects that the snippet may use.
                             type: array
                             maxItems: 6
                             x-kubernetes-list-type: set
@@ -198,7 +198,7 @@ spec:
                       - template
                     properties:
                       template:
-                        description: "Text of the map: one `key value` a line."
+                        description: Template of the map, with one key and value per line.
                         type: string
                         minLength: 1
                         maxLength: 1048576
@@ -374,7 +374,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
                 templatingSettings:
-                  description: Settings of the template engine and variables of the user's own.
+                  description: Template engine settings and custom variables.
                   type: object
                   properties:
                     extraContext:
@@ -382,7 +382,7 @@ spec:
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     testExtraContext:
-                      description: What validation tests read as extraContext instead.
+                      description: Replaces this configuration's extraContext in validation tests.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                     engine:
@@ -402,7 +402,7 @@ spec:
                       - assertions
                     properties:
                       description:
-                        description: What the test shows.
+                        description: Description of the test.
                         type: string
                         maxLength: 4096
                       fixtures:
@@ -417,7 +417,7 @@ spec:
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                       assertions:
-                        description: What must be true of the rendered output.
+                        description: Assertions on the rendered output.
                         type: array
                         maxItems: 1024
                         items:
@@ -439,12 +439,13 @@ spec:
                                 - match_order
                                 - deterministic
                             description:
-                              description: What the assertion shows.
+                              description: Description of the assertion.
                               type: string
                               maxLength: 4096
                             target:
-                              description: "What is looked at: haproxy.cfg (or empty), map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME,
-                                status:NAMESPACE/NAME:PHASE, events, rendering_error."
+                              description: >-
+                                Output to check. One of haproxy.cfg (the default), map:NAME, file:NAME, cert:NAME,
+                                crt-list:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error.
                               type: string
                               maxLength: 1024
                             pattern:
@@ -452,7 +453,7 @@ spec:
                               type: string
                               maxLength: 65536
                             expected:
-                              description: Expected value, text even where it is a number.
+                              description: Expected value as a string; quote numbers.
                               type: string
                               maxLength: 1048576
                             jsonpath:
@@ -467,26 +468,26 @@ spec:
                                 type: string
                                 maxLength: 65536
                       httpResources:
-                        description: Answers that http.Fetch gives in the test.
+                        description: Mock responses for http.Fetch.
                         type: array
                         maxItems: 256
                         items:
-                          description: One answer.
+                          description: One mock response.
                           type: object
                           required:
                             - url
                           properties:
                             url:
-                              description: URL as the template asks for it.
+                              description: URL passed to http.Fetch.
                               type: string
                               minLength: 1
                               maxLength: 4096
                             content:
-                              description: Body of the answer.
+                              description: Response body.
                               type: string
                               maxLength: 1048576
                             pending:
-                              description: Whether a newer body waits for its acceptance.
+                              description: Whether newer content is awaiting validation.
                               type: boolean
                       currentServers:
                         description: "Servers of a previous deployment: backend, then server; templates see them as currentConfig.ServerIndex."
@@ -548,8 +549,7 @@ spec:
                           minLength: 1
                           maxLength: 1024
             status:
-              description: What is known of the library. Its content is judged as a part of the configurations that refer to it, and
-                their status says the outcome.
+              description: Status of the library. Validation results appear on the configurations that reference it.
               type: object
               properties:
                 observedGeneration:
@@ -601,6 +601,6 @@ spec:
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: Message for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 32768

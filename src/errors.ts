@@ -1,11 +1,8 @@
-/**
- * The one catalogue of errors. Each kind is a class with a stable `code`; each code has a row in `docs/reference/errors.md`, and a
- * test says so. An error names the object, the field or `template:line:col`, what is wrong (message) and what to do (hint).
- */
+/** Error classes. Each has a stable `code`, listed in docs/reference/errors.md. Messages state the problem and its location. */
 
 import type { TemplateProblem } from "./templating/types.ts";
 
-/** Base of every error HAPTIC raises on purpose. `hint` is one line that says what to do. */
+/** Base class of expected errors. `hint` is a one-line fix. */
 export class HapticError extends Error {
   readonly code: `HAPTIC_E_${string}`;
   readonly hint: string | undefined;
@@ -18,7 +15,7 @@ export class HapticError extends Error {
   }
 }
 
-/** The command line asked for something that does not exist. */
+/** An unknown command. */
 export class UnknownCommandError extends HapticError {
   constructor(message: string, hint?: string) {
     super("HAPTIC_E_UNKNOWN_COMMAND", message, hint === undefined ? {} : { hint });
@@ -51,21 +48,21 @@ export class JsonPathError extends HapticError {
   }
 }
 
-/** A name or value that would become another command on HAProxy's command line. Nothing was sent. */
+/** An argument that would inject a runtime API command. Nothing was sent. */
 export class RuntimeTokenError extends HapticError {
   constructor(message: string) {
     super("HAPTIC_E_RUNTIME_TOKEN", message);
   }
 }
 
-/** HAProxy's worker socket cannot be reached, or its answer cannot be read. */
+/** HAProxy's worker socket cannot be reached, or its response cannot be read. */
 export class RuntimeError extends HapticError {
   constructor(message: string, options: { cause?: unknown; hint?: string } = {}) {
     super("HAPTIC_E_RUNTIME", message, options);
   }
 }
 
-/** HAProxy's master socket cannot be reached (`retriable`: it is re-executing itself or busy), or its answer cannot be read. */
+/** HAProxy's master socket cannot be reached (`retriable`: it is re-executing itself or busy), or its response cannot be read. */
 export class MasterError extends HapticError {
   readonly retriable: boolean;
 
@@ -92,7 +89,7 @@ export class AgentTreeError extends HapticError {
   }
 }
 
-/** The controller's side: the agent gave no answer (`status` 0), refused the identity, or failed. */
+/** A request to an agent failed. `status` is 0 if there was no response. */
 export class AgentClientError extends HapticError {
   readonly status: number;
 
@@ -102,27 +99,27 @@ export class AgentClientError extends HapticError {
   }
 }
 
-/** Bytes that should be a stored plan are not, or are another plan than they say. The pod's baseline is then unknown. */
+/** A stored plan is corrupt or has the wrong ID, so the pod's baseline is unknown. */
 export class PlanBlobError extends HapticError {
   constructor(message: string, cause?: unknown) {
     super("HAPTIC_E_PLAN_BLOB", `stored plan: ${message}`, {
       cause,
-      hint: "the next deployment sends the full set and reloads; nothing else is needed",
+      hint: "no action needed: the next deployment sends all files and reloads",
     });
   }
 }
 
-/** The haproxy binary cannot be run, or does not say what it should. */
+/** The HAProxy binary failed to run or printed unexpected output. */
 export class HaproxyBinaryError extends HapticError {
   constructor(message: string, options: { cause?: unknown; hint?: string } = {}) {
     super("HAPTIC_E_HAPROXY_BINARY", message, {
-      hint: "give the path of a HAProxy 3.0 or newer with --haproxy",
+      hint: "pass HAProxy 3.0 or newer with --haproxy",
       ...options,
     });
   }
 }
 
-/** There is no HAProxy to work with, and none could be installed; the hint says how to name one. */
+/** HAProxy was not found and could not be installed. */
 export class HaproxyNotFoundError extends HapticError {
   constructor(message: string, hint?: string) {
     super("HAPTIC_E_HAPROXY_NOT_FOUND", message, hint === undefined ? {} : { hint });
@@ -176,14 +173,14 @@ export class KubeError extends HapticError {
   }
 }
 
-/** `haptic dev` cannot bring up, or keep up, its cluster on this machine. */
+/** The cluster of `haptic dev` failed. */
 export class DevClusterError extends HapticError {
   constructor(message: string, hint?: string) {
     super("HAPTIC_E_DEV_CLUSTER", message, hint === undefined ? {} : { hint });
   }
 }
 
-/** A template that does not compile, fails while it runs, or goes beyond a limit of its run. `problem` has the place. */
+/** A template failed to compile, failed to run or exceeded a limit. `problem` has the source location. */
 export class TemplateError extends HapticError {
   readonly problem: TemplateProblem;
 
@@ -200,7 +197,7 @@ export class TemplateError extends HapticError {
   }
 }
 
-/** Why what is in force is not published; one word for metrics, conditions and alerts. */
+/** Why publishing failed; used in metrics, conditions and alerts. */
 export type PublishFailure =
   | "TooLarge"
   | "Forbidden"
@@ -213,7 +210,7 @@ export type PublishFailure =
   | "Unreachable"
   | "Failed";
 
-/** What is in force cannot be published as it is. Traffic does not depend on it. */
+/** Publishing failed. Traffic is unaffected. */
 export class PublishError extends HapticError {
   readonly reason: PublishFailure;
 
@@ -233,7 +230,7 @@ export class ValidatorError extends HapticError {
   }
 }
 
-/** The controller cannot do a step now: what it is about is gone, or something that it needs is not there. */
+/** A pod, plan or resource that the controller needs is unavailable. */
 export class ControllerError extends HapticError {
   constructor(message: string, options: { cause?: unknown; hint?: string } = {}) {
     super("HAPTIC_E_CONTROLLER", message, options);

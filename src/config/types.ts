@@ -11,10 +11,7 @@ export interface HAProxyTemplateConfig extends KubeObject {
   readonly status?: HAProxyTemplateConfigStatus;
 }
 
-/**
- * HAProxyTemplateLibrary is a reusable collection of templates and tests that configurations take in through
- * libraryRefs.
- */
+/** HAProxyTemplateLibrary holds reusable templates and tests that configurations include through libraryRefs. */
 export interface HAProxyTemplateLibrary extends KubeObject {
   readonly apiVersion: "haproxy-haptic.org/v1alpha1";
   readonly kind: "HAProxyTemplateLibrary";
@@ -22,10 +19,7 @@ export interface HAProxyTemplateLibrary extends KubeObject {
   readonly status?: HAProxyTemplateLibraryStatus;
 }
 
-/**
- * HAProxyCfg is the haproxy.cfg that is in force, published for people and tools. The controller writes it; a change
- * made to it by others changes no HAProxy.
- */
+/** HAProxyCfg is the active haproxy.cfg, published by the controller. Editing it does not change running pods. */
 export interface HAProxyCfg extends KubeObject {
   readonly apiVersion: "haproxy-haptic.org/v1alpha1";
   readonly kind: "HAProxyCfg";
@@ -33,9 +27,7 @@ export interface HAProxyCfg extends KubeObject {
   readonly status?: HAProxyCfgStatus;
 }
 
-/**
- * HAProxyMapFile is a map that belongs to a published HAProxyCfg. Its name says its content, so that it never changes.
- */
+/** HAProxyMapFile is an immutable map of a published HAProxyCfg, named by a hash of its content. */
 export interface HAProxyMapFile extends KubeObject {
   readonly apiVersion: "haproxy-haptic.org/v1alpha1";
   readonly kind: "HAProxyMapFile";
@@ -43,10 +35,7 @@ export interface HAProxyMapFile extends KubeObject {
   readonly status?: HAProxyMapFileStatus;
 }
 
-/**
- * HAProxyGeneralFile is a file that belongs to a published HAProxyCfg. Its name says its content, so that it never
- * changes.
- */
+/** HAProxyGeneralFile is an immutable auxiliary file of a published HAProxyCfg, named by a hash of its content. */
 export interface HAProxyGeneralFile extends KubeObject {
   readonly apiVersion: "haproxy-haptic.org/v1alpha1";
   readonly kind: "HAProxyGeneralFile";
@@ -54,10 +43,7 @@ export interface HAProxyGeneralFile extends KubeObject {
   readonly status?: HAProxyGeneralFileStatus;
 }
 
-/**
- * HAProxyCRTListFile is a list of certificates that belongs to a published HAProxyCfg. Its name says its content, so
- * that it never changes.
- */
+/** HAProxyCRTListFile is an immutable crt-list of a published HAProxyCfg, named by a hash of its content. */
 export interface HAProxyCRTListFile extends KubeObject {
   readonly apiVersion: "haproxy-haptic.org/v1alpha1";
   readonly kind: "HAProxyCRTListFile";
@@ -66,8 +52,7 @@ export interface HAProxyCRTListFile extends KubeObject {
 }
 
 /**
- * Names the Secret with the agent credentials, for readers and tools. The controller does not read it: it takes the
- * name given by --secret-name or SECRET_NAME.
+ * Informational reference to the agent credentials Secret. The controller uses --secret-name or SECRET_NAME instead.
  */
 export interface SecretReference {
   /** Name of the Secret. (1–253 characters) */
@@ -99,15 +84,15 @@ export interface WatchedResource {
   readonly indexBy?: readonly string[];
   /** Label selector that the API server applies: k=v[,k=v], equality only. (at most 4096 characters) */
   readonly labelSelector?: string;
-  /** Field selector that the controller applies: field.path=value, any field. (at most 4096 characters) */
+  /** Filter of the form field.path=value, on any field. (at most 4096 characters) */
   readonly fieldSelector?: string;
-  /** full keeps whole objects; on-demand keeps references and reads bodies when a template asks. (default "full") */
+  /** full caches whole objects; on-demand fetches an object when a template reads it. (default "full") */
   readonly store?: "full" | "on-demand";
-  /** Whether writes of this resource are judged by the admission webhook. (default false) */
+  /** Whether the admission webhook validates creates and updates of this resource. (default false) */
   readonly enableValidationWebhook?: boolean;
   /**
-   * How long after a change further ones are gathered, e.g. 250ms. Empty or not readable means 100ms, 0 means not at
-   * all. (at most 64 characters)
+   * How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0 disables debouncing.
+   * (at most 64 characters)
    */
   readonly debounceInterval?: string;
   /**
@@ -169,9 +154,9 @@ export interface IncrementalSnippet {
   readonly whenAnyPathExists?: readonly string[];
   /** Snippets of one group share keyed results. Without it the snippet's own name is its group. (1–253 characters) */
   readonly group?: string;
-  /** Groups components for execution. (1–253 characters) */
+  /** Execution hint, accepted for compatibility. It has no effect. (1–253 characters) */
   readonly root?: string;
-  /** What the snippet may do besides giving text. (at most 6 entries) */
+  /** Side effects that the snippet may use. (at most 6 entries) */
   readonly effects?: readonly (
     | "deriveResource"
     | "recordEvent"
@@ -204,7 +189,7 @@ export interface TemplateSnippet {
 
 /** One map file. */
 export interface MapTemplate {
-  /** Text of the map: one `key value` a line. (1–1048576 characters) */
+  /** Template of the map, with one key and value per line. (1–1048576 characters) */
   readonly template: string;
   /**
    * Whether the order of the entries matters. Absent means true. Set false for maps read with map_str, map_beg, map_ip
@@ -259,11 +244,11 @@ export interface ResourceTemplate {
   readonly createOnlyFields?: readonly string[];
 }
 
-/** Settings of the template engine and variables of the user's own. */
+/** Template engine settings and custom variables. */
 export interface TemplatingSettings {
   /** Values that templates read as extraContext. */
   readonly extraContext?: Readonly<Record<string, unknown>>;
-  /** What validation tests read as extraContext instead. */
+  /** Replaces this configuration's extraContext in validation tests. */
   readonly testExtraContext?: Readonly<Record<string, unknown>>;
   /** The template engine; scriggo is the only one. (default "scriggo") */
   readonly engine?: "scriggo";
@@ -281,16 +266,16 @@ export interface TestAssertion {
     | "jsonpath"
     | "match_order"
     | "deterministic";
-  /** What the assertion shows. (at most 4096 characters) */
+  /** Description of the assertion. (at most 4096 characters) */
   readonly description?: string;
   /**
-   * What is looked at: haproxy.cfg (or empty), map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME,
-   * status:NAMESPACE/NAME:PHASE, events, rendering_error. (at most 1024 characters)
+   * Output to check. One of haproxy.cfg (the default), map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME,
+   * status:NAMESPACE/NAME:PHASE, events or rendering_error. (at most 1024 characters)
    */
   readonly target?: string;
   /** Regular expression (RE2). (at most 65536 characters) */
   readonly pattern?: string;
-  /** Expected value, text even where it is a number. (at most 1048576 characters) */
+  /** Expected value as a string; quote numbers. (at most 1048576 characters) */
   readonly expected?: string;
   /** Path into the render context. (at most 4096 characters) */
   readonly jsonpath?: string;
@@ -298,13 +283,13 @@ export interface TestAssertion {
   readonly patterns?: readonly string[];
 }
 
-/** One answer. */
+/** One mock response. */
 export interface TestHttpResource {
-  /** URL as the template asks for it. (1–4096 characters) */
+  /** URL passed to http.Fetch. (1–4096 characters) */
   readonly url: string;
-  /** Body of the answer. (at most 1048576 characters) */
+  /** Response body. (at most 1048576 characters) */
   readonly content?: string;
-  /** Whether a newer body waits for its acceptance. */
+  /** Whether newer content is awaiting validation. */
   readonly pending?: boolean;
 }
 
@@ -318,16 +303,16 @@ export interface TestServer {
 
 /** One test. */
 export interface ValidationTest {
-  /** What the test shows. (at most 4096 characters) */
+  /** Description of the test. (at most 4096 characters) */
   readonly description?: string;
   /**
    * Objects that the stores hold, by watchedResources entry; `haproxy-pods` is reserved for the HAProxy pods. (at most
    * 256 keys)
    */
   readonly fixtures?: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>>;
-  /** What must be true of the rendered output. (at most 1024 entries) */
+  /** Assertions on the rendered output. (at most 1024 entries) */
   readonly assertions: readonly TestAssertion[];
-  /** Answers that http.Fetch gives in the test. (at most 256 entries) */
+  /** Mock responses for http.Fetch. (at most 256 entries) */
   readonly httpResources?: readonly TestHttpResource[];
   /**
    * Servers of a previous deployment: backend, then server; templates see them as currentConfig.ServerIndex. (at most
@@ -357,7 +342,7 @@ export interface Validator {
   readonly name: string;
   /** Absolute path of a Unix domain socket in the controller's pod. (2–107 characters) */
   readonly socketPath: string;
-  /** Glob patterns of the rendered paths that the validator judges. (1–128 entries) */
+  /** Glob patterns of the rendered paths to validate. (1–128 entries) */
   readonly files: readonly string[];
   /** Glob patterns of rendered paths that are sent along as data. (at most 128 entries) */
   readonly dataFiles?: readonly string[];
@@ -367,15 +352,17 @@ export interface Validator {
   readonly maxConnections?: number;
 }
 
-/** How one replica is chosen to act. */
+/** Leader election settings. */
 export interface LeaderElectionSettings {
   /** Whether replicas elect a leader. (default true) */
   readonly enabled?: boolean;
   /** Name of the Lease; empty means haptic-leader. (at most 253 characters) */
   readonly leaseName?: string;
-  /** How long a leadership lasts unless it is renewed. (at most 64 characters; default "30s") */
+  /**
+   * How long standby replicas wait after the last renewal before taking over. (at most 64 characters; default "30s")
+   */
   readonly leaseDuration?: string;
-  /** How long the leader tries to renew before it gives up. (at most 64 characters; default "20s") */
+  /** How long the leader tries to renew before stepping down. (at most 64 characters; default "20s") */
   readonly renewDeadline?: string;
   /** How long to wait between attempts. (at most 64 characters; default "5s") */
   readonly retryPeriod?: string;
@@ -389,13 +376,13 @@ export interface ConfigPublishingSettings {
 
 /** Settings of the controller itself. */
 export interface ControllerSettings {
-  /** How one replica is chosen to act. */
+  /** Leader election settings. */
   readonly leaderElection?: LeaderElectionSettings;
   /** How rendered configurations are stored in HAProxyCfg objects. */
   readonly configPublishing?: ConfigPublishingSettings;
 }
 
-/** Settings of the log. */
+/** Logging settings. */
 export interface LoggingSettings {
   /**
    * TRACE, DEBUG, INFO, WARN or ERROR, in any case. Empty means the environment variable LOG_LEVEL, else INFO. (at most
@@ -404,21 +391,21 @@ export interface LoggingSettings {
   readonly level?: string;
 }
 
-/** Connection to the agent in each HAProxy pod, pace of changes, and paths. */
+/** Agent connection, timeouts, rate limits and paths in the HAProxy pods. */
 export interface DataplaneSettings {
   /** Port of the agent. (1–65535; default 5555) */
   readonly port?: number;
-  /** Least time between two reloads of a pod; at most 60s. (at most 64 characters; default "2s") */
+  /** Minimum time between reloads of a pod; at most 60s. (at most 64 characters; default "2s") */
   readonly minDeploymentInterval?: string;
-  /** How often each pod is asked to hash its files again. (at most 64 characters; default "60s") */
+  /** How often each pod verifies its files. (at most 64 characters; default "60s") */
   readonly driftPreventionInterval?: string;
-  /** How long one deployment may take. (at most 64 characters; default "30s") */
+  /** Timeout for one apply, including its reload. (at most 64 characters; default "30s") */
   readonly deploymentTimeout?: string;
-  /** Least time between two publications of the rendered configuration. (at most 64 characters; default "10s") */
+  /** Minimum time between publications of the rendered configuration. (at most 64 characters; default "10s") */
   readonly configPublishInterval?: string;
-  /** How long a reload may take until its verdict; at most 60s. (at most 64 characters; default "60s") */
+  /** Timeout for a reload's result; at most 60s. (at most 64 characters; default "60s") */
   readonly reloadVerificationTimeout?: string;
-  /** How long one pod may take to take a configuration over. (at most 64 characters; default "2m") */
+  /** Timeout for each request that synchronizes a pod. (at most 64 characters; default "2m") */
   readonly syncTimeout?: string;
   /** Directory of the map files in the HAProxy pod. (1–1024 characters; default "/etc/haproxy/maps") */
   readonly mapsDir?: string;
@@ -430,11 +417,10 @@ export interface DataplaneSettings {
   readonly configFile?: string;
 }
 
-/** What one controller watches, renders, proves and deploys. */
+/** Watched resources, templates and controller settings. */
 export interface HAProxyTemplateConfigSpec {
   /**
-   * Names the Secret with the agent credentials, for readers and tools. The controller does not read it: it takes the
-   * name given by --secret-name or SECRET_NAME.
+   * Informational reference to the agent credentials Secret. The controller uses --secret-name or SECRET_NAME instead.
    */
   readonly credentialsSecretRef?: SecretReference;
   /** Labels of the HAProxy pods that the controller manages. */
@@ -475,20 +461,20 @@ export interface HAProxyTemplateConfigSpec {
   readonly sslCertificates?: Readonly<Record<string, CertificateTemplate>>;
   /** Templates of Kubernetes resources that the controller applies by server-side apply. (at most 512 keys) */
   readonly k8sResources?: Readonly<Record<string, ResourceTemplate>>;
-  /** Settings of the template engine and variables of the user's own. */
+  /** Template engine settings and custom variables. */
   readonly templatingSettings?: TemplatingSettings;
   /**
    * Tests that the configuration carries, by name. The name `_global` is the baseline shared by all tests. (at most
    * 4096 keys)
    */
   readonly validationTests?: Readonly<Record<string, ValidationTest>>;
-  /** Sidecars that are asked about rendered files before these are published or deployed. (at most 32 entries) */
+  /** Sidecars that validate rendered files. (at most 32 entries) */
   readonly validators?: readonly Validator[];
   /** Settings of the controller itself. */
   readonly controller?: ControllerSettings;
-  /** Settings of the log. */
+  /** Logging settings. */
   readonly logging?: LoggingSettings;
-  /** Connection to the agent in each HAProxy pod, pace of changes, and paths. */
+  /** Agent connection, timeouts, rate limits and paths in the HAProxy pods. */
   readonly dataplane?: DataplaneSettings;
 }
 
@@ -504,11 +490,11 @@ export interface Condition {
   readonly lastTransitionTime: string;
   /** Reason in one CamelCase word. (1–1024 characters) */
   readonly reason: string;
-  /** Message for people. (at most 32768 characters) */
+  /** Human-readable details. (at most 32768 characters) */
   readonly message?: string;
 }
 
-/** What the controller found when it validated the configuration. */
+/** Validation status of the configuration. */
 export interface HAProxyTemplateConfigStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
@@ -518,9 +504,9 @@ export interface HAProxyTemplateConfigStatus {
   readonly lastValidated?: string;
   /** Outcome of the last validation. */
   readonly validationStatus?: "Valid" | "Invalid" | "Unknown";
-  /** Summary for people. (at most 32768 characters) */
+  /** Human-readable summary. (at most 32768 characters) */
   readonly validationMessage?: string;
-  /** What is wrong, each entry with its template and place. Empty while valid. (at most 256 entries) */
+  /** Errors with their source locations. Empty while valid. (at most 256 entries) */
   readonly validationErrors?: readonly string[];
   /**
    * Conditions by type. The controller writes one type, Validated, with the reasons ValidationSucceeded, ConfigInvalid,
@@ -529,9 +515,7 @@ export interface HAProxyTemplateConfigStatus {
   readonly conditions?: readonly Condition[];
 }
 
-/**
- * Content that configurations share. It cannot say what is watched, which pods are managed or how the controller runs.
- */
+/** Shared templates and tests. A library cannot set watches, pod selectors or controller settings. */
 export interface HAProxyTemplateLibrarySpec {
   /**
    * Identifies this content to the configurations that refer to it. The controller compares it and never derives it.
@@ -562,7 +546,7 @@ export interface HAProxyTemplateLibrarySpec {
   readonly sslCertificates?: Readonly<Record<string, CertificateTemplate>>;
   /** Templates of Kubernetes resources that the controller applies by server-side apply. (at most 512 keys) */
   readonly k8sResources?: Readonly<Record<string, ResourceTemplate>>;
-  /** Settings of the template engine and variables of the user's own. */
+  /** Template engine settings and custom variables. */
   readonly templatingSettings?: TemplatingSettings;
   /**
    * Tests that the configuration carries, by name. The name `_global` is the baseline shared by all tests. (at most
@@ -571,10 +555,7 @@ export interface HAProxyTemplateLibrarySpec {
   readonly validationTests?: Readonly<Record<string, ValidationTest>>;
 }
 
-/**
- * What is known of the library. Its content is judged as a part of the configurations that refer to it, and their
- * status says the outcome.
- */
+/** Status of the library. Validation results appear on the configurations that reference it. */
 export interface HAProxyTemplateLibraryStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
@@ -586,9 +567,9 @@ export interface HAProxyTemplateLibraryStatus {
 export interface HAProxyCfgSpec {
   /** Path of haproxy.cfg in the HAProxy pod. (1–1024 characters) */
   readonly path: string;
-  /** The configuration; in base64 where it is compressed. (at most 1500000 characters) */
+  /** The configuration, base64-encoded if compressed. (at most 1500000 characters) */
   readonly content: string;
-  /** SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits. (1–128 characters) */
+  /** SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256. (1–128 characters) */
   readonly checksum: string;
   /** The content is compressed with zstd and written in base64. (default false) */
   readonly compressed?: boolean;
@@ -607,27 +588,27 @@ export interface FileReference {
 /** The objects that hold the other files of the configuration. */
 export interface AuxiliaryFiles {
   /**
-   * Identity of the whole set. The list is the one of spec when it equals the annotation
-   * haproxy-haptic.org/auxiliary-set-id. (at most 128 characters)
+   * ID of the file set. The lists match spec when it equals the annotation haproxy-haptic.org/auxiliary-set-id. (at
+   * most 128 characters)
    */
   readonly setID?: string;
   /** Maps. (at most 4096 entries) */
   readonly mapFiles?: readonly FileReference[];
   /** General files. (at most 4096 entries) */
   readonly generalFiles?: readonly FileReference[];
-  /** Lists of certificates. (at most 4096 entries) */
+  /** The crt-list files. (at most 4096 entries) */
   readonly crtListFiles?: readonly FileReference[];
   /** Secrets with certificates and their keys. (at most 4096 entries) */
   readonly sslCertificates?: readonly FileReference[];
-  /** Secrets with certificates of authorities. (at most 4096 entries) */
+  /** Secrets with CA certificates. (at most 4096 entries) */
   readonly sslCaFiles?: readonly FileReference[];
 }
 
-/** Figures and times of the published configuration. */
+/** Size and timestamps of the published configuration. */
 export interface PublishedFigures {
-  /** Bytes of haproxy.cfg. (at least 0) */
+  /** Size of haproxy.cfg in bytes. (at least 0) */
   readonly contentSize?: number;
-  /** Bytes of all files together. (at least 0) */
+  /** Total size of all files in bytes. (at least 0) */
   readonly totalSize?: number;
   /** When it was rendered. (RFC 3339) */
   readonly renderedAt?: string;
@@ -635,57 +616,54 @@ export interface PublishedFigures {
   readonly validatedAt?: string;
 }
 
-/** What one HAProxy pod has taken and runs. */
+/** Deployment status of one pod. */
 export interface DeployedToPod {
   /** Name of the HAProxy pod. (1–253 characters) */
   readonly podName: string;
-  /** The pod's incarnation. (at most 128 characters) */
+  /** UID of the pod. (at most 128 characters) */
   readonly podUID?: string;
-  /** The container of the pod's agent that the entry belongs to. (at most 512 characters) */
+  /** Container ID of the pod's agent. (at most 512 characters) */
   readonly podRuntimeID?: string;
-  /**
-   * Checksum of the configuration applied to the pod. Equal to spec.checksum once the pod has taken it. (at most 128
-   * characters)
-   */
+  /** Checksum of the pod's configuration. Equals spec.checksum when the pod is up to date. (at most 128 characters) */
   readonly checksum?: string;
-  /** The render plan that the pod took last. (at most 128 characters) */
+  /** ID of the last plan that the pod accepted. (at most 128 characters) */
   readonly appliedPlanID?: string;
   /**
-   * The render plan that the pod's HAProxy serves. Behind appliedPlanID while a reload is due. (at most 128 characters)
+   * ID of the plan that HAProxy serves. Differs from appliedPlanID while a reload is pending. (at most 128 characters)
    */
   readonly runningPlanID?: string;
-  /** How the plan was applied. Empty when the agent did not say. */
+  /** How the plan was applied. Empty if unknown. */
   readonly mode?: "" | "runtime" | "file_only" | "reload" | "scheduled" | "noop" | "rejected";
   /**
-   * Why it was applied that way, the most significant first. When there were more, the last entry says how many are
-   * left out. (at most 8 entries)
+   * Reasons for a reload, most significant first. If the list is truncated, the last entry counts the rest. (at most 8
+   * entries)
    */
   readonly reasons?: readonly string[];
-  /** When the pod took the plan. (RFC 3339) */
+  /** When the pod accepted the plan. (RFC 3339) */
   readonly deployedAt?: string;
   /** When an apply last reloaded the pod's HAProxy. (RFC 3339) */
   readonly lastReloadAt?: string;
-  /** What went wrong with the last apply. Absent once one has succeeded. (at most 1024 characters) */
+  /** Error of the last apply. Cleared by a success. (at most 1024 characters) */
   readonly lastError?: string;
-  /** When the first of the failures in a row happened. (RFC 3339) */
+  /** When the consecutive failures began. (RFC 3339) */
   readonly lastErrorAt?: string;
-  /** Failures in a row; 0 after a success. (at least 0) */
+  /** Number of consecutive failed applies. (at least 0) */
   readonly consecutiveErrors?: number;
 }
 
-/** What is known of the configuration and of where it runs. */
+/** Validation and deployment status. */
 export interface HAProxyCfgStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
   /** The objects that hold the other files of the configuration. */
   readonly auxiliaryFiles?: AuxiliaryFiles;
-  /** Figures and times of the published configuration. */
+  /** Size and timestamps of the published configuration. */
   readonly metadata?: PublishedFigures;
-  /** What each HAProxy pod has taken and runs, by pod. (at most 1024 entries) */
+  /** Deployment status of each HAProxy pod. (at most 1024 entries) */
   readonly deployedToPods?: readonly DeployedToPod[];
   /**
-   * Conditions by type. ConfigValidated: HAProxy accepts the newest render. ConfigPinned: HAProxy refused two renders
-   * in a row. Synced: what is published is what is in force. Ready: every HAProxy pod runs it. (at most 16 entries)
+   * The conditions ConfigValidated (HAProxy accepts the newest render), ConfigPinned (it rejected two in a row), Synced
+   * (this object is current) and Ready (every pod runs it). (at most 16 entries)
    */
   readonly conditions?: readonly Condition[];
 }
@@ -694,38 +672,38 @@ export interface HAProxyCfgStatus {
 export interface HAProxyMapFileSpec {
   /** Name of the map. (1–253 characters) */
   readonly mapName: string;
-  /** Path of the file below HAProxy's folder in the pod. (1–1024 characters) */
+  /** Path relative to HAProxy's base directory. (1–1024 characters) */
   readonly path: string;
-  /** Lines of the map; in base64 where they are compressed. (at most 1500000 characters) */
+  /** The map entries, base64-encoded if compressed. (at most 1500000 characters) */
   readonly entries: string;
-  /** SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits. (1–128 characters) */
+  /** SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256. (1–128 characters) */
   readonly checksum: string;
   /** The content is compressed with zstd and written in base64. (default false) */
   readonly compressed?: boolean;
-  /** Bytes of the content as HAProxy reads it; at most 64 MiB. (0–67108864) */
+  /** Uncompressed size in bytes; at most 64 MiB. (0–67108864) */
   readonly size?: number;
 }
 
-/** What one HAProxy pod has at the file's path. */
+/** Status of the file on one pod. */
 export interface FileOnPod {
   /** Name of the HAProxy pod. (1–253 characters) */
   readonly podName: string;
   /**
-   * Checksum of what the pod has at this path. Equal to spec.checksum once it has this file; absent where nothing is
-   * there, or what is there is not known. (at most 128 characters)
+   * Checksum of the pod's file at this path. Equals spec.checksum when it is up to date; absent if missing or unknown.
+   * (at most 128 characters)
    */
   readonly checksum?: string;
-  /** What went wrong with the last apply. Absent once the pod has the file. (at most 1024 characters) */
+  /** Error of the last apply. Cleared once the pod has the file. (at most 1024 characters) */
   readonly lastError?: string;
   /** Failures in a row; 0 once the pod has the file. (at least 0) */
   readonly consecutiveErrors?: number;
 }
 
-/** Which HAProxy pods have the file. By which plan, and how it came there, is said by the HAProxyCfg. */
+/** Deployment status of the file. The HAProxyCfg has the plan IDs and reload reasons. */
 export interface HAProxyMapFileStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
-  /** What each HAProxy pod has at the file's path, by pod. (at most 1024 entries) */
+  /** Status of the file on each HAProxy pod. (at most 1024 entries) */
   readonly deployedToPods?: readonly FileOnPod[];
   /** Conditions by type. Ready: every HAProxy pod runs it. (at most 16 entries) */
   readonly conditions?: readonly Condition[];
@@ -735,23 +713,23 @@ export interface HAProxyMapFileStatus {
 export interface HAProxyGeneralFileSpec {
   /** Name of the file. (1–253 characters) */
   readonly fileName: string;
-  /** Path of the file below HAProxy's folder in the pod. (1–1024 characters) */
+  /** Path relative to HAProxy's base directory. (1–1024 characters) */
   readonly path: string;
-  /** The file; in base64 where it is compressed. (at most 1500000 characters) */
+  /** The file content, base64-encoded if compressed. (at most 1500000 characters) */
   readonly content: string;
-  /** SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits. (1–128 characters) */
+  /** SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256. (1–128 characters) */
   readonly checksum: string;
   /** The content is compressed with zstd and written in base64. (default false) */
   readonly compressed?: boolean;
-  /** Bytes of the content as HAProxy reads it; at most 64 MiB. (0–67108864) */
+  /** Uncompressed size in bytes; at most 64 MiB. (0–67108864) */
   readonly size?: number;
 }
 
-/** Which HAProxy pods have the file. By which plan, and how it came there, is said by the HAProxyCfg. */
+/** Deployment status of the file. The HAProxyCfg has the plan IDs and reload reasons. */
 export interface HAProxyGeneralFileStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
-  /** What each HAProxy pod has at the file's path, by pod. (at most 1024 entries) */
+  /** Status of the file on each HAProxy pod. (at most 1024 entries) */
   readonly deployedToPods?: readonly FileOnPod[];
   /** Conditions by type. Ready: every HAProxy pod runs it. (at most 16 entries) */
   readonly conditions?: readonly Condition[];
@@ -761,23 +739,23 @@ export interface HAProxyGeneralFileStatus {
 export interface HAProxyCRTListFileSpec {
   /** Name of the list. (1–253 characters) */
   readonly listName: string;
-  /** Path of the file below HAProxy's folder in the pod. (1–1024 characters) */
+  /** Path relative to HAProxy's base directory. (1–1024 characters) */
   readonly path: string;
-  /** Lines of the list; in base64 where they are compressed. (at most 1500000 characters) */
+  /** The crt-list entries, base64-encoded if compressed. (at most 1500000 characters) */
   readonly entries: string;
-  /** SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits. (1–128 characters) */
+  /** SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256. (1–128 characters) */
   readonly checksum: string;
   /** The content is compressed with zstd and written in base64. (default false) */
   readonly compressed?: boolean;
-  /** Bytes of the content as HAProxy reads it; at most 64 MiB. (0–67108864) */
+  /** Uncompressed size in bytes; at most 64 MiB. (0–67108864) */
   readonly size?: number;
 }
 
-/** Which HAProxy pods have the file. By which plan, and how it came there, is said by the HAProxyCfg. */
+/** Deployment status of the file. The HAProxyCfg has the plan IDs and reload reasons. */
 export interface HAProxyCRTListFileStatus {
   /** The metadata.generation that the status reflects. (at least 0) */
   readonly observedGeneration?: number;
-  /** What each HAProxy pod has at the file's path, by pod. (at most 1024 entries) */
+  /** Status of the file on each HAProxy pod. (at most 1024 entries) */
   readonly deployedToPods?: readonly FileOnPod[];
   /** Conditions by type. Ready: every HAProxy pod runs it. (at most 16 entries) */
   readonly conditions?: readonly Condition[];

@@ -65,7 +65,7 @@ export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = f
       ),
     );
     actor.subscribe({
-      complete: () => reject(new DevClusterError("stopped before there was live traffic")),
+      complete: () => reject(new DevClusterError("stopped during startup")),
       error: reject,
     });
   });

@@ -285,7 +285,10 @@ export class DevSession {
       );
     const names = all.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).join(", ");
     throw chosen.length === 0
-      ? new DevClusterError(`${manifests} contains no HAProxyTemplateConfig ${configName}`, `set --crd-name to one of: ${names}`)
+      ? new DevClusterError(
+          `${manifests} contains no HAProxyTemplateConfig ${configName}`,
+          `set --crd-name to one of: ${names}`,
+        )
       : new DevClusterError(
           `${manifests} contains ${all.length} HAProxyTemplateConfigs (${names})`,
           configName === undefined ? "select one with --crd-name" : "keep only one with that name",

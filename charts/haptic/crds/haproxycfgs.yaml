@@ -29,16 +29,16 @@ spec:
           jsonPath: .status.conditions[?(@.type=="ConfigValidated")].status
         - name: Synced
           type: string
-          description: What is published is what is in force.
+          description: The published configuration is current.
           jsonPath: .status.conditions[?(@.type=="Synced")].status
         - name: Pinned
           type: string
-          description: HAProxy refused two renders in a row and the last good one stays.
+          description: HAProxy rejected two consecutive renders, so the last valid one stays active.
           priority: 1
           jsonPath: .status.conditions[?(@.type=="ConfigPinned")].status
         - name: Size
           type: integer
-          description: Bytes of haproxy.cfg.
+          description: Size of haproxy.cfg in bytes.
           jsonPath: .status.metadata.contentSize
         - name: Checksum
           type: string
@@ -54,8 +54,8 @@ spec:
           jsonPath: .status.deployedToPods[*].podName
       schema:
         openAPIV3Schema:
-          description: HAProxyCfg is the haproxy.cfg that is in force, published for people and tools. The controller writes it; a change made to it by
-            others changes no HAProxy.
+          description: >-
+            HAProxyCfg is the active haproxy.cfg, published by the controller. Editing it does not change running pods.
           type: object
           required:
             - spec
@@ -82,11 +82,11 @@ spec:
                   minLength: 1
                   maxLength: 1024
                 content:
-                  description: The configuration; in base64 where it is compressed.
+                  description: The configuration, base64-encoded if compressed.
                   type: string
                   maxLength: 1500000
                 checksum:
-                  description: SHA-256 of the content as HAProxy reads it, as sha256 and 64 hexadecimal digits.
+                  description: SHA-256 of the uncompressed content, in hexadecimal with the prefix sha256.
                   type: string
                   minLength: 1
                   maxLength: 128
@@ -96,7 +96,7 @@ spec:
                   type: boolean
                   default: false
             status:
-              description: What is known of the configuration and of where it runs.
+              description: Validation and deployment status.
               type: object
               properties:
                 observedGeneration:
@@ -109,7 +109,8 @@ spec:
                   type: object
                   properties:
                     setID:
-                      description: Identity of the whole set. The list is the one of spec when it equals the annotation
+                      description: >-
+                        ID of the file set. The lists match spec when it equals the annotation
                         haproxy-haptic.org/auxiliary-set-id.
                       type: string
                       maxLength: 128
@@ -162,7 +163,7 @@ spec:
                             type: string
                             maxLength: 63
                     crtListFiles:
-                      description: Lists of certificates.
+                      description: The crt-list files.
                       type: array
                       maxItems: 4096
                       x-kubernetes-list-type: atomic
@@ -210,7 +211,7 @@ spec:
                             type: string
                             maxLength: 63
                     sslCaFiles:
-                      description: Secrets with certificates of authorities.
+                      description: Secrets with CA certificates.
                       type: array
                       maxItems: 4096
                       x-kubernetes-list-type: atomic
@@ -234,16 +235,16 @@ spec:
                             type: string
                             maxLength: 63
                 metadata:
-                  description: Figures and times of the published configuration.
+                  description: Size and timestamps of the published configuration.
                   type: object
                   properties:
                     contentSize:
-                      description: Bytes of haproxy.cfg.
+                      description: Size of haproxy.cfg in bytes.
                       type: integer
                       format: int64
                       minimum: 0
                     totalSize:
-                      description: Bytes of all files together.
+                      description: Total size of all files in bytes.
                       type: integer
                       format: int64
                       minimum: 0
@@ -256,14 +257,14 @@ spec:
                       type: string
                       format: date-time
                 deployedToPods:
-                  description: What each HAProxy pod has taken and runs, by pod.
+                  description: Deployment status of each HAProxy pod.
                   type: array
                   maxItems: 1024
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - podName
                   items:
-                    description: What one HAProxy pod has taken and runs.
+                    description: Deployment status of one pod.
                     type: object
                     required:
                       - podName
@@ -274,27 +275,29 @@ spec:
                         minLength: 1
                         maxLength: 253
                       podUID:
-                        description: The pod's incarnation.
+                        description: UID of the pod.
                         type: string
                         maxLength: 128
                       podRuntimeID:
-                        description: The container of the pod's agent that the entry belongs to.
+                        description: Container ID of the pod's agent.
                         type: string
                         maxLength: 512
                       checksum:
-                        description: Checksum of the configuration applied to the pod. Equal to spec.checksum once the pod has taken it.
+                        description: >-
+                          Checksum of the pod's configuration. Equals spec.checksum when the pod is up to date.
                         type: string
                         maxLength: 128
                       appliedPlanID:
-                        description: The render plan that the pod took last.
+                        description: ID of the last plan that the pod accepted.
                         type: string
                         maxLength: 128
                       runningPlanID:
-                        description: The render plan that the pod's HAProxy serves. Behind appliedPlanID while a reload is due.
+                        description: >-
+                          ID of the plan that HAProxy serves. Differs from appliedPlanID while a reload is pending.
                         type: string
                         maxLength: 128
                       mode:
-                        description: How the plan was applied. Empty when the agent did not say.
+                        description: How the plan was applied. Empty if unknown.
                         type: string
                         enum:
                           - ""
@@ -305,7 +308,9 @@ spec:
                           - noop
                           - rejected
                       reasons:
-                        description: Why it was applied that way, the most significant first. When there were more, the last entry says how many are left out.
+                        description: >-
+                          Reasons for a reload, most significant first. If the list is truncated, the last entry counts
+                          the rest.
                         type: array
                         maxItems: 8
                         x-kubernetes-list-type: atomic
@@ -313,7 +318,7 @@ spec:
                           type: string
                           maxLength: 512
                       deployedAt:
-                        description: When the pod took the plan.
+                        description: When the pod accepted the plan.
                         type: string
                         format: date-time
                       lastReloadAt:
@@ -321,21 +326,22 @@ spec:
                         type: string
                         format: date-time
                       lastError:
-                        description: What went wrong with the last apply. Absent once one has succeeded.
+                        description: Error of the last apply. Cleared by a success.
                         type: string
                         maxLength: 1024
                       lastErrorAt:
-                        description: When the first of the failures in a row happened.
+                        description: When the consecutive failures began.
                         type: string
                         format: date-time
                       consecutiveErrors:
-                        description: Failures in a row; 0 after a success.
+                        description: Number of consecutive failed applies.
                         type: integer
                         format: int32
                         minimum: 0
                 conditions:
-                  description: "Conditions by type. ConfigValidated: HAProxy accepts the newest render. ConfigPinned: HAProxy refused two renders in a row. Synced:
-                    what is published is what is in force. Ready: every HAProxy pod runs it."
+                  description: >-
+                    The conditions ConfigValidated (HAProxy accepts the newest render), ConfigPinned (it rejected two
+                    in a row), Synced (this object is current) and Ready (every pod runs it).
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -378,6 +384,6 @@ spec:
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                       message:
-                        description: Message for people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 32768

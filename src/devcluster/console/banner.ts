@@ -116,7 +116,7 @@ export function introduction(session: DevSession): string[] {
     ...session.controllers.flatMap(({ name, livePage, metricsUrl, debugUrl }) => {
       const whose = session.controllers.length > 1 ? ` of ${name}` : "";
       return [
-        `live page${whose}: ${livePage} (every component, its chart, each change from the API to HAProxy)`,
+        `live page${whose}: ${livePage}`,
         `metrics${whose}: ${metricsUrl}; debug variables: ${debugUrl}/debug/vars`,
       ];
     }),

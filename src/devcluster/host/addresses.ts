@@ -41,12 +41,15 @@ export async function takeAddresses(): Promise<AddressBlock> {
       take() {
         const address = free.shift();
         if (address === undefined)
-          throw new DevClusterError("no address is left: a sample backend each has one of 150");
+          throw new DevClusterError("all 150 backend addresses are in use; reduce the Deployments' replicas");
         return address;
       },
       give: (address) => void free.push(address),
       release: () => void held.close(),
     };
   }
-  throw new DevClusterError(`all of 127.77.0.0 to 127.77.${BLOCKS - 1}.0 are in use`, "end another `haptic dev` first");
+  throw new DevClusterError(
+    `all of 127.77.0.0 to 127.77.${BLOCKS - 1}.0 are in use`,
+    "stop another `haptic dev` first",
+  );
 }

@@ -16,7 +16,7 @@ function entryPoint(): string {
     const found = ["main.ts", "main.mjs"].map((name) => join(folder, name)).find((file) => existsSync(file));
     if (found !== undefined) return found;
   }
-  throw new Error("neither main.ts nor main.mjs is above this file");
+  throw new Error("cannot find main.ts or main.mjs; reinstall HAPTIC");
 }
 
 /** The command line of `haptic ARGS…`, ready for spawn. A test or a script may run without the flags, what it starts does not. */

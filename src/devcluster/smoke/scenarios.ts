@@ -75,7 +75,7 @@ export function selectScenario({ session }: DevCluster): Scenario {
   if (has("networking.k8s.io/v1", "Ingress", "demo")) return ingressScenario;
   if (has("demo.example.com/v1", "Route", "shop")) return routeScenario;
   throw new DevClusterError(
-    "--once knows the two examples, and these manifests are neither",
+    "--once requires the routes of examples/demo, examples/ingress or examples/custom-resource",
     "run it without --manifests",
   );
 }

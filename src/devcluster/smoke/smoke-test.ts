@@ -50,7 +50,8 @@ async function within<T>(what: string, look: () => T | undefined | Promise<T | u
   for (;;) {
     const seen = await look();
     if (seen !== undefined) return seen;
-    if (performance.now() > end) throw new DevClusterError(`not within ${STEP_LIMIT_MS / 1_000} s: ${what}`);
+    if (performance.now() > end)
+      throw new DevClusterError(`timed out after ${STEP_LIMIT_MS / 1_000} s waiting for ${what}`);
     await sleep(10);
   }
 }
@@ -71,7 +72,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   try {
     await Promise.all(session.pods.map(({ spec }) => firstAnswer(spec, scenario.host)));
     // The first set comes by a reload; it counts as applied only when every pod has acknowledged it.
-    const before = await within("the first deployment's end", async () => {
+    const before = await within("the first deployment", async () => {
       const { deployments, reloads: count } = await countersOf(session);
       return deployments > 0 ? count : undefined;
     });
@@ -146,7 +147,7 @@ export async function firstAnswer(
   { address, httpPort }: Pick<PodSpec, "address" | "httpPort">,
   host: string,
 ): Promise<string> {
-  return within(`an answer of ${host} through ${address}`, async () => {
+  return within(`a response from ${host} through ${address}`, async () => {
     let servedBy: string | undefined;
     const lane = startLane({
       name: "first",
@@ -186,7 +187,7 @@ async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswe
   });
   scale(cluster, scenario, old.size * 2);
   await within("the new pods' endpoints", () => (storedAt.size === old.size ? true : undefined));
-  const took = await within("an answer of each new pod through each HAProxy", () => {
+  const took = await within("a response from each new pod through each HAProxy", () => {
     const times = session.pods.flatMap(({ spec }) =>
       [...storedAt].map(([name, at]) => {
         const answered = seen.of(spec.name, name);
@@ -232,12 +233,12 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
     }),
   );
   try {
-    await within("an answer that the new host is not there yet", () =>
+    await within("a response for the new host before it is added", () =>
       lanes.every((lane) => lane.report().requests > 0) ? true : undefined,
     );
     const storedAt = performance.now();
     session.api.objects.create(scenario.newHost);
-    await within("an answer of the new host through each HAProxy", () =>
+    await within("a response from the new host through each HAProxy", () =>
       first.size === session.pods.length ? true : undefined,
     );
     return rounded(Math.max(...[...first.values()].map((at) => at - storedAt)));

@@ -63,7 +63,7 @@ export class LiveServer {
     const [, name, extension] = /^\/live\/((?:charts\/)?[A-Za-z][A-Za-z-]*)\.(css|js|svg)$/.exec(path) ?? [];
     const text = path === "/live/" ? this.#file("index", "html") : this.#file(name, extension);
     if (text === undefined) {
-      response.writeHead(404, { "content-type": "text/plain", ...HEADERS }).end("nothing is here\n");
+      response.writeHead(404, { "content-type": "text/plain", ...HEADERS }).end("not found\n");
       return;
     }
     response.writeHead(200, { "content-type": TYPES[extension ?? "html"], ...HEADERS }).end(text);
@@ -71,7 +71,9 @@ export class LiveServer {
 
   #stream(request: IncomingMessage, response: ServerResponse): void {
     if (this.feed.pages >= MAX_PAGES) {
-      response.writeHead(503, { "content-type": "text/plain", ...HEADERS }).end(`${MAX_PAGES} pages are attached\n`);
+      response
+        .writeHead(503, { "content-type": "text/plain", ...HEADERS })
+        .end(`too many live pages are open (limit ${MAX_PAGES})\n`);
       return;
     }
     response.writeHead(200, { ...HEADERS, "content-type": "text/event-stream", "x-accel-buffering": "no" });

@@ -140,11 +140,11 @@ export class Assembly {
     }
     if (this.files.size > MAX_FILES)
       fail(
-        `${this.files.size} files are more than the ${MAX_FILES} that an agent takes`,
+        `${this.files.size} files exceed the agent's limit of ${MAX_FILES}`,
         "register fewer files, e.g. one crt-list entry with several names instead of a certificate for each",
       );
     if (this.files.bytes > MAX_MIB * 2 ** 20)
-      fail(`the files total more than the ${MAX_MIB} MiB that an agent takes`, "render fewer or smaller files");
+      fail(`the files exceed the agent's limit of ${MAX_MIB} MiB`, "render fewer or smaller files");
     return failures;
   }
 

@@ -167,7 +167,7 @@ export class FileSet {
       .find(({ owner, value }) => owner.kind === "root" && !sameOutput(value, first.value));
     if (other === undefined) return;
     const message = `${path} is registered, but ${first.owner.template} registers it with other content`;
-    const problem = templateProblem(other.owner.template, message, "give one of the two another name");
+    const problem = templateProblem(other.owner.template, message, "rename one of the files");
     this.failures.set(path, { problem, owners: [other.owner, first.owner] });
   }
 }

@@ -11,10 +11,7 @@ export function referenceOf(resource: unknown, call: string): ObjectReference {
   const object = isMap(resource) ? resource : {};
   const metadata = isMap(object["metadata"]) ? object["metadata"] : {};
   if (text(object["kind"]) === "" || text(metadata["name"]) === "")
-    throw new TemplateFault(
-      `${call} wants a resource for its first argument`,
-      "give an object as the store returned it",
-    );
+    throw new TemplateFault(`${call} requires a resource as its first argument`, "pass an object from a store");
   return {
     apiVersion: text(object["apiVersion"]),
     kind: text(object["kind"]),
@@ -41,19 +38,22 @@ const VARIANTS: readonly StatusVariant[] = ["rendered", "deployed", "renderFaile
 export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
   if (!isMap(variants) || Object.keys(variants).length === 0)
-    throw new TemplateFault("statusPatch wants a map of variants", `its keys are ${VARIANTS.join(", ")}`);
+    throw new TemplateFault("statusPatch requires a map of variants", `its keys are ${VARIANTS.join(", ")}`);
   const contents: Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>> = {};
   for (const [name, content] of Object.entries(variants)) {
     const variant = VARIANTS.find((known) => known === name);
     if (variant === undefined)
       throw new TemplateFault(
         `statusPatch: unknown variant ${JSON.stringify(name)}`,
-        `known are ${VARIANTS.join(", ")}`,
+        `use one of ${VARIANTS.join(", ")}`,
       );
     if (!isMap(content))
-      throw new TemplateFault(`statusPatch: the variant ${name} is no map`, "give what stands below .status");
+      throw new TemplateFault(`statusPatch: the variant ${name} must be a map`, "pass the fields of .status directly");
     if ("status" in content && Object.keys(content).length === 1)
-      throw new TemplateFault(`statusPatch: the variant ${name} holds a status`, "give what stands below .status");
+      throw new TemplateFault(
+        `statusPatch: the variant ${name} must not have a status key`,
+        "pass the fields of .status directly",
+      );
     contents[variant] = plainJson(content) as Readonly<Record<string, unknown>>;
   }
   const ownership = plainJson(rest[0] ?? null);
@@ -67,7 +67,7 @@ export function parseEvent(resource: unknown, reason: string, message: string): 
   const { resourceVersion: _, ...object } = referenceOf(resource, "recordEvent");
   if (!/^[A-Z][A-Za-z0-9]{0,127}$/.test(reason))
     throw new TemplateFault(
-      `recordEvent got the reason ${JSON.stringify(reason)}`,
+      `recordEvent: invalid reason ${JSON.stringify(reason)}`,
       "a reason is one word in CamelCase",
     );
   return { object, reason, message: message.length > 1000 ? `${message.slice(0, 1000)}…` : message };

@@ -62,8 +62,8 @@ export class PathResolver {
       /[\u0000-\u0020\u007f\\]/.test(file)
     ) {
       throw new TemplateFault(
-        `${JSON.stringify(name)} cannot be a file's name`,
-        "no part may be empty, begin with a dot or hold blanks",
+        `${JSON.stringify(name)} is not a valid file name`,
+        "path segments must not be empty, start with a dot or contain whitespace",
       );
     }
     return path;

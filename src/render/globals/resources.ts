@@ -62,7 +62,7 @@ function storeObject(alias: string, indexLength: number, type: string, current: 
     if (given.length === 0 || given.length > indexLength) {
       throw new TemplateFault(
         `${name}.${method} got ${given.length} keys; its index has ${indexLength}`,
-        given.length === 0 ? "List() gives all objects" : "fewer keys than the index has select by prefix",
+        given.length === 0 ? "use List() for all objects" : "fewer keys than the index has select by prefix",
       );
     }
     return given.map((key) => keyText(key, `${name}.${method}`));

@@ -114,8 +114,8 @@ export class Run {
       const root = this.scope.program.roots.find((each) => each.path === path);
       if (root !== undefined)
         throw new TemplateFault(
-          `${path} is registered, but ${root.id.template} makes it too`,
-          "give one of the two another name",
+          `${path} is registered, but ${root.id.template} also renders it`,
+          "rename one of the files",
         );
     }
     return result;

@@ -57,7 +57,9 @@ export class Slices {
       return watched(watchdogMs * this.#patience, work);
     } catch (error) {
       if (isWatchdogTimeout(error) && processorMs() - before < watchdogMs * OWN_PART)
-        throw new StarvedError("the render does not get the processor: other processes have it", { cause: error });
+        throw new StarvedError("the render is starved of CPU; check the CPU limit and the node's load", {
+          cause: error,
+        });
       throw error;
     }
   }

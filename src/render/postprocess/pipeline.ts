@@ -51,8 +51,7 @@ export class PostProcessing {
     processors.forEach(({ type, params }, index) => {
       const wanted = (parameter: string): string | undefined => {
         const value = Object.hasOwn(params, parameter) ? params[parameter] : undefined;
-        if (value === undefined)
-          this.#refuse(place(index), `${type} has no ${parameter}`, `give it in params.${parameter}`);
+        if (value === undefined) this.#refuse(place(index), `${type} has no ${parameter}`, `set params.${parameter}`);
         return value;
       };
       if (type === "regex_replace") {
@@ -80,7 +79,7 @@ export class PostProcessing {
         sources.push(source);
         this.#steps.push({ kind: "template", template: source.name, sections: new Map(), done: new Map() });
       } else {
-        this.#refuse(place(index), `${JSON.stringify(type)} is no processor`, "known are regex_replace and template");
+        this.#refuse(place(index), `unknown post-processor ${JSON.stringify(type)}`, "use regex_replace or template");
       }
     });
     this.neutral = neutral;

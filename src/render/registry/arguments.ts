@@ -49,7 +49,7 @@ export function backendRecord(value: unknown): BackendRecord {
   refuseUnknown(record, BACKEND_KEYS, where);
   const shape = text(record, "shape", where) ?? "structural";
   if (shape !== "dynamic" && shape !== "structural")
-    throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "it is dynamic or structural");
+    throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "use dynamic or structural");
   const servers = list(record["servers"], `${where}: servers`).flatMap((server) => serverRecord(server, where));
   const names = new Set<string>();
   for (const server of servers) {

@@ -98,7 +98,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
   if (reader !== undefined) return reader;
   if (!/^[a-z][a-z0-9]*([ -][a-z0-9]+)*$/.test(name) || name.length > 64)
     throw new TemplateFault(
-      `setting ${JSON.stringify(name)} has a name that cannot be used`,
+      `setting ${JSON.stringify(name)} has an invalid name`,
       "names are lower-case words separated by spaces or dashes, such as timeout server",
     );
   const rule = own ?? knownRule(name, context);
@@ -168,7 +168,7 @@ function ruleLines(rules: string, variable: string): string[] {
 function mapValue(value: string, name: string): string {
   if (!isPayloadSafe(value))
     throw new TemplateFault(
-      `setting ${JSON.stringify(name)} has a value that no map can hold`,
+      `setting ${JSON.stringify(name)} has an invalid map value`,
       "a value is one line without control characters",
     );
   return value;

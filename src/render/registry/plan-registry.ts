@@ -160,7 +160,7 @@ export class PlanRecorder {
     let record = backendRecord(value);
     if (!beginsSection(text, `backend ${record.name}`)) {
       throw new TemplateFault(
-        `the text of backend ${record.name} does not begin its section`,
+        `the text of backend ${record.name} has no section header`,
         `it needs a line "backend ${record.name}"`,
       );
     }
@@ -187,7 +187,7 @@ export class PlanRecorder {
   /** Declares a section by its text: kind `backend` or `profile`. The same declaration twice is one. */
   section(kind: string, name: string, text: string): string {
     if (kind !== "backend" && kind !== "profile")
-      throw new TemplateFault(`section kind ${JSON.stringify(kind)} is unknown`, "it is backend or profile");
+      throw new TemplateFault(`section kind ${JSON.stringify(kind)} is unknown`, "use backend or profile");
     const known = this.#sections?.get(`${kind} ${name}`);
     if (known !== undefined) {
       if (known.text === text) return known.token;
@@ -241,7 +241,7 @@ export class PlanRecorder {
     else if (isSet)
       throw new TemplateFault(
         "a profile has settings, but names no backend",
-        "give the backend's name: its values stand under it in a map",
+        "set backend to the backend's name, which is the key in the settings maps",
       );
   }
 
@@ -282,7 +282,7 @@ function dynamicObstacle(record: BackendRecord, text: string): string | undefine
             ? words.length === 2 && words[1] === record.guid
             : false;
     if (!known)
-      return `its text holds ${JSON.stringify(words[0] === "backend" ? line : words[0])}, which its record does not account for`;
+      return `its text contains ${JSON.stringify(words[0] === "backend" ? line : words[0])}, which its record does not declare`;
   }
   return undefined;
 }

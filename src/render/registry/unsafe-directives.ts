@@ -22,7 +22,7 @@ export function refuseDeadlyLines(what: string, text: string): void {
     const found = DEADLY.find((directive) => directive.words.every((word, at) => words[at] === word));
     if (found === undefined) return;
     throw new TemplateFault(
-      `${what} holds ${found.words.join(" ")} in line ${index + 1}, which kills HAProxy ${found.when}`,
+      `${what} contains ${found.words.join(" ")} in line ${index + 1}, which crashes HAProxy ${found.when}`,
       found.hint,
     );
   });

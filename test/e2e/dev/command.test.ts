@@ -97,7 +97,7 @@ test("--once proves itself and ends with one line of JSON", async () => {
 test("a folder of one's own is served and followed, changes are told, and Ctrl-C leaves nothing behind", async () => {
   cpSync(join(root, "examples/ingress"), manifests, { recursive: true });
   const running = dev(`--manifests=${manifests}`, "--pods=1");
-  await running.said(/live traffic: demo\.localhost is answered by web-\d+/);
+  await running.said(/live traffic: demo\.localhost is served by web-\d+/);
   const folder = await running.said(/files in (\S+)\/haproxy-1\/base/);
   const address = await running.said(/pod haproxy-1: ([\d.]+),/);
   assert.ok(existsSync(folder) && processesOf(folder).length >= 4);
@@ -133,7 +133,7 @@ test("a folder of one's own is served and followed, changes are told, and Ctrl-C
   await until("the host's end", async () => (await statusOf("new.localhost")) === 404, 5_000);
   running.child.kill("SIGINT");
   assert.is(await running.exit, 0);
-  assert.match(running.output(), /stopped, nothing is left behind\n$/);
+  assert.match(running.output(), /stopped all processes\n$/);
   assert.equal([existsSync(folder), processesOf(folder)], [false, []]);
 });
 
@@ -150,11 +150,14 @@ test("manifests that cannot be served are an error that names them", async () =>
   const empty = mkdtempSync(join(manifests, "empty-"));
   const running = dev(`--manifests=${empty}`);
   assert.is(await running.exit, 1);
-  assert.match(running.errors(), "holds no HAProxyTemplateConfig");
+  assert.match(running.errors(), "contains no valid HAProxyTemplateConfig");
   assert.match(running.errors(), "HAPTIC_E_DEV_CLUSTER");
   const other = dev(`--manifests=${join(root, "examples/ingress")}`, "--crd-name=other");
   assert.is(await other.exit, 1);
-  assert.match(other.errors(), /holds no HAProxyTemplateConfig other .*\n {2}it holds default\/ingress/);
+  assert.match(
+    other.errors(),
+    /contains no HAProxyTemplateConfig other .*\n {2}set --crd-name to one of: default\/ingress/,
+  );
 });
 
 test.run();

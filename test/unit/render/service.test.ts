@@ -212,7 +212,7 @@ test("more files than an agent takes are a problem", async () => {
     "file:many": `{% for i := 0; i < 32768; i++ %}{% fileRegistry.Register("file", "f" + tostring(i), "x") %}{% end %}`,
   };
   const { problems } = await render(service(templates), world());
-  assert.match(problems[0]?.message as string, "files are more than the 32768");
+  assert.match(problems[0]?.message as string, "files exceed the agent's limit of 32768");
 });
 
 test("a root that fails gives problems and no result, and the next good state a result", async () => {
@@ -263,7 +263,7 @@ test("registered files are in the plan, and a conflict with a template's own fil
   assert.is(plan.files.get("general/note.txt")?.reloadOnChange, false);
   assert.is(plan.files.get("ssl/a_b.pem")?.secret, true);
   const { problems } = await render(service(register("error.http")), world());
-  assert.match(problems[0]?.message as string, "general/error.http is registered, but file:error.http makes it too");
+  assert.match(problems[0]?.message as string, "general/error.http is registered, but file:error.http also renders it");
 });
 
 test("a root that takes snippets as strings follows their instances, and who wins a backend", async () => {
@@ -403,7 +403,10 @@ test("a profile that kills HAProxy is refused at its place in the template", asy
   };
   const { problems } = await render(service(templates), filled());
   assert.is(problems.length, 1);
-  assert.match(problems[0]!.message, "a profile's body holds http-request cache-use in line 2, which kills HAProxy");
+  assert.match(
+    problems[0]!.message,
+    "a profile's body contains http-request cache-use in line 2, which crashes HAProxy",
+  );
   assert.equal([problems[0]!.template, problems[0]!.line, problems[0]!.column], ["haproxy.cfg", 2, 24]);
 });
 

@@ -75,7 +75,7 @@ test("work that never has the processor is told as what it is, after three attem
   );
   let message = "";
   await made.render(context(on), never).catch((error: unknown) => (message = (error as Error).message));
-  assert.is(message, "the render does not get the processor: other processes have it");
+  assert.is(message, "the render is starved of CPU; check the CPU limit and the node's load");
 });
 
 test("templates are compiled in slices, with the same result", async () => {

@@ -67,13 +67,13 @@ function exchange(socket: Socket, bytes: Buffer, timeoutMs: number): Promise<{ a
       if (complete()) return;
       const how = error === undefined ? "closed" : ((error as NodeJS.ErrnoException).code ?? error.message);
       finish(
-        { kind: "failure", reason: `connection ${how} ${parser.started ? "within" : "before"} the answer` },
+        { kind: "failure", reason: `connection ${how} ${parser.started ? "during" : "before"} the response` },
         false,
       );
     };
     const timer = setTimeout(() => {
       socket.destroy();
-      finish({ kind: "failure", reason: `no answer within ${timeoutMs} ms` }, false);
+      finish({ kind: "failure", reason: `no response within ${timeoutMs} ms` }, false);
     }, timeoutMs);
     socket.on("data", onData).on("close", onClose).on("error", onError);
     socket.write(bytes);

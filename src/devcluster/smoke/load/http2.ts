@@ -54,7 +54,7 @@ function exchange(session: ClientHttp2Session, plan: LanePlan): Promise<Attempt>
       if (status !== 0 && ended && stream.rstCode === constants.NGHTTP2_NO_ERROR && error === undefined) {
         return done({ kind: "answer", status, headers, body: Buffer.concat(body) });
       }
-      if (timedOut) return done({ kind: "failure", reason: `no answer within ${plan.timeoutMs ?? 10_000} ms` });
+      if (timedOut) return done({ kind: "failure", reason: `no response within ${plan.timeoutMs ?? 10_000} ms` });
       const refused = stream.rstCode === constants.NGHTTP2_REFUSED_STREAM || NEVER_SENT.has(error?.code ?? "");
       if (refused && status === 0) return done({ kind: "refused" });
       done({ kind: "failure", reason: `stream ended with code ${stream.rstCode}: ${error?.message ?? "no error"}` });

@@ -22,7 +22,7 @@ test("an address that was given back is the last to be used again", async () => 
   assert.is(new Set(others).size, 149);
   assert.not(others.includes(first));
   assert.is(block.take(), first);
-  assert.throws(() => block.take(), /no address is left/);
+  assert.throws(() => block.take(), /backend addresses are in use/);
   block.release();
 });
 

@@ -69,16 +69,16 @@ test("a component may do only what it declares", async () => {
 });
 
 const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
-  ['{% statusPatch("x", map[string]any{"rendered": map[string]any{}}) %}', /statusPatch wants a resource/],
+  ['{% statusPatch("x", map[string]any{"rendered": map[string]any{}}) %}', /statusPatch requires a resource/],
   [
     `${ROUTE}{% statusPatch(r, map[string]any{"done": map[string]any{}}) %}`,
-    /unknown variant "done"; known are rendered, deployed, renderFailed, deployFailed/,
+    /unknown variant "done"; use one of rendered, deployed, renderFailed, deployFailed/,
   ],
-  [`${ROUTE}{% statusPatch(r, map[string]any{}) %}`, /wants a map of variants/],
-  [`${ROUTE}{% statusPatch(r, map[string]any{"rendered": 5}) %}`, /the variant rendered is no map/],
+  [`${ROUTE}{% statusPatch(r, map[string]any{}) %}`, /requires a map of variants/],
+  [`${ROUTE}{% statusPatch(r, map[string]any{"rendered": 5}) %}`, /the variant rendered must be a map/],
   [
     `${ROUTE}{% statusPatch(r, map[string]any{"rendered": map[string]any{"status": map[string]any{}}}) %}`,
-    /holds a status/,
+    /must not have a status key/,
   ],
   ['{{ http.Fetch("ftp://x") }}', /is no http or https URL/],
   ['{{ http.Fetch("https://u:p@x.example/") }}', /holds credentials/],

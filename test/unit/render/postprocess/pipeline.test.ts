@@ -215,7 +215,7 @@ test("what cannot be compiled is told by object, field, index and place", () => 
     "undefined: inptu",
     "postProcessing[2].params.source",
     "c.yaml:75",
-    'postProcessing[3]: "sed" is no processor',
+    'postProcessing[3]: unknown post-processor "sed"',
     "postProcessing[4].params.source",
   ])
     assert.ok(found.includes(part), `${part}\n${found}`);

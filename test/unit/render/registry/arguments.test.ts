@@ -32,7 +32,7 @@ test("paths follow the configured folders, and names of certificates are made sa
 test("a path cannot leave its folder, be hidden, or have an unknown type", () => {
   const paths = new PathResolver(FOLDERS);
   for (const name of ["../x", "a/../b", ".hidden", "a b", "x\n"])
-    assert.throws(() => paths.resolve(name, "map"), /cannot be a file's name/);
+    assert.throws(() => paths.resolve(name, "map"), /is not a valid file name/);
   assert.throws(() => paths.resolve("x", "certificate"), /unknown file type/);
 });
 
@@ -70,7 +70,7 @@ test("a profile is named by its content, and refuses what kills HAProxy", () => 
     ["# fine\n\nhttp-request \\\n  cache-use c", 4],
     ["http-request cache\\-use c", 1],
   ] as const) {
-    assert.throws(() => plan.profile({ body }), new RegExp(`in line ${line}, which kills HAProxy`), body);
+    assert.throws(() => plan.profile({ body }), new RegExp(`in line ${line}, which crashes HAProxy`), body);
     assert.throws(() => recorder().section("profile", "p", `defaults p\n${body}\n`), /kills HAProxy/);
   }
   assert.throws(() => plan.profile({ balance: "roundrobin\n errorfiles mine" }), /kills HAProxy/);
@@ -136,9 +136,9 @@ test("a setting's value that could leave its place is refused", () => {
     assert.throws(of({ "timeout server": value }, "a"), /has the value/, value);
   for (const value of ["3\n    errorfiles x", "3 # x", '"3', "$HOME", "a\\"])
     assert.throws(of({ retries: value }), /has the value/, value);
-  assert.throws(of({ x: { value: "a\nb c", rules: "$value" } }, "a"), /no map can hold/);
+  assert.throws(of({ x: { value: "a\nb c", rules: "$value" } }, "a"), /invalid map value/);
   assert.throws(of({ "timeout server": "3s" }), /names no backend/);
-  assert.throws(of({ "Timeout server": "3s" }), /name that cannot be used/);
+  assert.throws(of({ "Timeout server": "3s" }), /invalid name/);
   assert.throws(of({ "a b": { value: "1", rules: "$value" }, "a-b": { value: "1", rules: "$value" } }, "x"), /twice/);
   assert.throws(of([]), /must be a map/);
 });
@@ -177,7 +177,7 @@ test("records are checked key by key", () => {
     /two servers/,
   );
   assert.throws(backend({ shape: "fluid" }), /shape/);
-  assert.throws(() => recorder().backend({ name: "b" }, "backend other\n"), /does not begin/);
+  assert.throws(() => recorder().backend({ name: "b" }, "backend other\n"), /no section header/);
 });
 
 test("a declaration's text stands where its token stood, and leaves no empty line when it loses", () => {

@@ -96,9 +96,9 @@ test("a connection that is cut, an unexpected status and silence are failures wi
   assert.equal([report.requests, report.failed], [5, 4]);
   assert.equal(report.statuses, { 200: 1, 503: 1 });
   const [cut, status, silence, nonsense] = report.failures;
-  assert.match(cut!, "connection closed before the answer");
+  assert.match(cut!, "connection closed before the response");
   assert.match(status!, "status 503");
-  assert.match(silence!, "no answer within 200 ms");
+  assert.match(silence!, "no response within 200 ms");
   assert.match(nonsense!, "not an HTTP answer");
   server.close();
 });
