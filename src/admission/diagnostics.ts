@@ -14,7 +14,19 @@ const MAX_DIAGNOSTICS = 16;
 /** Quoted text, and unquoted words that look like names, addresses or paths. */
 const DATA = /(?<!\w)'.*?'(?!\w)|".*?"|<.*?>|`.*?`|\w+(?:[-./:@=+]+\w+)+|\w*[\d_]\w*/gs;
 const PREFIX = /^(?:validator [\w-]+: )?/;
-const HAPROXY_WORDS = ["global", "defaults", "frontend", "backend", "listen", "server", "bind", "default", "use", "ipv4", "ipv6"];
+const HAPROXY_WORDS = [
+  "global",
+  "defaults",
+  "frontend",
+  "backend",
+  "listen",
+  "server",
+  "bind",
+  "default",
+  "use",
+  "ipv4",
+  "ipv6",
+];
 
 export function locateDiagnostics(messages: readonly string[], transaction: RenderTransaction): Diagnostic[] {
   const plan = transaction.outcome.result!.plan;

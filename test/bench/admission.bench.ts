@@ -53,21 +53,33 @@ for (const routes of (process.env.ROUTES ?? "1000,5000").split(",").map(Number))
       const admit = async () => {
         const object = ingress(`new-${++uid}`, { service: `app-${routes + (uid % BURST)}` });
         const resource = { group: "networking.k8s.io", version: "v1", resource: "ingresses" };
-        const body = JSON.stringify({ apiVersion: "admission.k8s.io/v1", request: { uid: String(uid), operation: "CREATE", resource, object } });
-        const { response } = await (await request(`${controller.webhookUrl}?timeout=10s`, { method: "POST", body, dispatcher })).body.json();
+        const body = JSON.stringify({
+          apiVersion: "admission.k8s.io/v1",
+          request: { uid: String(uid), operation: "CREATE", resource, object },
+        });
+        const { response } = await (
+          await request(`${controller.webhookUrl}?timeout=10s`, { method: "POST", body, dispatcher })
+        ).body.json();
         assert.equal(response.warnings, [], response.status?.message);
       };
       const steps = [
-        () => execFileSync(testHaproxy("3.4"), ["-c", "-dr", "-f", mirror.config], { cwd: mirror.directory, stdio: "ignore" }),
+        () =>
+          execFileSync(testHaproxy("3.4"), ["-c", "-dr", "-f", mirror.config], {
+            cwd: mirror.directory,
+            stdio: "ignore",
+          }),
         admit,
         () => Promise.all(Array.from({ length: BURST }, admit)),
       ];
       const samples = steps.map(() => []);
-      for (let round = 0; round < ROUNDS; round++) for (const [index, step] of steps.entries()) samples[index].push(await timed(step));
+      for (let round = 0; round < ROUNDS; round++)
+        for (const [index, step] of steps.entries()) samples[index].push(await timed(step));
       const [bare, single, burst] = samples.map((each) => each.toSorted((a, b) => a - b)[ROUNDS >> 1]);
       const show = (ms, target) => `${ms.toFixed(0)} ms = ${(ms / bare).toFixed(2)}x (target ${target}x)`;
       const checks = await controller.metric("haptic_webhook_haproxy_checks_total");
-      console.log(`${routes} routes: haproxy -c ${bare.toFixed(0)} ms; one ${show(single, 1.3)}; ${BURST} parallel ${show(burst, 4)}; ${checks} checks for ${uid} requests`);
+      console.log(
+        `${routes} routes: haproxy -c ${bare.toFixed(0)} ms; one ${show(single, 1.3)}; ${BURST} parallel ${show(burst, 4)}; ${checks} checks for ${uid} requests`,
+      );
       assert.ok(checks < uid / 10, "parallel requests share checks");
     } finally {
       await Promise.all([dispatcher.destroy(), mirror.close()]);

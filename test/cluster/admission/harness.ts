@@ -90,7 +90,7 @@ export async function startCluster(address, isReal = false) {
   }
 
   /** The bundled libraries for the IngressClass `name`, in the namespace `name`. Objects labelled `unchecked` skip the webhook. */
-  async function install(name, spec = {}) {
+  async function install(name, spec = {}, beforeReady = async () => {}) {
     const metadata = { name };
     const ingressController = `example.com/${name}`;
     await put({ apiVersion: "v1", kind: "Namespace", metadata });
@@ -123,11 +123,8 @@ export async function startCluster(address, isReal = false) {
     let closed;
     const close = () => (closed ??= controller.close().then(() => kube.close()));
     closers.push(close);
-    await until("the controller is ready", () => {
-      const invalid = controller.faults().find(({ reason }) => reason === "ConfigInvalid");
-      if (invalid) throw new Error(invalid.message);
-      return controller.ready();
-    });
+    await beforeReady(controller);
+    await until("the controller is ready", () => controller.ready());
     const webhookUrl = `https://${address}:${controller.webhookPort}/validate`;
     const webhook = {
       name: `${name}.example.com`,

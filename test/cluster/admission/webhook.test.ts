@@ -38,12 +38,21 @@ async function expectCode(code, ...request) {
 
 test.before(async () => {
   cluster = await startCluster("127.94.21.1", isFullTier);
-  await startSidecar();
   a = await cluster.install("a", { templateSnippets });
   await cluster.put(service("web", "a"));
-  b = await cluster.install("b", {
-    validators: [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }],
-  });
+  b = await cluster.install(
+    "b",
+    {
+      validators: [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }],
+    },
+    // Containers start in any order, so the controller has to outwait its sidecar.
+    async (controller) => {
+      await until("the sidecar is missed", () =>
+        controller.faults().some(({ message }) => message.includes("validator domains")),
+      );
+      await startSidecar();
+    },
+  );
 });
 test.after(async () => {
   sidecar?.kill();
@@ -70,6 +79,15 @@ test("every kind of write is denied with HAProxy's reason, and nothing is stored
   }
   await expectCode(404, "get", ingress("new"));
   assert.is((await cluster.send("get", ingress("shop"))).body.metadata.annotations.raw, "retries 3");
+});
+
+test("a template's denial names the field", async () => {
+  const object = ingress("query");
+  object.spec.rules[0].http.paths[0].path = "/search?q";
+  assert.match(
+    (await expectCode(403, "create", object)).message,
+    'request: spec.rules[].http.paths[].path: The path "/search?q"',
+  );
 });
 
 test("a dry run claims no host", async () => {

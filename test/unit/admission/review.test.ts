@@ -17,7 +17,10 @@ import { testHaproxy } from "../../support/parts.ts";
 const watch = { apiVersion: "v1", resources: "configmaps", indexBy: ["metadata.name"] };
 const spec = {
   podSelector: { matchLabels: { app: "haproxy" } },
-  watchedResources: { routes: { ...watch, fieldSelector: "data.class=ours" }, rules: { ...watch, labelSelector: "rule==yes" } },
+  watchedResources: {
+    routes: { ...watch, fieldSelector: "data.class=ours" },
+    rules: { ...watch, labelSelector: "rule==yes" },
+  },
   templateSnippets: {
     backend: {
       requires: ["routes"],
@@ -46,7 +49,10 @@ frontend http
 };
 const { assembled } = assembleAndCheck({ ...EMPTY_CONFIG, spec });
 const program = await compileConfiguration({ ...assembled, sources: toTemplateSources(assembled) });
-assert.equal(program.problems.map(({ text }) => text), []);
+assert.equal(
+  program.problems.map(({ text }) => text),
+  [],
+);
 const spawner = createSpawner();
 const checker = createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0 });
 test.after(() => checker.close().then(() => spawner.close()));
@@ -63,8 +69,14 @@ const results = (decisions) => decisions.map(({ result }) => result);
 
 function setUp(stored = [], overrides = {}) {
   const watches = watchSpecs(spec);
-  const entries = stored.map((object) => ({ alias: object.data.rule ? "rules" : "routes", id: `${object.metadata.namespace}/${object.metadata.name}`, object }));
-  const snapshot = createStoreSet(watches.map((each) => [each.alias, new ObjectStore(each, "v1")])).snapshot().overlay(entries);
+  const entries = stored.map((object) => ({
+    alias: object.data.rule ? "rules" : "routes",
+    id: `${object.metadata.namespace}/${object.metadata.name}`,
+    object,
+  }));
+  const snapshot = createStoreSet(watches.map((each) => [each.alias, new ObjectStore(each, "v1")]))
+    .snapshot()
+    .overlay(entries);
   const service = program.createService();
   const check = async (plan, signal) => {
     world.checks += 1;
@@ -72,8 +84,20 @@ function setUp(stored = [], overrides = {}) {
     return { passed: accepted, message };
   };
   const catalog = new InputCatalog(new Map(watches.map(({ alias }) => [alias, "configmaps"])));
-  const inputs = new AcceptedInputs({ catalog, service, check, observe: () => ({ snapshot, capabilities: {}, renderMode: "reconcile" }) });
-  const scope = { watches, service, check, context: () => inputs.context(), isolate: (signal) => inputs.isolate(signal), ...overrides };
+  const inputs = new AcceptedInputs({
+    catalog,
+    service,
+    check,
+    observe: () => ({ snapshot, capabilities: {}, renderMode: "reconcile" }),
+  });
+  const scope = {
+    watches,
+    service,
+    check,
+    context: () => inputs.context(),
+    isolate: (signal) => inputs.isolate(signal),
+    ...overrides,
+  };
   const world = {
     checks: 0,
     inputs,
@@ -82,7 +106,11 @@ function setUp(stored = [], overrides = {}) {
       world.batch = requests.map((given) => {
         const { promise: decision, resolve } = Promise.withResolvers();
         const closed = new AbortController();
-        const request = { resource: { group: "", version: "v1", resource: "configmaps" }, isDryRun: false, ...(given.kind ? { object: given } : given) };
+        const request = {
+          resource: { group: "", version: "v1", resource: "configmaps" },
+          isDryRun: false,
+          ...(given.kind ? { object: given } : given),
+        };
         return { request, decision, closed: closed.signal, decide: (outcome) => closed.abort(resolve(outcome)) };
       });
       await reviewBatch(world.batch, scope);
@@ -101,7 +129,10 @@ for (const [what, extra, maxChecks] of [
   test(`150 concurrent requests with ${what} cost at most ${maxChecks} checks`, async () => {
     const world = setUp();
     const objects = many(150).toSpliced(40, 0, ...extra);
-    assert.equal(results(await world.review(...objects)), objects.map((each) => (each === extra[0] ? "denied" : "allowed")));
+    assert.equal(
+      results(await world.review(...objects)),
+      objects.map((each) => (each === extra[0] ? "denied" : "allowed")),
+    );
     assert.ok(world.checks >= 1 && world.checks <= maxChecks, `${world.checks} checks`);
   });
 }
@@ -117,8 +148,13 @@ test("any mix of requests gets the verdicts that each would get alone", async ()
   ];
   const request = fc.tuple(fc.constantFrom(...kinds), fc.constantFrom("a", "b", "c", "d", "e"), fc.boolean());
   const property = fc.asyncProperty(fc.array(request, { minLength: 3, maxLength: 8 }), async (mix) => {
-    const decisions = await setUp().review(...mix.map(([[, make], name, isDryRun]) => ({ object: make(name), isDryRun })));
-    assert.equal(results(decisions), mix.map(([[expected]]) => expected));
+    const decisions = await setUp().review(
+      ...mix.map(([[, make], name, isDryRun]) => ({ object: make(name), isDryRun })),
+    );
+    assert.equal(
+      results(decisions),
+      mix.map(([[expected]]) => expected),
+    );
   });
   await fc.assert(property, { numRuns: 10 });
 });
@@ -126,7 +162,10 @@ test("any mix of requests gets the verdicts that each would get alone", async ()
 test("of two writes that fail only together one is denied, but a dry run displaces nothing", async () => {
   const [a, b, c] = ["a", "b", "c"].map((name) => route(name, { backend: "same" }));
   assert.equal(results(await setUp().review(a, b)), ["allowed", "denied"]);
-  assert.equal(results(await setUp().review({ object: a, isDryRun: true }, { object: b, isDryRun: true }, c)), Array(3).fill("allowed"));
+  assert.equal(
+    results(await setUp().review({ object: a, isDryRun: true }, { object: b, isDryRun: true }, c)),
+    Array(3).fill("allowed"),
+  );
 });
 
 test("unchanged output, housekeeping and unwatched resources need no check", async () => {
@@ -144,7 +183,10 @@ test("unchanged output, housekeeping and unwatched resources need no check", asy
 test("stored objects are not held to admission's rules, and invalid ones are quarantined", async () => {
   const world = setUp([route("lenient", { strict: "1" }), route("broken", { line: "nonsense" })]);
   assert.equal(results(await world.review(route("a"))), ["allowed"]);
-  assert.equal(world.inputs.quarantine.list().map(({ input }) => input.object.metadata.name), ["broken"]);
+  assert.equal(
+    world.inputs.quarantine.list().map(({ input }) => input.object.metadata.name),
+    ["broken"],
+  );
 });
 
 test("output that stays invalid blames no request, and admits its repair", async () => {
@@ -160,7 +202,11 @@ test("a root template sees each request of a group as admissionSubject", async (
 
 test("effects on another namespace reach only their cause, without that namespace's data", async () => {
   const victim = route("private", { breaksOn: "a", warnsOn: "b" }, { namespace: "private" });
-  const world = setUp([victim, route("d", { backend: "private_name" }), rule("user", "default_backend private_name", "private")]);
+  const world = setUp([
+    victim,
+    route("d", { backend: "private_name" }),
+    rule("user", "default_backend private_name", "private"),
+  ]);
   const [a, b, c, d] = await world.review(route("a"), route("b"), route("c"), route("d", { class: "theirs" }));
   assert.match(a.message, "in another namespace");
   assert.match(b.warnings[0], "Shadowed");
@@ -180,7 +226,9 @@ test("masking keeps the object's own words and drops other data", () => {
 
 test("a validator's warning is passed on, and its outage denies only changes of the output", async () => {
   const warnings = ["validator waf: the mode is deprecated"];
-  assert.equal(await setUp([], { check: async () => ({ passed: true, warnings }) }).review(route("a")), [{ result: "allowed", warnings }]);
+  assert.equal(await setUp([], { check: async () => ({ passed: true, warnings }) }).review(route("a")), [
+    { result: "allowed", warnings },
+  ]);
   const world = setUp([], { check: () => Promise.reject(new ValidatorError("waf", "down")) });
   assert.equal(results(await world.review(route("a"), route("b", { silent: "1" }))), ["unavailable", "allowed"]);
 });

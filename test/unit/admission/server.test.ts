@@ -13,14 +13,23 @@ const install = async (authority) => writeIdentity(certDir, await authority.issu
 const review = (fields = {}, metadata = { name: "a" }) =>
   JSON.stringify({
     apiVersion: "admission.k8s.io/v1",
-    request: { uid: "12345678", operation: "CREATE", resource: {}, object: { apiVersion: "v1", kind: "X", metadata }, ...fields },
+    request: {
+      uid: "12345678",
+      operation: "CREATE",
+      resource: {},
+      object: { apiVersion: "v1", kind: "X", metadata },
+      ...fields,
+    },
   });
 let server, port, errors;
 
 async function start(options = {}) {
   await install(first);
   errors = [];
-  server = new WebhookServer({ certDir, host: "127.0.0.1", port: 0, timeoutMs: 30_000, ...options }, { wallClock: () => 0, onError: (error) => errors.push(error) });
+  server = new WebhookServer(
+    { certDir, host: "127.0.0.1", port: 0, timeoutMs: 30_000, ...options },
+    { wallClock: () => 0, onError: (error) => errors.push(error) },
+  );
   server.handler = ({ decide }) => decide({ result: "allowed", warnings: [] });
   port = await server.listen();
 }
@@ -43,8 +52,10 @@ test.after(() => rmSync(certDir, { recursive: true }));
 
 test("bad requests are rejected and leave the server working", async () => {
   await start();
-  for (const body of ["", "{", "null", "[]", review({ uid: 1 }), review({ resource: null })]) assert.is(await call(body), 400);
-  for (const body of [review({ object: null }), review({}, { name: 5 })]) assert.is((await call(body)).status.code, 400);
+  for (const body of ["", "{", "null", "[]", review({ uid: 1 }), review({ resource: null })])
+    assert.is(await call(body), 400);
+  for (const body of [review({ object: null }), review({}, { name: 5 })])
+    assert.is((await call(body)).status.code, 400);
   assert.is(await call(null, { method: "GET" }), 405);
   assert.is(await call(null, { method: "GET", path: "/healthz" }), 200);
   assert.is(await call("", { path: "/" }), 404);
@@ -72,10 +83,18 @@ test("missing metadata is filled in, and warnings fit into headers", async () =>
   let metadata;
   server.handler = (pending) => {
     ({ metadata } = pending.request.object);
-    pending.decide({ result: "allowed", warnings: Array.from({ length: 12 }, (_, index) => `${index}\n${"x".repeat(999)}`) });
+    pending.decide({
+      result: "allowed",
+      warnings: Array.from({ length: 12 }, (_, index) => `${index}\n${"x".repeat(999)}`),
+    });
   };
   const { warnings } = await call(review({ namespace: "shop" }, { generateName: "a-" }));
-  assert.equal(metadata, { generateName: "a-", name: "a-12345", namespace: "shop", creationTimestamp: "1970-01-01T00:00:00Z" });
+  assert.equal(metadata, {
+    generateName: "a-",
+    name: "a-12345",
+    namespace: "shop",
+    creationTimestamp: "1970-01-01T00:00:00Z",
+  });
   assert.equal([warnings[0], warnings[10]], [`0 ${"x".repeat(395)}...`, "2 more warnings are not shown."]);
 });
 
@@ -103,7 +122,10 @@ test("with a client CA only its certificates connect, also after a rotation", as
   writeFileSync(clientCa, first.certificate);
   await start({ clientCa });
   const clients = [{}, await first.issue(["api"], "client"), await second.issue(["api"], "client")];
-  const connects = () => Promise.all(clients.map(async ({ certificate: cert, key }) => (await call(review(), { cert, key })) !== "no connection"));
+  const connects = () =>
+    Promise.all(
+      clients.map(async ({ certificate: cert, key }) => (await call(review(), { cert, key })) !== "no connection"),
+    );
   assert.equal(await connects(), [false, true, false]);
   writeFileSync(clientCa, second.certificate);
   assert.equal(await connects(), [false, false, true]);

@@ -16,7 +16,8 @@ const plan = (paths = ["general/a.toml"], bytes = Buffer.from("é\n")) => ({
   files: new Map(paths.map((path) => [path, { path, size: bytes.length, blocks: [{ bytes }] }])),
 });
 function frame(response = {}) {
-  const text = typeof response === "string" ? response : JSON.stringify({ protocol_version: 1, result: "valid", ...response });
+  const text =
+    typeof response === "string" ? response : JSON.stringify({ protocol_version: 1, result: "valid", ...response });
   const bytes = Buffer.from(`    ${text}`);
   bytes.writeUInt32BE(bytes.length - 4);
   return bytes;
@@ -27,7 +28,9 @@ async function start(respond = (socket) => socket.write(frame()), settings = {})
   [requests, connections] = [[], 0];
   server = createServer((socket) => {
     connections += 1;
-    socket.on("error", () => {}).on("data", (data) => respond(socket, requests.push(JSON.parse(data.subarray(4, 4 + data.readUInt32BE())))));
+    socket
+      .on("error", () => {})
+      .on("data", (data) => respond(socket, requests.push(JSON.parse(data.subarray(4, 4 + data.readUInt32BE())))));
   });
   await once(server.listen(socketPath), "listening");
   validators = new ValidatorSet([{ name: "waf", socketPath, files: ["general/*"], timeoutMs: 30_000, ...settings }]);
@@ -42,11 +45,17 @@ test("every run sends each matching file with the data files, over a reused conn
   await start(undefined, { dataFiles: ["*/*.conf"] });
   const files = plan(["haproxy.cfg", "general/a.toml", "general/b.conf", "general/sub/c.toml"]);
   for (let run = 0; run < 2; run++) assert.is((await validators.check(files, signal)).passed, true);
-  const sent = [{ path: "general/a.toml", content: "é\n", kind: "config" }, { path: "general/b.conf", content: "é\n", kind: "data" }];
+  const sent = [
+    { path: "general/a.toml", content: "é\n", kind: "config" },
+    { path: "general/b.conf", content: "é\n", kind: "data" },
+  ];
   assert.equal([requests, connections], [[1, 2].map(() => ({ protocol_version: 1, files: sent })), 1]);
 });
 
-for (const [maxConnections, expected] of [[3, 3], [32, 16]]) {
+for (const [maxConnections, expected] of [
+  [3, 3],
+  [32, 16],
+]) {
   test(`concurrent runs with maxConnections ${maxConnections} open ${expected} connections`, async () => {
     await start(undefined, { maxConnections });
     const files = plan(Array.from({ length: 40 }, (_, index) => `general/${index}`));
@@ -59,10 +68,14 @@ test("a lost connection is retried, and a response may arrive byte by byte", asy
   const errors = [{ path: "general/a.toml", line: 3, column: 2, message: "bad\nkey" }];
   await start(async (socket, count) => {
     if (count === 1) return socket.destroy();
-    for (const byte of frame({ result: "error", errors, warnings: [{ message: "old" }] })) await turn(socket.write(Buffer.of(byte)));
+    for (const byte of frame({ result: "error", errors, warnings: [{ message: "old" }] }))
+      await turn(socket.write(Buffer.of(byte)));
   });
   const { passed, message, warnings } = await validators.before(assert.unreachable)(plan(), signal);
-  assert.equal([passed, message, warnings], [false, "validator waf: general/a.toml:3:2: bad key", ["validator waf: old"]]);
+  assert.equal(
+    [passed, message, warnings],
+    [false, "validator waf: general/a.toml:3:2: bad key", ["validator waf: old"]],
+  );
 });
 
 for (const [problem, bytes] of [
@@ -86,14 +99,24 @@ for (const [problem, bytes] of [
 
 test("a file that exceeds a frame is rejected unsent, and a missing socket fails the probe", async () => {
   await start();
-  assert.match((await validators.check(plan(undefined, Buffer.alloc(5 * 2 ** 20, "\n")), signal)).message, "exceeds maximum size");
+  assert.match(
+    (await validators.check(plan(undefined, Buffer.alloc(5 * 2 ** 20, "\n")), signal)).message,
+    "exceeds maximum size",
+  );
   assert.equal([requests, await validators.probe()], [[], []]);
   server.close();
   assert.equal(await validators.probe(), [`validator waf: connect ${socketPath}: ENOENT`]);
 });
 
 test("patterns follow filepath.Match, and unusable ones invalidate the configuration", () => {
-  for (const [pattern, match, other] of [["*.c", ".c", "a/b.c"], ["a?b", "a😀b", "a/b"], ["[^a-c]", "d", "b"], ["[\\]x]", "]", "\\"], ["\\*.", "*.", "*a"], ["{a,b}", "{a,b}", "a"]])
+  for (const [pattern, match, other] of [
+    ["*.c", ".c", "a/b.c"],
+    ["a?b", "a😀b", "a/b"],
+    ["[^a-c]", "d", "b"],
+    ["[\\]x]", "]", "\\"],
+    ["\\*.", "*.", "*a"],
+    ["{a,b}", "{a,b}", "a"],
+  ])
     assert.equal([match, other].map(compileFileGlob(pattern)), [true, false], pattern);
   const files = ["[", "[]", "[^]", "[a-]", "[z-a]", "a\\", "**/a", "/etc/haproxy/a"];
   const { problems } = assembleAndCheck({ ...EMPTY_CONFIG, spec: { validators: [{ name: "a", socketPath, files }] } });

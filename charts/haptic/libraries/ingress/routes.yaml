@@ -124,7 +124,11 @@ templateSnippets:
         var checkPath = func(ingress any, path string) bool {
           subject := "The path " + toJSON(abbreviate(path, 200))
           if not IsPath(path) or regex_search(path, `[?#]|/\.\.?(/|$)`) {
-            recordEvent(ingress, "InvalidPath", subject + " is not served. A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments.")
+            rules := "A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments."
+            if renderMode == "admission" {
+              fail("spec.rules[].http.paths[].path: " + subject + " is invalid. " + rules)
+            }
+            recordEvent(ingress, "InvalidPath", subject + " is not served. " + rules)
             return false
           }
           if indexAny(path, "*|^[") >= 0 {
