@@ -257,7 +257,7 @@ function contract(test: Test, start: () => Promise<Api>): void {
       const changed = "entries" in spec ? { entries: "other" } : { content: "other" };
       const answer = await call(api, "PUT", `${pathOf({ kind })}/t`, { ...made.body, spec: { ...spec, ...changed } });
       if (kind === "HAProxyCfg") assert.is(answer.status, 200, "the configuration itself goes on under its name");
-      else assert.match(answer.body.message ?? "", /a published file does not change/);
+      else assert.match(answer.body.message ?? "", /a published file is immutable/);
     }
   });
 

@@ -71,9 +71,9 @@ test("a profile is named by its content, and refuses what kills HAProxy", () => 
     ["http-request cache\\-use c", 1],
   ] as const) {
     assert.throws(() => plan.profile({ body }), new RegExp(`in line ${line}, which crashes HAProxy`), body);
-    assert.throws(() => recorder().section("profile", "p", `defaults p\n${body}\n`), /kills HAProxy/);
+    assert.throws(() => recorder().section("profile", "p", `defaults p\n${body}\n`), /crashes HAProxy/);
   }
-  assert.throws(() => plan.profile({ balance: "roundrobin\n errorfiles mine" }), /kills HAProxy/);
+  assert.throws(() => plan.profile({ balance: "roundrobin\n errorfiles mine" }), /crashes HAProxy/);
   for (const body of ["# errorfiles mine", "errorfile 503 x.http", "http-request set-var(txn.errorfiles) int(1)"])
     plan.profile({ body });
   assert.throws(() => plan.profile({ balnace: "x" }), /unknown/);
