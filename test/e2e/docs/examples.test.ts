@@ -1,0 +1,61 @@
+// runner: tier ci
+// runner: beside
+// runner: needs haproxy, helm
+// runner: limit 240 s
+/** Runs the YAML examples of the docs: Helm values through the chart, and configuration fragments through HAProxy. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { test as base } from "uvu";
+import { parse, parseAllDocuments } from "yaml";
+import { EMPTY_CONFIG } from "../../../src/config/bundled.ts";
+import { deepMerge } from "../../../src/config/merge.ts";
+import { renderChart } from "../../cluster/chart/render.ts";
+import { missingPrograms } from "../../parts/index.ts";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const read = (path: string) => readFileSync(join(root, path), "utf8");
+const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("helm"));
+const helmValues = parse(read("charts/haptic/values.yaml"));
+const schema = parse(read("crds/haproxytemplateconfigs.yaml")).spec.versions[0].schema.openAPIV3Schema;
+const minimal = parse(read("examples/minimal/config.yaml"));
+const routes = { apiVersion: "example.com/v1", resources: "routes", indexBy: ["metadata.name"] };
+
+/** A fragment that fills an extension point needs the bundled libraries. Others extend the minimal example. */
+function checkFragment(spec) {
+  const isBundled = Object.keys(spec.templateSnippets ?? {}).some((name) => /-\d{3}-/.test(name));
+  const config = isBundled ? EMPTY_CONFIG : deepMerge(minimal, { spec: { watchedResources: { routes } } });
+  const flags = ["--check", "--haproxy", testHaproxy("3.4"), ...(isBundled ? ["--library", "default"] : [])];
+  const output = execFileSync(process.execPath, ["bin/haptic.mjs", "render", "-f", "-", "-f", "examples/demo", ...flags], {
+    cwd: root,
+    input: JSON.stringify(deepMerge(config, { spec })),
+    stdio: "pipe",
+  });
+  assert.match(String(output), /^frontend http/m);
+}
+
+for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
+  for (const [index, [, text]] of [...read(page).matchAll(/^```yaml\n(.*?)^```$/gms)].entries()) {
+    const documents = parseAllDocuments(text);
+    assert.deepEqual(documents.flatMap(({ errors }) => errors), [], page);
+    const example = documents[0].toJS();
+    const [firstKey] = Object.keys(example);
+    if (firstKey in helmValues) {
+      test(`${page}: the chart accepts example ${index + 1}`, async () => {
+        assert.ok((await renderChart(example)).get("HAProxyTemplateConfig"));
+      });
+    } else if (firstKey in schema.properties.spec.properties) {
+      test(`${page}: HAProxy accepts example ${index + 1}`, () => checkFragment(example));
+    }
+  }
+}
+
+test("the README's template is part of the minimal example", () => {
+  const [, excerpt] = /^```text\n(.*?)^```$/ms.exec(read("README.md"));
+  assert.ok(minimal.spec.haproxyConfig.template.includes(excerpt));
+});
+
+test.run();
