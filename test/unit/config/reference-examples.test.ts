@@ -1,5 +1,5 @@
 // runner: needs haproxy
-/** Each example of the CRD reference, unchanged, is loaded, rendered and checked as a validation test. */
+/** An example of each configuration field is loaded, rendered and checked as a validation test. */
 import { readdirSync, readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";

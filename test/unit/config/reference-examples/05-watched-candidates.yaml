@@ -3,7 +3,7 @@ watchedResources:
     apiVersions:
       - gateway.networking.k8s.io/v1
       - gateway.networking.k8s.io/v1alpha2
-    optional: true   # no served candidate → drop the watch, strip dependent features
+    optional: true
     resources: tcproutes
     indexBy:
       - metadata.namespace
