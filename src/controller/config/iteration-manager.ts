@@ -3,6 +3,7 @@ import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { ControllerError } from "../../errors.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
+import { isInconclusive } from "../isolation/first-render.ts";
 import type { ConfigSource } from "./source.ts";
 import { validateConfig } from "./validate.ts";
 import type { Iteration, IterationDeps } from "./iteration.ts";
@@ -32,7 +33,10 @@ export class IterationManager {
     const config = this.#source.loaded;
     if (config === undefined) throw new ControllerError("no configuration is loaded");
     const status = this.#source.config?.status;
-    const wasRejected = status?.validationStatus === "Invalid" && status.observedGeneration === config.generation;
+    const wasRejected =
+      status?.validationStatus === "Invalid" &&
+      status.observedGeneration === config.generation &&
+      !isInconclusive(status.validationMessage ?? "");
     const history = { previous: this.#serving?.inputs, wasRejected };
     const { reply, iteration } = await validateConfig(config, this.#deps, history, signal);
     if (signal.aborted) {

@@ -2,7 +2,7 @@
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderService } from "../../render/types.ts";
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import { exclude } from "./inputs.ts";
 import type { InputCatalog } from "./inputs.ts";
@@ -22,6 +22,12 @@ export interface AcceptedInputsDeps {
   readonly check: CheckPlan;
 }
 
+/** An accepted object whose snippet fails because of something it read. */
+interface FailingObject extends ObjectKey {
+  /** The inputs that its retained output was rendered from. */
+  readonly lastGood: StoreSnapshot | undefined;
+}
+
 export class AcceptedInputs {
   readonly quarantine = new Quarantine();
   readonly #deps: AcceptedInputsDeps;
@@ -30,7 +36,7 @@ export class AcceptedInputs {
   #validated: StoreSnapshot | undefined;
   /** The newest inputs that rendered, and the objects whose snippets failed on them. */
   #rendered: StoreSnapshot | undefined;
-  #failing: ReadonlySet<string> = new Set();
+  #failing: ReadonlyMap<string, FailingObject> = new Map();
 
   constructor(deps: AcceptedInputsDeps) {
     this.#deps = deps;
@@ -43,7 +49,7 @@ export class AcceptedInputs {
   }
 
   /** Starts from what the previous configuration had accepted. Objects of aliases that it did not watch count as new. */
-  inherit(previous: AcceptedInputs): void {
+  async inherit(previous: AcceptedInputs, signal: AbortSignal): Promise<void> {
     const { catalog } = this.#deps;
     const { snapshot: observed } = this.#observe();
     const accepted = previous.context().snapshot;
@@ -59,10 +65,45 @@ export class AcceptedInputs {
       .filter(({ key, fallback }) => pending.has(key) || fallback.every(({ object }) => object === undefined));
     this.#validated = this.#rendered = exclude(current, unvalidated);
     this.#failing = previous.#failing;
+    await this.#restoreOutputs(current, signal);
+  }
+
+  /**
+   * A new render state has no last output for failing snippets, so it first renders the inputs on which they last succeeded. Where that
+   * fails too, the object counts as new: it is left out as a whole rather than served without one of its snippets.
+   */
+  async #restoreOutputs(current: StoreSnapshot, signal: AbortSignal): Promise<void> {
+    const { catalog, service } = this.#deps;
+    const context = this.#observe();
+    for (const [lastGood, objects] of Map.groupBy(this.#failing.values(), (object) => object.lastGood)) {
+      const since = catalog
+        .changes(current, lastGood)
+        .filter(({ fallback }) => fallback.some(({ alias }) => lastGood?.alias(alias) !== undefined));
+      const { result, isolated } = await service.render({ ...context, snapshot: exclude(current, since) }, signal);
+      const failed = new Set(isolated.map(({ source: alias, id }) => catalog.key({ alias, id })));
+      const lost = objects
+        .flatMap((object) => catalog.input(object, current) ?? [])
+        .filter(({ key }) => result === undefined || failed.has(key));
+      for (const input of lost) {
+        const rejection = this.quarantine.get(input.key);
+        if (rejection !== undefined) this.quarantine.set({ ...rejection, input }, context.snapshot);
+      }
+      this.#validated = this.#rendered = exclude(this.#rendered ?? current, lost);
+    }
+  }
+
+  /** Keeps the objects in the order in which they began to fail. */
+  #noteFailing({ isolated }: RenderOutcome): void {
+    const now = new Map(
+      isolated.map(({ source: alias, id }) => [this.#deps.catalog.key({ alias, id }), { alias, id }]),
+    );
+    const failing = new Map([...this.#failing].filter(([key]) => now.has(key)));
+    for (const [key, object] of now) if (!failing.has(key)) failing.set(key, { ...object, lastGood: this.#rendered });
+    this.#failing = failing;
   }
 
   /** Objects whose snippets fail although the object is accepted; these snippets keep their last output. */
-  get failing(): ReadonlySet<string> {
+  get failing(): ReadonlyMap<string, ObjectKey> {
     return this.#failing;
   }
 
@@ -85,8 +126,8 @@ export class AcceptedInputs {
       }
       if (this.quarantine.revision !== revision) continue;
       if (outcome.result !== undefined) {
+        this.#noteFailing(outcome);
         this.#rendered = snapshot;
-        this.#failing = new Set(outcome.isolated.map(({ source: alias, id }) => catalog.key({ alias, id })));
         this.#snapshots.set(outcome.result.plan, snapshot);
       }
       return outcome;

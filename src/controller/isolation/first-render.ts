@@ -22,6 +22,24 @@ const MIN_EXCESSIVE = 3;
 /** Objects keep changing during a search, so the render after it can fail again. */
 const MAX_SEARCHES = 3;
 
+const MAX_NAMED = 10;
+const INCONCLUSIVE = "either the configuration or these objects are invalid";
+
+/**
+ * The rejection rests only on how many objects failed. It must not count as `wasRejected`: the lower threshold would keep the
+ * controller from starting after most of them are fixed.
+ */
+export const isInconclusive = (message: string): boolean => message.includes(INCONCLUSIVE);
+
+function describeExcess(rejections: readonly Rejection[], { previous, wasRejected }: FirstRenderOptions): string {
+  const names = rejections
+    .slice(0, MAX_NAMED)
+    .map(({ input: { object } }) => `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`);
+  if (rejections.length > MAX_NAMED) names.push(`${rejections.length - MAX_NAMED} more`);
+  const doubt = previous === undefined && !wasRejected ? `, so ${INCONCLUSIVE}` : "";
+  return `the templates fail on most objects of a kind${doubt}: ${names.join(", ")}. For example:\n${rejections[0]!.message}`;
+}
+
 /** Most objects of one kind are rejected. */
 function isMajority(rejections: readonly Rejection[], snapshot: StoreSnapshot, minimum: number): boolean {
   return [...Map.groupBy(rejections, ({ input }) => input.fallback[0]?.alias).values()].some((group) => {
@@ -33,23 +51,29 @@ function isMajority(rejections: readonly Rejection[], snapshot: StoreSnapshot, m
 export async function renderFirst(options: FirstRenderOptions, signal: AbortSignal): Promise<FirstRender> {
   const { inputs, previous, check } = options;
   const { snapshot } = inputs.context();
-  if (previous !== undefined) inputs.inherit(previous);
-  const isExcessive = (rejections: readonly Rejection[]): boolean =>
-    isMajority(
-      rejections.filter(({ input }) => previous?.quarantine.get(input.key) === undefined),
-      snapshot,
-      options.wasRejected ? 1 : MIN_EXCESSIVE,
+  if (previous !== undefined) await inputs.inherit(previous, signal);
+  let excess: FirstRender | undefined;
+  const isExcessive = (rejections: readonly Rejection[]): boolean => {
+    const fresh = rejections.filter(
+      ({ input: { key } }) => previous?.quarantine.get(key) === undefined && previous?.failing.has(key) !== true,
     );
+    if (!isMajority(fresh, snapshot, options.wasRejected ? 1 : MIN_EXCESSIVE)) return false;
+    const { reason } = fresh[0]!;
+    excess = {
+      reason: reason === "HAProxyValidationFailed" ? reason : "ConfigInvalid",
+      message: describeExcess(fresh, options),
+    };
+    return true;
+  };
   for (let searches = 0; ; searches += 1) {
     const { result, problems, isolated } = await inputs.render(signal);
-    const rejections = inputs.quarantine.list();
-    if (isExcessive(rejections))
-      return {
-        reason: "ConfigInvalid",
-        message: `the templates fail on most objects of a kind, for example:\n${rejections.at(-1)!.message}`,
-      };
+    if (isExcessive(inputs.quarantine.list())) return excess!;
     const [broken] = isolated;
-    if (broken !== undefined && previous !== undefined && [...inputs.failing].some((key) => !previous.failing.has(key)))
+    if (
+      broken !== undefined &&
+      previous !== undefined &&
+      [...inputs.failing.keys()].some((key) => !previous.failing.has(key))
+    )
       return {
         reason: "ConfigInvalid",
         message: `${broken.object.kind} ${broken.id}, which is served now, would fail:\n${broken.problem.text}`,
@@ -60,6 +84,7 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
       return { plan: result.plan };
     }
     if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;
+    if (excess !== undefined) return excess;
     return verdict === undefined
       ? { reason: "ConfigInvalid", message: problems.map(({ text }) => text).join("\n") }
       : {

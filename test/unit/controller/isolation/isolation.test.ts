@@ -4,7 +4,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { dataplaneOf, judge, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
-import { renderFirst } from "../../../../src/controller/isolation/first-render.ts";
+import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
 import { createChecker, createSpawner } from "../../../../src/haproxy/index.ts";
 import { createRenderService } from "../../../../src/render/index.ts";
@@ -49,6 +49,15 @@ function cluster(routes: number) {
         .get("routes")!
         .upsert({ ...object, metadata: { ...object.metadata, uid: name, creationTimestamp: ages.get(name) } });
     },
+    putSlice: (name, endpoints) =>
+      stores
+        .get("slices")!
+        .upsert({
+          apiVersion: "discovery.k8s.io/v1",
+          kind: "EndpointSlice",
+          metadata: { name: `${name}-1`, namespace: "default" },
+          endpoints,
+        }),
     remove: (name) => stores.get("routes")!.remove(route(name)),
     async load(edit = (text: string) => text, wasRejected = false) {
       const config = {
@@ -213,6 +222,38 @@ test("a configuration change inherits retained revisions and can release them", 
   assert.equal(world.rejected(), ["r1 RenderFailed"]);
   await world.load((text) => text.replace(")[1]", ")[0]"));
   assert.match(await world.settle(true), "# sales");
+});
+
+test("snippets that fail on something they read keep their output across configuration changes", async () => {
+  const world = cluster(3);
+  await world.load();
+  for (const [name, address] of [
+    ["r1", "127.0.0.8"],
+    ["late", "127.0.0.9"],
+  ]) {
+    world.put(name);
+    world.putSlice(name, [{ addresses: [address] }]);
+    await world.settle();
+    world.putSlice(name, []);
+    await world.settle();
+  }
+  for (const port of ["9081", "9082"]) {
+    await world.load((text) => text.replace("9080", port));
+    assert.equal((await world.settle()).match(/(?<=server s ).*/g), [`127.0.0.9:${port}`, `127.0.0.8:${port}`]);
+    assert.equal(world.rejected(), []);
+  }
+  await world.load((text) => text.replace("[0] }}", "[1] }}"));
+  assert.equal(world.rejected(), ["late TemplateFailed", "r1 TemplateFailed"], "no output to keep");
+  assert.is((await world.settle()).match(/# none/g)?.length, 2, "the root template leaves them out too");
+});
+
+test("a cold start that fails on most objects names them and does not condemn the configuration", async () => {
+  const world = cluster(4);
+  for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
+  const { message } = await world.load();
+  assert.match(message, /ConfigMap default\/r0, .*r1, .*r2[^]*nonsense/);
+  assert.is(isInconclusive(message), true);
+  assert.is(isInconclusive((await world.load(undefined, true)).message), false);
 });
 
 test("a check that cannot run quarantines nothing", async () => {
