@@ -16,6 +16,7 @@ import { globMatches } from "./runtime/glob.ts";
 import { compileInRealm } from "./runtime/realm.ts";
 import type { Unit } from "./runtime/runtime.ts";
 import { makeProblem, type Place } from "./syntax/problems.ts";
+import { findJoinedLines } from "./syntax/joined-lines.ts";
 import { parseInSteps } from "./syntax/parser.ts";
 import type { Statement } from "./syntax/tree.ts";
 import type { EntryPoint, TemplateProblem, TemplateSource } from "./types.ts";
@@ -150,6 +151,22 @@ export class Compiler extends Eta {
       yield* this.#work();
     }
     this.#reportCycles();
+    if (this.problems.length === 0) yield* this.#warnOfJoinedLines();
+  }
+
+  *#warnOfJoinedLines(): Steps<void> {
+    const names = yield* findJoinedLines({
+      trees: new Map([...this.#trees].filter(([, tree]) => tree.length > 0)),
+      text: (name) => this.#sources.get(name)!.text,
+      resolve: ({ path = "", glob }) => (glob ? (globMatches(path, this.#snippets) ?? []) : [path]),
+      isIncremental: this.#options.incremental,
+    });
+    for (const name of names)
+      this.#host("root").warn(
+        { source: this.#sources.get(name)!, offset: 0 },
+        "the newline after this tag is removed, so the snippet may continue the previous line",
+        "add an empty line after the tag to start a new line, or give the tag a right trim marker to join them",
+      );
   }
 
   *#work(): Generator<void, void, void> {

@@ -19,6 +19,11 @@ const HINTS: readonly (readonly [message: RegExp, hint: string])[] = [
   [/^syntax error: unknown escape/, "write \\\\ for a backslash, or use a raw string: `…`"],
   [/^syntax error: a rune literal/, 'strings use double quotes: "…"'],
   [/^syntax error: unexpected text in/, "this file may contain only imports and declarations"],
+  [/^syntax error: unexpected \., expecting expression/, "there is no implicit dot; start with a name: extraContext.x"],
+  [
+    /^syntax error: unexpected \w+, expecting end of tag/,
+    "statements follow Go: {% x := 1 %}, {% else if x %}, {% end %}",
+  ],
   [/^syntax error/, "see the template language reference"],
   // Names.
   [/^undefined: /, "check the spelling, or declare it first with var"],

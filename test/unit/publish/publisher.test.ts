@@ -589,8 +589,9 @@ test("currentFiles starts from the publication, follows renders and drops reject
 
   const next = withKey("rotated\n");
   s.plans.set(next.id, next);
+  const readInSameTick = key();
   emit({ type: "PLAN.RENDERED", planId: next.id });
-  assert.is(await key(), "rotated\n");
+  assert.is(await readInSameTick, "rotated\n");
   emit({ type: "PLAN.REFUSED", planId: next.id });
   assert.is(await key(), "previous leader\n");
 });

@@ -28,6 +28,31 @@ test("constructs that Scriggo rejects render with a warning", () => {
   assert.equal(compile("{{ []int{7} contains 7 }}").warnings, []);
 });
 
+test("a snippet that loses its leading newline gets a warning only where two lines can join", () => {
+  const trimmed = "{%- if true %}\n  retries 1\n{%- end %}";
+  for (const [template, snippet, expected] of [
+    ['backend a\n{{- render "s-a" }}', trimmed, ["s-a"]],
+    ['backend a\n{{ render_glob "s-*" }}', trimmed, ["s-b"]],
+    ['{{ render_glob "s-*" | indent(2) }}', trimmed, ["s-b"]],
+    ['{% for i in seq(2) %}{{ render "s-a" inherit_context }}{% end %}', trimmed, ["s-a"]],
+    ['a{{ render "s-a" }}', "{%- x := 1 %}\n{{ x }}", ["s-a"]],
+    ['backend a\n  {{ render "s-a" }}', trimmed, []],
+    ['backend a\n{{ render_glob "s-*" }}', `${trimmed}\n`, []],
+    ['backend a{{ on_own_lines(render_glob "s-*") }}', trimmed, []],
+    ['a{{ render "s-a" }}', trimmed.replace("\n", "\n\n"), []],
+    ['a{{ render "s-a" }}', trimmed.replace("%}", "-%}"), []],
+    ['a{{ render "s-a" }}', `{%- x := 1 %}\n${trimmed}`, []],
+  ]) {
+    const { problems, warnings } = compile(template, { files: { "s-a": snippet, "s-b": snippet } });
+    assert.equal(problems, []);
+    assert.equal(
+      warnings.map((warning) => warning.template),
+      expected,
+      `${template} with ${snippet}`,
+    );
+  }
+});
+
 test("assigning an inherited variable is a warning, changing an inherited map is not", () => {
   const files = { s: '{% l = nil %}{% m["a"] = 1 %}' };
   const { warnings } = compile('{% l, m := []int{}, map[string]int{} %}{{ render "s" inherit_context }}', { files });
