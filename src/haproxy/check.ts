@@ -3,6 +3,7 @@
  * with exit status 0 (3.4 answers so for a bad character in a section's name).
  */
 import { HaproxyBinaryError } from "../errors.ts";
+import { redactSecrets } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
 import { createMirror, type Mirror } from "./mirror.ts";
 import type { Spawner } from "./spawner.ts";
@@ -49,7 +50,7 @@ export function createChecker(options: CheckerOptions): Checker {
   let mirror: Promise<Mirror> | undefined;
   let turn: Promise<unknown> = Promise.resolve();
 
-  const checkNow = async (files: Iterable<PlanFile>, signal: AbortSignal): Promise<CheckVerdict> => {
+  const checkNow = async (files: readonly PlanFile[], signal: AbortSignal): Promise<CheckVerdict> => {
     signal.throwIfAborted();
     const started = now();
     const held = await (mirror ??= createMirror(options.parent));
@@ -80,7 +81,11 @@ export function createChecker(options: CheckerOptions): Checker {
         throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
       });
     return {
-      ...judge(code, output.replaceAll(held.directory, baseDir), options.binary),
+      ...judge(
+        code,
+        (code === 0 ? output : redactSecrets(output, files)).replaceAll(held.directory, baseDir),
+        options.binary,
+      ),
       tookMs: now() - started,
       costMs: prepareMs + cpuMs,
     };
@@ -88,7 +93,7 @@ export function createChecker(options: CheckerOptions): Checker {
 
   return {
     check(files, signal) {
-      const result = turn.then(() => checkNow(files, signal));
+      const result = turn.then(() => checkNow([...files], signal));
       turn = result.catch(() => {});
       return result;
     },

@@ -38,8 +38,7 @@ export async function addEntries(
 ): Promise<OpOutcome> {
   // Without a value HAProxy takes the next line's key for one.
   const bare = entries.find(({ value }) => value === "");
-  if (bare !== undefined)
-    return { ok: false, output: `${bare.key}: HAProxy takes no entry without a value at run time` };
+  if (bare !== undefined) return { ok: false, output: `${map}: HAProxy takes no entry without a value at run time` };
   const replies = await Promise.all(
     payloads(entries).map((payload) => session.command(`add map ${version}${map}`, payload)),
   );
@@ -86,7 +85,7 @@ export async function deleteEntry(session: RuntimeSession, map: string, key: str
       if (reply.text !== "") return refused(reply);
     }
   }
-  return { ok: false, output: `${key}: still there after ${2 * DELETE_LIMIT} deletions` };
+  return { ok: false, output: `${map}: a key is still there after ${2 * DELETE_LIMIT} deletions` };
 }
 
 /** Reads a map file: `key value…` a line; blank lines and lines that begin with `#` mean nothing. */

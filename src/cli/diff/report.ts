@@ -1,5 +1,5 @@
 /** Formats the result of `haptic diff`. */
-import { type Op, tellCause, tellHint, tellReason } from "../../plan/index.ts";
+import { type Op, redactOperations, tellCause, tellHint, tellReason } from "../../plan/index.ts";
 import type { PlanDiff, PlanFile } from "../../plan/types.ts";
 
 /** The difference for one version of HAProxy. */
@@ -39,8 +39,8 @@ function bodyOf({ verdict, reloads, ops, inPlaceOps, changed, removed }: PlanDif
     if (hint !== "") lines.push(`          ${hint}`);
   }
   lines.push(
-    ...listOf("operations", ops),
-    ...listOf("at once, where the reload has to wait", inPlaceOps, verdict === "reload"),
+    ...listOf("operations", redactOperations(ops, changed)),
+    ...listOf("at once, where the reload has to wait", redactOperations(inPlaceOps, changed), verdict === "reload"),
   );
   const files = [...changed.map((file) => `~ ${file.path}`), ...removed.map((path) => `- ${path}`)];
   if (files.length > 0) lines.push("  files", ...cut(files).map((line) => `    ${line}`));
@@ -85,8 +85,8 @@ export function diffJson({ haproxy, diff }: VersionDiff): object {
     haproxy,
     verdict,
     reasons: reloads.map((reason) => ({ ...reason, told: tellReason(reason) })),
-    operations: ops,
-    inPlaceOperations: verdict === "reload" ? inPlaceOps : [],
+    operations: redactOperations(ops, changed),
+    inPlaceOperations: verdict === "reload" ? redactOperations(inPlaceOps, changed) : [],
     files: { changed: changed.map(fileJson), removed },
   };
 }

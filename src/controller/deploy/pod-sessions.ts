@@ -10,6 +10,7 @@ import {
   REFUSED_PLAN,
   UNKNOWN_BASELINE,
   WHOLE_SET,
+  redactSecrets,
 } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { ApplyForm, ApplyReply, BlobReport, KnownState } from "../../../machines/controller/leader/podApply.ts";
@@ -248,7 +249,7 @@ export class PodSessions {
     const before = session.heardReload;
     session.heardReload = reload?.at ?? before ?? "";
     if (reload === undefined || before === undefined || before === reload.at) return [];
-    const reasons = tellReasons([agentReload(reload.reason)]);
+    const reasons = tellReasons([agentReload(this.#redact(reload.reason, reload.plan_id))]);
     this.#deps.onApply({
       pod: session.pod.id,
       planId: reload.plan_id,
@@ -322,6 +323,10 @@ export class PodSessions {
     }
   }
 
+  #redact(message: string, planId: string): string {
+    return redactSecrets(message, this.#deps.plans.get(planId)?.files.values() ?? []);
+  }
+
   async #post(
     session: Session,
     manifest: Manifest,
@@ -346,7 +351,7 @@ export class PodSessions {
     const heard = result.own_reload === undefined ? [] : this.#hear(session, result.own_reload);
     this.#served = this.#deps.epoch();
     this.#learn(session, afterApply(session.state, result));
-    const message = result.ok ? "" : refusalOf(result);
+    const message = result.ok ? "" : this.#redact(refusalOf(result), manifest.plan_id);
     this.#deps.onApply({
       pod: session.pod.id,
       planId: manifest.plan_id,
@@ -355,7 +360,9 @@ export class PodSessions {
       reasons: [
         ...heard,
         ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
-          ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id)))
+          ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
+              (reason) => this.#redact(reason, manifest.plan_id),
+            )
           : reasons),
       ],
       message,

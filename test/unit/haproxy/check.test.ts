@@ -49,6 +49,14 @@ test("a configuration that HAProxy takes is accepted without a word", async () =
   assert.is(verdict.message, "");
 });
 
+test("a rejection quotes the entries of ordinary maps, but not of secret ones", async () => {
+  const lookup = config("    http-request deny if { src,map_ip(maps/paths.map) -m found }\n");
+  const tokens = map("hunter2 b\n");
+  assert.match((await checker.check([lookup, tokens], never)).message, "'hunter2'");
+  const { message } = await checker.check([lookup, { ...tokens, secret: true }].values(), never);
+  assert.match(message, /'\*\*\*'.* line 1 of file 'maps\/paths.map'/);
+});
+
 test("a refusal names production paths and lines, never the mirror", async () => {
   const { accepted, message } = await checker.check([config("    nonsense here\n"), map("/a b\n")], never);
   assert.is(accepted, false);
