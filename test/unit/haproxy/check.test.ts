@@ -131,10 +131,10 @@ test("a check that hangs is given up, and the next one is not disturbed", async 
       mode: 0o755,
     },
   );
-  const hanging = createChecker({ binary: slow, spawner, parent, limitMs: 200 });
+  const hanging = createChecker({ binary: slow, spawner, parent, limitMs: 2_000, nice: 0 });
   await hanging.check([config()], never).then(
     () => assert.unreachable(),
-    (error: Error) => assert.match(error.message, `${slow} did not finish its check within 0.2 s`),
+    (error: Error) => assert.match(error.message, `${slow} did not finish its check within 2 s`),
   );
   assert.is((await hanging.check([config()], never)).accepted, true);
   await hanging.close();

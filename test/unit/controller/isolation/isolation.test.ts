@@ -2,7 +2,7 @@
 /** Isolation over the real renderer and HAProxy's real check. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { dataplaneOf, judge, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
+import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "../../../../src/config/index.ts";
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
 import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
@@ -65,7 +65,7 @@ function cluster(routes: number) {
         metadata: { name: "test" },
         spec: JSON.parse(edit(JSON.stringify(spec))),
       };
-      const { assembled } = judge(config, []);
+      const { assembled } = assembleAndCheck(config, []);
       const { service, problems } = createRenderService({
         spec: assembled.spec,
         sources: toTemplateSources(assembled),
