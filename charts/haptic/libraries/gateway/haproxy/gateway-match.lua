@@ -58,7 +58,7 @@ local function match_key(txn, key)
   for position = 0, math.maxinteger do
     local entry = matches:lookup(position .. "|" .. key)
     if not entry then return paths:lookup(key) end
-    local conditions, target = entry:match("(%S+) (.*)")
+    local conditions, target = entry:match("([^:]+):(.*)")
     if satisfies(txn, conditions) then return target end
   end
 end

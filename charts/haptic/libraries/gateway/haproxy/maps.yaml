@@ -5,7 +5,7 @@
 #   =SCOPE/exact/path  TARGET
 #   SCOPE/prefix/      TARGET
 # gateway-matches.map has all other matches, numbered from 0 under the same keys, and under ~SCOPE for regular expressions:
-#   N|KEY              CONDITIONS TARGET
+#   N|KEY              CONDITIONS:TARGET
 #
 # TARGET is BACKEND:ROUTE ID[:FILTER CHAIN]. It is one value, so a rule's backend and filters change together.
 templateSnippets:

@@ -123,7 +123,7 @@ templateSnippets:
             // No path has this scope, so the native lookups miss and the matcher runs.
             HostEntry(hostname, attachment.Listener.id, "conditional", "1")
             rank := sprintf("%s %s %04d", match.Precedence, age, position)
-            shared.PublishRanked("gateway-matches/" + key, match.Conditions, rank, map[string]any{"rank": rank, "value": match.Conditions + " " + target})
+            shared.PublishRanked("gateway-matches/" + key, match.Conditions, rank, map[string]any{"rank": rank, "value": match.Conditions + ":" + target})
             shared.PublishRanked("gateway-match-owners", key, age, ObjectKey(attachment.Route))
             shared.Publish("gateway-match-keys/" + ObjectKey(attachment.Route), key, key)
           }

@@ -41,9 +41,9 @@ validationTests:
                 backendRefs: [{namespace: haptic-test-other, name: web, port: 80}]
     assertions:
       - type: haproxy_valid
-      - {type: contains, target: "map:gateway-paths.map", pattern: '/cart/ haptic-test_web_80:.*x-note,%25%5bsrc%5d%20%23;'}
+      - {type: contains, target: "map:gateway-paths.map", pattern: '/cart/ haptic-test_web_80:.*x-note,%25%5bsrc%5d%20%23'}
       - {type: contains, target: "map:gateway-paths.map", pattern: "/foreign/ internal_error:"}
-      - {type: contains, target: "map:gateway-matches.map", pattern: "method,,Exact,PUT; haptic-test_web_80"}
+      - {type: contains, target: "map:gateway-matches.map", pattern: "method,,Exact,PUT.:haptic-test_web_80"}
       - {type: contains, target: "status:haptic-test/shop:deployed", pattern: RefNotPermitted}
       - {type: contains, target: "status:haptic-test/edge:deployed", pattern: InvalidCertificateRef}
       - {type: contains, target: "status:haptic-test/edge:deployed", pattern: UnsupportedProtocol}
