@@ -73,7 +73,7 @@ spec:
         timeout connect 500ms
         timeout server 60s
 
-    # Everything a user of Routes may write is looked at before it reaches a line of HAProxy's.
+    # Validates tenant input before it reaches HAProxy's files.
     route-key:
       template: |
         {%- macro Key(route any) string -%}

@@ -1,4 +1,4 @@
-# Something to serve: two Deployments, their Services, and an Ingress for http://demo.localhost and https://demo.localhost.
+# Two Deployments, their Services, and an Ingress for http://demo.localhost and https://demo.localhost.
 apiVersion: networking.k8s.io/v1
 kind: IngressClass
 metadata:
@@ -87,7 +87,7 @@ spec:
             backend:
               service: {name: api, port: {number: 8080}}
 ---
-# A certificate whose key everybody knows: for this demonstration only.
+# This private key is public. Use it only for the demo.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -98,7 +98,7 @@ data:
   tls.crt: LS0tLS1CRUdJTiBDRVJUSUZJQ0FURS0tLS0tCk1JSUJwakNDQVV1Z0F3SUJBZ0lVWDF3NjFaWFpaMktoeFhlWTUyYmd4dUFrMHVBd0NnWUlLb1pJemowRUF3SXcKR2pFWU1CWUdBMVVFQXd3UFpHVm1ZWFZzZEM1cGJuWmhiR2xrTUI0WERUSTJNVEV6TURBMk1UUXpNbG9YRFRRMgpNVEV5TlRBMk1UUXpNbG93R2pFWU1CWUdBMVVFQXd3UFpHVm1ZWFZzZEM1cGJuWmhiR2xrTUZrd0V3WUhLb1pJCnpqMENBUVlJS29aSXpqMERBUWNEUWdBRUdPTmJ4RXpraHUrOGxoK2EvNDlXQjFuNDhjR3FDcUJtLzIwM2taWlUKR0RPRUg2a3Z2QVRZb3JxMWIvQlRFby9wUE96c0FoL3NSUGdxb2JqSUlpUnlRS052TUcwd0hRWURWUjBPQkJZRQpGQ3NxWFZTSjlJY3ozQzVKMUZJY0phMXZ3NUtXTUI4R0ExVWRJd1FZTUJhQUZDc3FYVlNKOUljejNDNUoxRkljCkphMXZ3NUtXTUE4R0ExVWRFd0VCL3dRRk1BTUJBZjh3R2dZRFZSMFJCQk13RVlJUFpHVm1ZWFZzZEM1cGJuWmgKYkdsa01Bb0dDQ3FHU000OUJBTUNBMGtBTUVZQ0lRRDlESkRxdzBsYmJMNVZOMXEyQUMxWWpscE8yYXFTdnhiUApKeS9TY05Zc0xRSWhBSVNzclZsRDZqTnlLMlZGOWdEZk42aEZQMXlobldKNFc4Q2pkUlFWK3VTSQotLS0tLUVORCBDRVJUSUZJQ0FURS0tLS0tCg==
   tls.key: LS0tLS1CRUdJTiBQUklWQVRFIEtFWS0tLS0tCk1JR0hBZ0VBTUJNR0J5cUdTTTQ5QWdFR0NDcUdTTTQ5QXdFSEJHMHdhd0lCQVFRZ3Mzd0QzbURMRFVWNVp2VWQKWjBRNUtjUk9MK3NGOVJQZ01laVMvOVl6cVFLaFJBTkNBQVFZNDF2RVRPU0c3N3lXSDVyL2oxWUhXZmp4d2FvSwpvR2IvYlRlUmxsUVlNNFFmcVMrOEJOaWl1clZ2OEZNU2orazg3T3dDSCt4RStDcWh1TWdpSkhKQQotLS0tLUVORCBQUklWQVRFIEtFWS0tLS0tCg==
 ---
-# A certificate whose key everybody knows: for this demonstration only.
+# This private key is public. Use it only for the demo.
 apiVersion: v1
 kind: Secret
 metadata:
