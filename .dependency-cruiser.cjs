@@ -6,7 +6,7 @@ const layers = [
   ["cli", "devcluster"],
   ["controller"],
   ["admission", "publish", "agent", "kube", "observe"],
-  ["validation"],
+  ["validation", "httpcontent"],
   ["render"],
   ["plan", "haproxy"],
   ["config"],

@@ -42,6 +42,9 @@ controller:
   healthPort: 8080
   # Port of /metrics.
   metricsPort: 9090
+  httpFetch:
+    # Hosts (`*.example.com:443`) and CIDR ranges that templates may fetch from. If empty: all but loopback, link-local and metadata addresses.
+    allow: []
   webhook:
     # Validate writes of the watched resources that set enableValidationWebhook.
     enabled: true

@@ -6,7 +6,7 @@
  * term (this replica leads): coordinator, scheduler, deployer, renderGate, driftMonitor, and the term components of features.
  * between terms (it follows): warmer, which renders for the graph's sake only.
  *
- * Reads: CONFIG.LOADED, RESOURCES.CHANGED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED, CONTROLLER.STOPPING.
+ * Reads: CONFIG.LOADED, RESOURCES.CHANGED, HTTP.OFFERED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED, CONTROLLER.STOPPING.
  * Emits: ITERATION.ACCEPTED, ITERATION.REFUSED, CONTROLLER.STOPPED.
  *
  * A new configuration is tried beside the serving one (compile, sync its watches, render, `haproxy -c`) and takes over only when it
@@ -14,6 +14,7 @@
  */
 import { assign, emit, fromCallback, fromPromise, raise, setup } from "xstate";
 import type {
+  BusEventOf,
   ConfigLoaderEmitted,
   ControllerEmitted,
   ControllerStopping,
@@ -55,6 +56,7 @@ export type ControllerEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.LOADED" }>
   | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" }>
   | PodsChanged
+  | BusEventOf<"HTTP.OFFERED">
   | PodsSettled
   | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" | "TERM.ENDED" }>
   | ControllerStopping
@@ -63,6 +65,7 @@ export type ControllerEvent =
 export const controllerReads = [
   "CONFIG.LOADED",
   "RESOURCES.CHANGED",
+  "HTTP.OFFERED",
   "PODS.CHANGED",
   "PODS.SETTLED",
   "TERM.BEGAN",
@@ -285,7 +288,12 @@ export const controllerMachine = setup({
           },
         },
         accepted: {},
-        refused: { on: { "RESOURCES.CHANGED": { guard: "dependsOnInputs", target: "stale" } } },
+        refused: {
+          on: {
+            "RESOURCES.CHANGED": { guard: "dependsOnInputs", target: "stale" },
+            "HTTP.OFFERED": { guard: "dependsOnInputs", target: "stale" },
+          },
+        },
         stale: { after: { retrial: "trying" } },
         untried: { after: { trialRetry: "trying" } },
       },

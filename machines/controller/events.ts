@@ -157,6 +157,7 @@ export type TriggerReason =
   | "configuration"
   | "resource_change"
   | "resync"
+  | "http_content"
   | "pods_changed"
   | "became_leader"
   | "drift_prevention";
@@ -209,7 +210,16 @@ export interface RetainedConfigEmitted {
 
 export type ValidatorMonitorEmitted = { readonly type: "VALIDATORS.RECOVERED" };
 
+export type HttpContentEmitted =
+  | { readonly type: "HTTP.FETCHED"; readonly result: "changed" | "unchanged" | "failed" }
+  /** Content arrived for a configuration that is not serving. */
+  | { readonly type: "HTTP.OFFERED" }
+  | { readonly type: "HTTP.VALIDATED" }
+  /** The serving configuration's accepted content changed. */
+  | { readonly type: "HTTP.CHANGED"; readonly revoked: number };
+
 export type BusEvent =
+  | HttpContentEmitted
   | ValidatorMonitorEmitted
   | IsolatorEmitted
   | RetainedConfigEmitted

@@ -2,7 +2,7 @@
  * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after changes.
  *
  * Lives with the process.
- * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, ITERATION.ACCEPTED.
+ * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, HTTP.CHANGED, ITERATION.ACCEPTED.
  * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one). Its actors publish QUARANTINE.CHANGED.
  *
  * A search cancels a retry. Retries rest for a multiple of their duration, so a bad object cannot take a whole CPU. The sweep retries
@@ -19,6 +19,7 @@ export const isolatorReads = [
   "PLAN.RENDERED",
   "GRAPH.WARMED",
   "RESOURCES.CHANGED",
+  "HTTP.CHANGED",
   "ITERATION.ACCEPTED",
 ] as const;
 
@@ -113,6 +114,8 @@ export const isolatorMachine = setup({
     "POD.FAILED": { guard: { type: "isAlert", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasRejections", actions: "requestRetry" },
     "GRAPH.WARMED": { guard: "hasRejections", actions: "requestRetry" },
+    // Not guarded: a running search may be about to quarantine an object for lack of this content.
+    "HTTP.CHANGED": { actions: "requestSweep" },
     "ITERATION.ACCEPTED": { guard: "hasRejections", actions: "requestSweep" },
   },
   states: {

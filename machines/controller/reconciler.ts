@@ -2,7 +2,7 @@
  * Turns what happened into reasons to render.
  *
  * Lives with one iteration (an accepted configuration).
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED.
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED.
  * Emits: RECONCILE.TRIGGERED.
  *
  * It fires at once: the only debounce is the watcher's. Changes of aliases that this iteration does not watch are not
@@ -10,6 +10,7 @@
  */
 import { emit, setup } from "xstate";
 import type {
+  BusEventOf,
   DriftMonitorEmitted,
   IsolatorEmitted,
   LeaderElectionEmitted,
@@ -23,6 +24,7 @@ import type {
 export type ReconcilerEvent =
   | Extract<WatcherEmitted, { type: "RESOURCES.CHANGED" | "WATCH.SYNCED" }>
   | PodsChanged
+  | BusEventOf<"HTTP.CHANGED">
   | ValidatorMonitorEmitted
   | Extract<IsolatorEmitted, { type: "QUARANTINE.CHANGED" }>
   | Extract<LeaderElectionEmitted, { type: "TERM.BEGAN" }>
@@ -34,6 +36,7 @@ export const reconcilerReads = [
   "PODS.CHANGED",
   "TERM.BEGAN",
   "QUARANTINE.CHANGED",
+  "HTTP.CHANGED",
   "VALIDATORS.RECOVERED",
   "DRIFT.FIRED",
 ] as const;
@@ -78,6 +81,7 @@ export const reconcilerMachine = setup({
           actions: { type: "trigger", params: { reason: "resource_change", coalescible: true } },
         },
         "VALIDATORS.RECOVERED": { actions: { type: "trigger", params: { reason: "resync", coalescible: true } } },
+        "HTTP.CHANGED": { actions: { type: "trigger", params: { reason: "http_content", coalescible: true } } },
         "TERM.BEGAN": { actions: { type: "trigger", params: { reason: "became_leader", coalescible: false } } },
         "DRIFT.FIRED": { actions: { type: "trigger", params: { reason: "drift_prevention", coalescible: false } } },
       },

@@ -9,6 +9,7 @@ import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
 import { kubeconfigFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, loadObjects, type LoadOptions } from "./input/loading.ts";
 import { printJson, say } from "./output/print.ts";
 import { listLibraries, withCluster } from "./input/cluster.ts";
@@ -46,6 +47,7 @@ const flagSpecs = {
     multiple: true,
     help: "3.0, 3.2 or 3.4 (default: all three, or the pod's version)",
   },
+  fetch: fetchFlag,
   library: libraryFlag,
   "schema-dir": schemaDirFlag,
   output: outputFlag,
@@ -166,11 +168,12 @@ function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undef
 
 async function compare(flags: Flags, words: readonly string[], json: boolean): Promise<number> {
   const { before, after } = await sidesOf(flags, words);
+  const external = httpSources(flags.fetch, (note) => after.notes.add(note));
   const diffs: VersionDiff[] = [];
   const rendered = new Set<string>();
   for (const haproxy of versionsOf(flags, before)) {
-    const old = await before.plan(haproxy);
-    const now = await after.plan(haproxy, before);
+    const old = await before.plan(haproxy, external);
+    const now = await after.plan(haproxy, external, before);
     if (old !== undefined) rendered.add(old.id);
     diffs.push({ haproxy, diff: diffOf(before, now!, old, haproxy) });
   }

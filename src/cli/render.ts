@@ -19,6 +19,7 @@ import { traceOrigins } from "./render/origins.ts";
 import { printReport } from "./render/report.ts";
 import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { compile } from "./input/compile.ts";
+import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, type Loaded } from "./input/loading.ts";
 import { say } from "./output/print.ts";
 import { loadStores } from "./input/resources.ts";
@@ -38,6 +39,7 @@ const flagSpecs = {
   namespace: { value: "name", help: "Namespace for objects without one (default: the configuration's namespace)" },
   snippet: { value: "name", help: "Render only this snippet instead of haproxy.cfg" },
   "output-dir": { value: "dir", help: "Write the files to this directory instead of printing them" },
+  fetch: fetchFlag,
   haproxy: haproxyFlag,
   check: { help: "Validate the result with haproxy -c; skipped with a note if HAProxy is not installed" },
   profile: { help: "Print call counts and timings per template to standard error" },
@@ -118,11 +120,13 @@ export const command = defineCommand({
     for (const { text } of templateWarnings) process.stderr.write(`${text}\n`);
     const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();
+    const httpNotes: string[] = [];
     const context: RenderContext = {
       snapshot,
       haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities: capabilitiesOf(haproxy?.version ?? "3.4"),
       renderMode: "reconcile",
+      external: httpSources(flags.fetch, (note) => httpNotes.push(note)),
     };
     const outcome = await createService().render(context, new AbortController().signal);
     const files = [...(outcome.result?.plan.files.entries() ?? [])].map(([, file]) => file);
@@ -140,7 +144,7 @@ export const command = defineCommand({
       outcome,
       files,
       warnings,
-      notes,
+      notes: [...notes, ...httpNotes],
       verdict,
       profile: flags.profile ? profile : undefined,
       directory,

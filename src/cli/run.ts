@@ -7,6 +7,7 @@ import { type LeaseTimes, parseDuration } from "../config/index.ts";
 import { startController } from "../controller/index.ts";
 import { UsageError } from "../errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
+import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
 import { haproxyFlag, inspectFlag, kubeconfigFlag, milliseconds, port } from "./program/flags.ts";
@@ -77,6 +78,12 @@ const flagSpecs = {
     default: "9s",
     parse: readAdmissionTimeout,
     help: "Deadline of an admission request; keep it below the API server's timeout",
+  },
+  "http-fetch-allow": {
+    value: "list",
+    env: "HTTP_FETCH_ALLOW",
+    parse: (_name: string, text: string) => new AllowList(text),
+    help: "Comma-separated hosts and CIDR ranges that templates may fetch from; defaults to all but loopback, link-local and metadata addresses",
   },
   "relative-base-dir": { help: "Resolve the base directory to HAProxy's working directory; used by haptic dev" },
   "lease-times": {
@@ -178,6 +185,7 @@ export const command = defineCommand({
       kube,
       namespace,
       configName: flags["crd-name"],
+      httpAllowList: flags["http-fetch-allow"],
       agents:
         basicSecret === undefined
           ? {

@@ -4,6 +4,7 @@ import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
 import { retainedConfigFeature } from "./deploy/retained-config.ts";
 import { validatorMonitorFeature } from "./gate/validator-monitor.ts";
+import { httpContentFeature } from "./http/feature.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
 import type { Feature } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
@@ -16,6 +17,7 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   apiMonitorFeature,
   logLevelFeature,
   isolatorFeature,
+  httpContentFeature,
   admissionFeature,
   validatorMonitorFeature,
   retainedConfigFeature,

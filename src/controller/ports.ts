@@ -1,6 +1,7 @@
 /** What the controller talks to. A simulation gives fakes and runs the very same wiring. */
 import type { WebhookServer } from "../admission/index.ts";
 import type { LeaseTimes } from "../config/index.ts";
+import type { AllowList } from "../httpcontent/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
 import type { LogLevel } from "../observe/index.ts";
@@ -42,6 +43,8 @@ export interface ControllerPorts {
   readonly version?: string;
   /** In place of `spec.dataplane.port`. */
   readonly agentPort?: number;
+  /** Where templates may fetch from. */
+  readonly httpAllowList?: AllowList | undefined;
   /** Lets other work of the process have its turn. */
   readonly pause: () => Promise<void>;
 }

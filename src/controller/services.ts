@@ -8,6 +8,7 @@ import { Bus } from "./runtime/bus.ts";
 import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
 import { ConfigSource } from "./config/source.ts";
+import { HttpSources } from "./http/sources.ts";
 import { LeaseLock } from "./leader/election.ts";
 import { PODS_ALIAS } from "./config/iteration.ts";
 import { IterationManager } from "./config/iteration-manager.ts";
@@ -37,6 +38,7 @@ export interface ControllerServices {
   readonly source: ConfigSource;
   readonly pool: WatchPool;
   readonly resolver: ApiResolver;
+  readonly http: HttpSources;
   readonly iterations: IterationManager;
   readonly plans: PlanCache;
   readonly verdicts: PlanChecker;
@@ -94,7 +96,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     observedGeneration: () => source.config?.status?.observedGeneration,
     isWatched: (watch) => pool.holds(watch),
   });
-  const notes = new ConfigWarnings({ faults, log, configName: `HAProxyTemplateConfig ${namespace}/${configName}` });
+  const notes = new ConfigWarnings(log);
+  const http = new HttpSources(() => clock.now(), ports.httpAllowList);
   const plans = new PlanCache();
   const verdicts = new PlanChecker(ports.check, plans, (planId, { passed, tookMs }) => {
     records.noteCheck(passed);
@@ -146,6 +149,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       },
       capabilities: () => capabilities,
       deployed: new DeployedStateTracker(ports, plans, bus),
+      http,
       verdicts,
       plans,
     },
@@ -215,6 +219,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     pool,
     resolver,
     iterations,
+    http,
     plans,
     verdicts,
     term,

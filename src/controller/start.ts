@@ -4,6 +4,7 @@ import type { AgentTransport, ClientTls } from "../agent/client.ts";
 import { exportCertificateExpiry } from "../certificate-metric.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.ts";
+import type { AllowList } from "../httpcontent/index.ts";
 import { systemClock } from "../kube/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
@@ -30,6 +31,8 @@ export interface ControllerOptions {
   readonly agents: { readonly tls: ClientTls } | { readonly basicSecret: string };
   /** In place of `spec.dataplane.port`. */
   readonly agentPort?: number;
+  /** Where templates may fetch from. */
+  readonly httpAllowList?: AllowList | undefined;
   /** The HAProxy that judges configurations. */
   readonly haproxyBinary: string;
   /** Where HAProxy's folder is on a pod; default /etc/haproxy. */
@@ -126,6 +129,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
       haproxyVersion: version,
       ...(options.version !== undefined && { version: options.version }),
+      httpAllowList: options.httpAllowList,
       ...(options.agentPort !== undefined && { agentPort: options.agentPort }),
       pause: () =>
         new Promise((resolve) => {

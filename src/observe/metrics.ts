@@ -98,6 +98,8 @@ export class ControllerMetrics {
       applies: counter("haptic_deploy_apply_total", "Accepted applies", ["pod", "mode"]),
       appliesRejected: counter("haptic_apply_rejected_total", "Rejected applies", ["pod"]),
       podsRejected: counter("haptic_haproxy_pods_rejected_total", "Pods excluded by discovery", ["reason"]),
+      httpFetches: counter("haptic_http_fetch_total", "Attempts to download an HTTP source", ["result"]),
+      httpRevoked: counter("haptic_http_content_revoked_total", "Accepted HTTP responses that were revoked"),
       validations: counter("haptic_validation_total", "Plans validated with HAProxy"),
       validationErrors: counter("haptic_validation_errors_total", "Plans rejected by HAProxy"),
       checks: counter("haptic_haproxy_checks_total", "Runs of `haproxy -c`"),
@@ -277,6 +279,10 @@ export class ControllerMetrics {
         for (const [id, name] of names) this.#podNames.set(id, name);
         return;
       }
+      case "HTTP.FETCHED":
+        return counters.httpFetches.inc({ result: event.result });
+      case "HTTP.CHANGED":
+        return counters.httpRevoked.inc(event.revoked);
       case "POD.UNREACHABLE":
         return counters.podsRejected.inc({ reason: "unreachable" });
       case "PLAN.PASSED":

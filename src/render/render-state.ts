@@ -7,16 +7,14 @@ import { findWriters } from "./attribution.ts";
 import type { Program } from "./compile/program.ts";
 import { EffectIndex } from "./effects/effect-index.ts";
 import { RenderedResources } from "./effects/resources.ts";
-import type { HttpRequest } from "./globals/http.ts";
 import { findDerivers } from "./graph/bindings.ts";
 import type { Slices } from "./graph/time-slicer.ts";
 import { templateProblem } from "./problems.ts";
 import { Dependency } from "./state/dependency-index.ts";
 import { Graph } from "./state/graph.ts";
 import { type Failure, outputOf } from "./state/nodes.ts";
-import type { CallNotice, RenderContext, RenderOutcome, RenderResult } from "./types.ts";
+import type { ExternalRead, RenderContext, RenderOutcome, RenderResult } from "./types.ts";
 
-const NO_NOTICES: readonly CallNotice[] = [];
 /** Attributing a document walks the whole output of its template. */
 const MAX_INVALID_DOCUMENTS = 16;
 
@@ -78,19 +76,14 @@ export class RenderState {
         resources: this.#resources.table,
         externalReads: externalReads.table,
       },
-      notCarriedOut: this.#unansweredFetches(),
       ...report,
     };
     return { result, problems, isolated };
   }
 
-  #unansweredFetches(): readonly CallNotice[] {
-    const reads = this.#effects.externalReads.table;
-    if (reads.size === 0 || this.context.external?.["http"] !== undefined) return NO_NOTICES;
-    return reads.values().map(({ template, request }) => {
-      const call = request as HttpRequest;
-      return { call, template, message: `${call.call} ${call.subject}: recorded, not carried out yet` };
-    });
+  externalReads(only?: "failed"): readonly ExternalRead[] {
+    if (only === undefined) return this.#effects.externalReads.table.values();
+    return this.graph.failed().flatMap(({ externalReads }) => externalReads);
   }
 
   /** Checks roots and binding templates. */

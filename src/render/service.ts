@@ -200,6 +200,7 @@ class Service implements RenderService {
           ...state.failures.flatMap(({ problem, owners }) => owners.map((id) => ({ id, problem }))),
           ...graph.failed().filter(({ id }) => id.kind === "instance"),
         ].map(({ id, problem }) => Object.assign(attribute(graph, id), { problem: problem! })),
+      externalReads: (only) => state.externalReads(only),
       readsOf: (object) =>
         uniqueKeys(
           [...this.#program.components.keys()].flatMap(

@@ -2,7 +2,6 @@
 import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
-import type { HttpRequest } from "./globals/http.ts";
 import type { TemplateProblem } from "../templating/types.ts";
 import type { DeployedState } from "./globals/deployed-state.ts";
 
@@ -18,7 +17,7 @@ export interface RenderContext {
   readonly deployed?: DeployedState | undefined;
   /** The proposed objects of an admission render, once for each alias that holds them. */
   readonly subjects?: readonly ObjectKey[];
-  /** Content outside the stores, by source name. `http.Fetch` reads `http` by URL. */
+  /** Content outside the stores, by source name. See globals/http.ts. */
   readonly external?: Readonly<Record<string, ExternalSource>>;
 }
 
@@ -54,15 +53,6 @@ export interface ObjectReference {
 }
 
 export type StatusVariant = "rendered" | "deployed" | "renderFailed" | "deployFailed";
-
-/** A recorded call in the outcome of a render. */
-export interface CallNotice {
-  readonly call: HttpRequest;
-  /** Root template or incremental snippet that made it. */
-  readonly template: string;
-  /** `http.Fetch https://…: recorded, not carried out yet`. */
-  readonly message: string;
-}
 
 /** The merged `statusPatch` calls for one object. */
 export interface StatusPatch {
@@ -113,8 +103,6 @@ export interface RenderResult {
   readonly effects: RenderEffects;
   /** `effects.events` in call order; the same array while none changes. */
   readonly events: readonly TemplateEvent[];
-  /** Calls that this version records without carrying them out, each once. */
-  readonly notCarriedOut?: readonly CallNotice[];
   /** cold = all components ran; warm = only the affected ones; replay = nothing changed, the former result. */
   readonly cacheState: "cold" | "warm" | "replay";
   readonly stats: {
@@ -171,6 +159,8 @@ export interface RenderTransaction extends TransactionSource {
   locate(path: string, line?: number): readonly Attribution[];
   /** The runs behind `outcome.problems`, then those behind `outcome.isolated`. */
   failures(): readonly (Attribution & { readonly problem: TemplateProblem })[];
+  /** The external reads of all runs, or of the failed ones. Available even without a result. */
+  externalReads(only?: "failed"): readonly ExternalRead[];
   /** The objects that this object's instances fetched by key. */
   readsOf(object: ObjectKey): readonly ObjectKey[];
 }

@@ -1,12 +1,21 @@
 /** Serves `http.Fetch` and `http.Pending` from a test's `httpResources`. Tests never use the network. */
+import { hash } from "node:crypto";
 import type { TestHttpResource } from "../config/index.ts";
-import type { ExternalSource } from "../render/index.ts";
+import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import { TemplateFault } from "../templating/index.ts";
 
-const source = (peek: (url: string) => unknown): ExternalSource => ({
-  peek,
-  load: (reads) => Promise.resolve(reads.map(({ key }) => peek(key))),
+const source = (answer: (request: HttpRequest) => unknown): ExternalSource => ({
+  peek: (_, request) => answer(request as HttpRequest),
+  load: () => Promise.resolve([]),
 });
+
+function bodyOf({ content = "", pending }: TestHttpResource, { call }: HttpRequest): HttpBody | null {
+  if (pending === true && content === "") return null;
+  return {
+    digest: hash("sha256", content),
+    data: call === "blob.Fetch" ? Buffer.from(content).toString("latin1") : content,
+  };
+}
 
 /** Later entries win. A URL without an entry is an error with `strict`, and empty otherwise. */
 export function mockHttp(
@@ -16,8 +25,11 @@ export function mockHttp(
   const find = (url: string): TestHttpResource => {
     const found = resources.findLast((each) => each.url === url);
     if (found === undefined && strict)
-      throw new TemplateFault(`no httpResources entry for ${url}`, "mock the URL in the test or in _global");
+      throw new TemplateFault(`no httpResources entry for ${redactUrl(url)}`, "mock the URL in the test or in _global");
     return found ?? { url };
   };
-  return { http: source((url) => find(url).content ?? ""), httpPending: source((url) => find(url).pending === true) };
+  return {
+    http: source((request) => bodyOf(find(request.url), request)),
+    httpPending: source(({ url }) => find(url).pending === true),
+  };
 }

@@ -44,6 +44,7 @@ modelTests({
     configuration: {
       events: [
         loaded,
+        { type: "HTTP.OFFERED" },
         { type: "RESOURCES.CHANGED", watch: "w1", alias: "things", count: 1, revision: 2 },
         accepted,
         refused(true),

@@ -17,6 +17,7 @@ modelTests({
       "PLAN.RENDERED",
       "GRAPH.WARMED",
       "RESOURCES.CHANGED",
+      "HTTP.CHANGED",
       "ITERATION.ACCEPTED",
     ].map((type) => ({ type })),
     refused,

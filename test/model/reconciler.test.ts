@@ -14,6 +14,7 @@ modelTests({
     { type: "DRIFT.FIRED" },
     { type: "VALIDATORS.RECOVERED" },
     { type: "QUARANTINE.CHANGED" },
+    { type: "HTTP.CHANGED" },
   ],
   invariants: {
     "a new configuration is rendered once at the start": exactlyWhen(
@@ -31,6 +32,7 @@ modelTests({
       ],
       [{ type: "WATCH.SYNCED", watch: "w1" }, "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["PODS.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=pods_changed"],
+      ["HTTP.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=http_content"],
       ["QUARANTINE.CHANGED", "watching", "emits RECONCILE.TRIGGERED reason=resource_change"],
       ["VALIDATORS.RECOVERED", "watching", "emits RECONCILE.TRIGGERED reason=resync"],
       ["TERM.BEGAN", "watching", "emits RECONCILE.TRIGGERED reason=became_leader"],

@@ -7,6 +7,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type {
+  BusEventOf,
   ConfigLoaderEmitted,
   ControllerEmitted,
   CoordinatorEmitted,
@@ -23,6 +24,7 @@ export type EventRecorderEvent =
   | Extract<ConfigLoaderEmitted, { type: "CONFIG.HELD" | "CONFIG.INVALID" }>
   | ControllerEmitted
   | CoordinatorEmitted
+  | BusEventOf<"HTTP.FETCHED" | "HTTP.VALIDATED">
   | RetainedConfigEmitted
   | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" | "POD.FAILED" }>
   | Extract<RenderGateEmitted, { type: "PLAN.REFUSED" | "GATE.RECOVERED" }>
@@ -42,6 +44,8 @@ export const eventRecorderReads = [
   "POD.FAILED",
   "RETAINED.CHANGED",
   "GATE.RECOVERED",
+  "HTTP.FETCHED",
+  "HTTP.VALIDATED",
   "TERM.UNDISPUTED",
   "WATCH.FAULTED",
   "WATCH.RECOVERED",
@@ -95,6 +99,8 @@ export const eventRecorderMachine = setup({
         "RETAINED.CHANGED": "looking",
         "POD.FAILED": "looking",
         "GATE.RECOVERED": "looking",
+        "HTTP.FETCHED": "looking",
+        "HTTP.VALIDATED": "looking",
         "TERM.UNDISPUTED": "looking",
         "WATCH.FAULTED": "looking",
         "WATCH.RECOVERED": "looking",

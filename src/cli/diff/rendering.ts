@@ -5,7 +5,7 @@
 import { PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { canonicalJson, type RenderPlan } from "../../plan/index.ts";
-import type { RenderService } from "../../render/index.ts";
+import type { ExternalSource, RenderService } from "../../render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../stores/index.ts";
 import type { Schemas } from "../../templating/index.ts";
 import { compile } from "../input/compile.ts";
@@ -17,7 +17,11 @@ import { ofTemplate } from "../output/problems.ts";
 export interface Side {
   readonly name: string;
   /** `former` is the other side, already rendered for this version. */
-  readonly plan: (haproxy: string, former?: Side) => Promise<RenderPlan | undefined>;
+  readonly plan: (
+    haproxy: string,
+    external: Record<string, ExternalSource>,
+    former?: Side,
+  ) => Promise<RenderPlan | undefined>;
   /** Warnings for the user. */
   readonly notes: Set<string>;
   /** The ID of the cluster's published plan. */
@@ -60,7 +64,11 @@ export class RenderedSide implements Side {
     this.#configuration = canonicalJson([spec, sources.map((source) => [source.name, source.text])]);
   }
 
-  readonly plan = async (haproxy: string, former?: Side): Promise<RenderPlan | undefined> => {
+  readonly plan = async (
+    haproxy: string,
+    external: Record<string, ExternalSource>,
+    former?: Side,
+  ): Promise<RenderPlan | undefined> => {
     const shared = former instanceof RenderedSide ? former.#begun(haproxy, this.#configuration) : undefined;
     const rendering = shared ?? (await this.#begin(haproxy));
     if (shared === undefined) this.#rendering = rendering;
@@ -72,6 +80,7 @@ export class RenderedSide implements Side {
         haproxyPods: snapshot.alias(PODS_ALIAS),
         capabilities: capabilitiesOf(haproxy),
         renderMode: "reconcile",
+        external,
       },
       never,
     );

@@ -58,7 +58,8 @@ export function printReport(report: Report): number {
         ...(explained !== undefined && { lines: explained.find((file) => file.path === path)?.lines }),
       })),
       events: result?.events ?? [],
-      notCarriedOut: result?.notCarriedOut ?? [],
+      // Deprecated.
+      notCarriedOut: [],
       ...(verdict !== undefined && { check: { accepted: verdict.accepted, message: verdict.message } }),
       ...(profile !== undefined && { profile: profile.rows() }),
     });
@@ -70,7 +71,6 @@ export function printReport(report: Report): number {
   for (const { source, id, problem } of isolated) say(`not rendered: ${source} ${id}\n${problem.text}\n`);
   for (const { object, reason, message } of result?.events ?? [])
     say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
-  for (const { message } of result?.notCarriedOut ?? []) say(message);
   if (profile !== undefined) process.stderr.write(formatProfile(profile));
   if (verdict !== undefined && verdict.message !== "") say(verdict.message);
   if (verdict !== undefined)

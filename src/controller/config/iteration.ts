@@ -8,6 +8,8 @@ import type { StoreSet } from "../../stores/index.ts";
 import type { AliasView, StoreSnapshot } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { ValidatorSet } from "../../validation/index.ts";
+import { AcceptedContent } from "../http/accepted-content.ts";
+import type { HttpSources } from "../http/sources.ts";
 import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
 import { InputCatalog } from "../isolation/inputs.ts";
 import type { ApiResolver } from "./api-resolver.ts";
@@ -45,6 +47,7 @@ export interface IterationDeps {
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
   readonly deployed: DeployedStateTracker;
+  readonly http: HttpSources;
   readonly verdicts: PlanChecker;
   readonly plans: PlanCache;
 }
@@ -54,6 +57,7 @@ export class Iteration {
   readonly agentPort: number;
   readonly service: RenderService;
   readonly inputs: AcceptedInputs;
+  readonly http: AcceptedContent;
   readonly validators: ValidatorSet;
   /** The validator sidecars, then HAProxy. */
   readonly check: CheckPlan;
@@ -90,7 +94,16 @@ export class Iteration {
         capabilities: deps.capabilities(),
         renderMode: "reconcile",
         deployed: this.#deployedState,
+        external: this.http.store.view(),
       }),
+      beforeSearch: (signal) => this.http.revoke(signal),
+    });
+    this.http = new AcceptedContent({
+      service,
+      inputs: this.inputs,
+      check: this.check,
+      sources: deps.http,
+      observed: () => this.snapshot(),
     });
   }
 
@@ -121,7 +134,11 @@ export class Iteration {
     if (this.#deployed !== undefined) await this.loadDeployedState(signal);
     while (this.#rendering !== undefined) await this.#rendering;
     signal.throwIfAborted();
-    const outcome = this.inputs.render(signal);
+    const { accepted } = this.http.store;
+    const outcome = this.inputs.render(signal).then((rendered) => {
+      if (rendered.result !== undefined) this.http.noteRendered(rendered.result, accepted);
+      return rendered;
+    });
     const end = (): void => {
       this.#rendering = undefined;
     };
@@ -135,6 +152,7 @@ export class Iteration {
   }
 
   release(): void {
+    this.http.close();
     this.validators.close();
     for (const { watch } of this.#watches) watch.release();
   }

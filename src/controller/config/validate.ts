@@ -2,13 +2,14 @@
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import type { RefusalReason } from "../../../machines/controller/events.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
-import { type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
+import { type AcceptedContent, mentionsFetch } from "../http/accepted-content.ts";
+import { type FirstRender, type FirstRenderOptions, renderFirst } from "../isolation/first-render.ts";
 import { Iteration } from "./iteration.ts";
 import type { IterationDeps } from "./iteration.ts";
 import type { LoadedConfig } from "./source.ts";
 import { buildWatchRequests, waitForSync } from "./watch-requests.ts";
 
-type History = Pick<FirstRenderOptions, "previous" | "wasRejected">;
+type History = Pick<FirstRenderOptions, "previous" | "wasRejected"> & { readonly http: AcceptedContent | undefined };
 
 export interface Validation {
   readonly reply: TrialReply;
@@ -67,7 +68,12 @@ async function renderAndCheck(
   signal: AbortSignal,
 ): Promise<TrialReply> {
   await iteration.loadDeployedState(signal);
-  const outcome = await renderFirst({ ...history, inputs: iteration.inputs, check: iteration.check }, signal);
+  if (history.http !== undefined) iteration.http.store.inherit(history.http.store);
+  const render = (): Promise<FirstRender> =>
+    renderFirst({ ...history, inputs: iteration.inputs, check: iteration.check }, signal);
+  const outcome = await (mentionsFetch(iteration.config.assembled.spec)
+    ? iteration.http.load(render, signal)
+    : render());
   if ("reason" in outcome) return rejected(outcome.reason, outcome.message, true);
   const { plan } = outcome;
   deps.plans.put(plan);

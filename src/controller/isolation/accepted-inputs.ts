@@ -20,6 +20,8 @@ export interface AcceptedInputsDeps {
   /** A reconcile context over the objects as they are now. */
   readonly observe: () => RenderContext;
   readonly check: CheckPlan;
+  /** Rules out other causes of a failure before an object is blamed. */
+  readonly beforeSearch?: (signal: AbortSignal) => Promise<void>;
 }
 
 /** An accepted object whose snippet fails because of something it read. */
@@ -141,12 +143,14 @@ export class AcceptedInputs {
   }
 
   /** Validates the accepted inputs and quarantines what breaks them. Returns a failure that no object is to blame for. */
-  isolate(signal: AbortSignal, isExcessive?: SearchOptions["isExcessive"]): Promise<Failure | undefined> {
+  async isolate(signal: AbortSignal, isExcessive?: SearchOptions["isExcessive"]): Promise<Failure | undefined> {
+    await this.#deps.beforeSearch?.(signal);
     return this.#isolate(this.#scope(signal), isExcessive);
   }
 
   /** Retries the rejections that a change may have fixed; with `all`, every one. */
   async retry(all: boolean, signal: AbortSignal): Promise<void> {
+    if (this.quarantine.size > 0) await this.#deps.beforeSearch?.(signal);
     const scope = this.#scope(signal);
     const { revision } = this.quarantine;
     await retrySnippetFailures(scope);

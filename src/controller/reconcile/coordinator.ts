@@ -4,7 +4,6 @@ import { coordinatorMachine, coordinatorReads } from "../../../machines/controll
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
 import { ControllerError } from "../../errors.ts";
 import type { Bus } from "../runtime/bus.ts";
-import type { ConfigWarnings } from "../config/warnings.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
@@ -19,13 +18,12 @@ export interface CoordinatorDeps {
   readonly term: Term;
   readonly plans: PlanCache;
   readonly records: FaultReporter;
-  readonly notes: Pick<ConfigWarnings, "noteCalls">;
   readonly observation: Pick<ControllerObserver, "renderBegan" | "renderMeasured">;
   readonly log: Log;
 }
 
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
-  const { iterations, term, plans, records, notes, observation, log } = deps;
+  const { iterations, term, plans, records, observation, log } = deps;
   const { serving, count } = iterations;
   observation.renderBegan();
   if (serving === undefined) throw new ControllerError("no configuration is active");
@@ -34,7 +32,6 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   if (result === undefined) {
     return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }
-  notes.noteCalls(result.notCarriedOut ?? []);
   const { plan, cacheState, stats } = result;
   // The render gate may release a plan before HAProxy's check, so the validators run before it learns of the plan.
   if (!serving.validators.isEmpty) {

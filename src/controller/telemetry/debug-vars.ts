@@ -24,7 +24,8 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
       warnings: iterations.serving?.config.warnings ?? [],
     }),
     types: () => notes.typings,
-    notCarriedOut: () => notes.calls,
+    // Deprecated.
+    notCarriedOut: () => [],
     resources: () => {
       const snapshot = iterations.serving?.snapshot();
       return Object.fromEntries((snapshot?.aliases() ?? []).map((alias) => [alias, snapshot?.alias(alias)?.size ?? 0]));

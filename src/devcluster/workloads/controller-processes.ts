@@ -1,6 +1,7 @@
 /** The controllers of one `haptic dev`: a process each, with its own debug page and metrics. */
 import { join } from "node:path";
 import { DevClusterError } from "../../errors.ts";
+import { LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
 import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
 import type { WebhookRegistration } from "./webhook-registration.ts";
@@ -87,7 +88,13 @@ export class DevController {
       command,
       args,
       channel: true,
-      environment: { ...process.env, ...WITHOUT_BASIC, POD_NAME: this.podName, POD_NAMESPACE: config.namespace },
+      environment: {
+        HTTP_FETCH_ALLOW: LOCAL_ALLOW_LIST,
+        ...process.env,
+        ...WITHOUT_BASIC,
+        POD_NAME: this.podName,
+        POD_NAMESPACE: config.namespace,
+      },
       onLine: (line) => onLine(this.name, line),
     });
     return this.#process.ended.finally(() => this.#setReady(false));

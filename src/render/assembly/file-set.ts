@@ -30,6 +30,9 @@ import { resolveText } from "./segments.ts";
 /** File properties that roots declare, by path. */
 type FileMeta = Pick<Declared, "mapOrder" | "crtLists" | "sensitive">;
 
+const blocksOf = ({ blob, content }: OutputFile): readonly Block[] =>
+  blob === undefined ? wholeLines(cutBytes(bytesOfText(content))) : cutBytes(Buffer.from(blob.data, "latin1"));
+
 export class FileSet {
   /** By path. */
   readonly documents: Map<string, Document>;
@@ -94,7 +97,7 @@ export class FileSet {
       this.documents.delete(path);
       const file = after?.value;
       if (file?.segments === undefined) {
-        const built = file && this.#toFile(file, wholeLines(cutBytes(bytesOfText(file.content))));
+        const built = file && this.#toFile(file, blocksOf(file));
         this.set(path, built, sourceName((after ?? before)!.owner));
       } else
         this.documents.set(path, { owner: after!.owner, target: file, parts: splitParts(file.segments, () => "") });

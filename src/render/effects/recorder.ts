@@ -3,7 +3,7 @@ import { encodePart, type OverlayEntry } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Segment, Tokens } from "../assembly/segments.ts";
 import { FileRecorder, type RegisteredFile } from "../globals/file-registry.ts";
-import { HttpRequests } from "../globals/http.ts";
+import { HttpRequests } from "../globals/http-request.ts";
 import type { PathResolver } from "../globals/path-resolver.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 import { NOTHING_DECLARED, type PlanContext, PlanRecorder } from "../registry/plan-registry.ts";

@@ -67,6 +67,7 @@ export function hostTypes(
         Pending: "func(url string) bool",
       },
     },
+    Blob: { methods: { Fetch: "func(url string, optionsAndAuth ...any) (string, error)" } },
     Shared: { methods: SHARED },
     ComponentShared: {
       methods: {
@@ -98,6 +99,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   extraContext: { type: "map[string]any" },
   runtimeEnvironment: { type: "map[string]any" },
   http: { type: "Http" },
+  blob: { type: "Blob" },
   renderMode: { type: "string" },
   item: { type: "any" },
   resource: { type: "func(name string) Store", effect: false },

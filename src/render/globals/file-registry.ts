@@ -1,16 +1,21 @@
 /** fileRegistry: files that a template makes beside its own output, gathered for one run. */
 import type { FileKind } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
+import type { HttpBody } from "./http-request.ts";
 import type { PathResolver } from "./path-resolver.ts";
 
 export interface RegisteredFile {
   readonly path: string;
   readonly kind: FileKind;
   readonly content: string;
+  /** The file's bytes, when `content` is a handle from `blob.Fetch`. */
+  readonly blob?: HttpBody;
   readonly reloadOnPush: boolean;
   /** Published only as a Secret. */
   readonly secret: boolean;
 }
+
+const BLOB_PREFIX = "haptic-blob:";
 
 const KINDS: Readonly<Record<string, FileKind>> = {
   file: "general",
@@ -25,9 +30,16 @@ const KINDS: Readonly<Record<string, FileKind>> = {
 export class FileRecorder {
   readonly #paths: PathResolver;
   readonly #files = new Map<string, RegisteredFile>();
+  #blobs: Map<string, HttpBody> | undefined;
 
   constructor(paths: PathResolver) {
     this.#paths = paths;
+  }
+
+  /** Returns a handle that `register` accepts as content. */
+  addBlob(body: HttpBody): string {
+    (this.#blobs ??= new Map()).set(BLOB_PREFIX + body.digest, body);
+    return BLOB_PREFIX + body.digest;
   }
 
   /** Registers a file and gives its path. The same file twice is one; other content under one path is an error. */
@@ -40,7 +52,14 @@ export class FileRecorder {
     if (reloadOnPush !== undefined && KINDS[kind] !== "general")
       throw new TemplateFault("reloadOnPush applies only to the kinds file, sensitive-file and secret");
     if (name === "") throw new TemplateFault(`a ${kind} has no name`);
+    const blob = this.#blobs?.get(content);
+    if (this.#blobs !== undefined && content.includes(BLOB_PREFIX) && (blob === undefined || KINDS[kind] !== "general"))
+      throw new TemplateFault(
+        "a blob must be the whole content of a file, sensitive-file or secret",
+        "use http.Fetch for text",
+      );
     const file: RegisteredFile = {
+      ...(blob !== undefined && { blob }),
       path: this.#paths.resolve(name, kind),
       kind: KINDS[kind] as FileKind,
       content,

@@ -1,11 +1,11 @@
 /** The globals of templates. Host objects are created once and act on the run that is executing. */
 import { deepFreeze } from "../../stores/index.ts";
-import { type HostMethod, hostObject, type HostObject, TemplateFault } from "../../templating/index.ts";
+import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
 import type { Run } from "../graph/run.ts";
 import { lazyRecord } from "./deployed-state.ts";
-import { checkUrl, httpRequest } from "./http.ts";
+import { httpGlobals } from "./http.ts";
 import { publicationFunctions, publicationMethods } from "./publications.ts";
 import { fileRegistry, planRegistries } from "./registries.ts";
 import { resourceGlobals } from "./resources.ts";
@@ -39,7 +39,7 @@ export class Host {
         GetBaseDir: () => paths.baseDir,
       }),
       fileRegistry: fileRegistry(current),
-      http: httpObject(current),
+      ...httpGlobals(current),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),
     };
     this.#forRoots = {
@@ -113,22 +113,4 @@ function effectFunctions(current: () => Run): Readonly<Record<string, HostMethod
       return "";
     },
   };
-}
-
-function httpObject(current: () => Run): HostObject {
-  return hostObject("Http", {
-    Fetch(url: string, ...rest: readonly unknown[]): string {
-      const request = httpRequest(url, rest);
-      current().recorder.requests.add(request);
-      const content = current().external("http", url, request);
-      if (typeof content === "string") return content;
-      if (request.critical)
-        throw new TemplateFault(
-          `http.Fetch: ${url} is critical and has no content yet`,
-          "without critical the content is empty until it is there",
-        );
-      return "";
-    },
-    Pending: (url: string): boolean => current().external("httpPending", checkUrl(url, "http.Pending"), null) !== false,
-  });
 }

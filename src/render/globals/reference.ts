@@ -289,7 +289,7 @@ const EFFECTS: readonly Provided[] = [
   {
     name: "http.Fetch",
     where: "both",
-    doc: "The content of a URL. Options: interval (a duration; none or 0 fetches once), timeout (30s), retries (2), critical (false), acceptStatus (a list of codes). Auth: type bearer with token, basic with username and password, or header with headers. Unknown options and types fail, and so do two ways to fetch one URL in a render. Without content a fetch gives the empty text, or fails where it is critical. Requests are recorded and not carried out yet, so there is no content.",
+    doc: "The accepted content of a URL, as a string. Without content the result is empty, or an error with `critical`. Options: `interval`, `timeout`, `retries`, `critical` and `acceptStatus`. Auth: type `bearer`, `basic` or `header`. See [HTTP content](../guides/http-content.md). The examples show a source that has not responded yet.",
     examples: [
       ['[{{ http.Fetch("https://list.example/ips", map[string]any{"interval": "5m"}) }}]', "[]\n"],
       [
@@ -301,8 +301,24 @@ const EFFECTS: readonly Provided[] = [
   {
     name: "http.Pending",
     where: "both",
-    doc: "Whether a URL has no accepted content yet.",
-    examples: [['{{ http.Pending("https://list.example/ips") }}', "true\n"]],
+    doc: "Whether a URL has no accepted content yet, which tells a missing response from an empty one. It starts no download, so call Fetch first.",
+    examples: [
+      [
+        '{% url := "https://list.example/ips" %}{% ips, _ := http.Fetch(url) %}{% if http.Pending(url) %}# loading{% else %}{{ ips }}{% end %}',
+        "# loading\n",
+      ],
+    ],
+  },
+  {
+    name: "blob.Fetch",
+    where: "both",
+    doc: "Like http.Fetch, for binary files. Returns a handle, or the empty string without content. Pass the handle to fileRegistry.Register in the same template to write the exact bytes.",
+    examples: [
+      [
+        '{% icon, _ := blob.Fetch("https://cdn.example/icon.png") %}{{ fileRegistry.Register("file", "icon.png", icon) }}',
+        "general/icon.png\n",
+      ],
+    ],
   },
 ];
 

@@ -80,7 +80,7 @@ export function makeProblem(
   const { source } = place;
   const { line, column, lineStart } = lineColumn(source.text, place.offset);
   const lineEnd = source.text.indexOf("\n", lineStart);
-  const raw = source.text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, "");
+  const raw = maskCredentials(source.text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, ""));
   // A very long line is shown around the caret only.
   const cut = Math.max(0, place.offset - lineStart - 100);
   const shown = (cut > 0 ? "…" : "") + raw.slice(cut, cut + 200);
@@ -143,4 +143,20 @@ function editDistance(a: string, b: string): number {
     previous = row;
   }
   return previous[b.length] ?? 0;
+}
+
+/** The user information and query of a URL, and literals in the auth argument of `http.Fetch`. */
+const CREDENTIALS = [
+  /(https?:\/\/)([^\s"`/]+)(?=@)/g,
+  /(https?:\/\/[^\s"`?]{1,2048}\?)([^\s"`]+)/g,
+  /("(?:token|password)":\s*["`])((?:[^"`\\]|\\.)+)/g,
+  /("headers":\s*map\[string\]\w+\{)([^}]+)/g,
+];
+
+/** Source lines end up in logs and Events. The length is kept for the caret. */
+function maskCredentials(line: string): string {
+  return CREDENTIALS.reduce(
+    (text, pattern) => text.replace(pattern, (_, prefix: string, secret: string) => prefix + "*".repeat(secret.length)),
+    line,
+  );
 }

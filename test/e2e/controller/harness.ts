@@ -11,6 +11,7 @@ import { startController } from "../../../src/controller/index.ts";
 import type { ControllerHandle } from "../../../src/controller/index.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { AllowList } from "../../../src/httpcontent/index.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import type { HaproxyVersion } from "../../support/parts.ts";
@@ -96,6 +97,7 @@ export async function startStage(
           : { basicSecret: legacy.secret },
       haproxyBinary: binary,
       debugPort: 0,
+      httpAllowList: new AllowList("127.0.0.1"),
       log: pino({ level: process.env["TEST_LOG"] ?? "silent" }),
     });
   let controller = await start();

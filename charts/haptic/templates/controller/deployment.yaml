@@ -67,6 +67,10 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: LOG_LEVEL
               value: {{ $values.logLevel }}
+            {{- with ($values.httpFetch).allow }}
+            - name: HTTP_FETCH_ALLOW
+              value: {{ join "," . | quote }}
+            {{- end }}
             {{- include "haptic.checkEnv" . | indent 12 }}
             {{- with $values.extraEnv }}
             {{- toYaml . | nindent 12 }}

@@ -44,19 +44,16 @@ test("a status patch is recorded with the object's identity", async () => {
 });
 
 test("a fetch is recorded with its options; its credentials are not written", async () => {
-  const { notCarriedOut } = await resultOf(
+  const { effects } = await resultOf(
     '{{ http.Fetch("https://x.example/list", map[string]any{"interval": "5m", "retries": 0, "acceptStatus": []any{200, 404}}, map[string]any{"type": "bearer", "token": "s3cret"}) }}',
   );
-  const [notice] = notCarriedOut ?? [];
-  assert.is(notice?.message, "http.Fetch https://x.example/list: recorded, not carried out yet");
-  const call = notice?.call;
-  if (call?.call !== "http.Fetch") throw new Error("not a fetch");
+  const [{ request: call }] = effects.externalReads.values();
   assert.equal(
     [call.intervalMs, call.timeoutMs, call.retries, call.critical, call.acceptStatus],
     [300_000, 30_000, 0, false, [200, 404]],
   );
   assert.equal(call.auth?.headers(), { authorization: "Bearer s3cret" });
-  assert.not.match(JSON.stringify(notice), "s3cret");
+  assert.not.match(JSON.stringify(call), "s3cret");
 });
 
 test("a component may do only what it declares", async () => {
@@ -80,19 +77,22 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
     `${ROUTE}{% statusPatch(r, map[string]any{"rendered": map[string]any{"status": map[string]any{}}}) %}`,
     /must not have a status key/,
   ],
-  ['{{ http.Fetch("ftp://x") }}', /is no http or https URL/],
+  ['{{ http.Fetch("ftp://x") }}', /is not an http or https URL/],
   ['{{ http.Fetch("https://u:p@x.example/") }}', /holds credentials/],
   [
     '{{ http.Fetch("https://x.example/", map[string]any{"delay": "5s"}) }}',
     /unknown option "delay"; it is called interval/,
   ],
   ['{{ http.Fetch("https://x.example/", map[string]any{"colour": 1}) }}', /unknown option "colour"/],
-  ['{{ http.Fetch("https://x.example/", map[string]any{"timeout": "soon"}) }}', /timeout is no duration/],
-  ['{{ http.Fetch("https://x.example/", map[string]any{"retries": 1.5}) }}', /retries is no whole number/],
-  ['{{ http.Fetch("https://x.example/", map[string]any{"acceptStatus": []any{99}}) }}', /acceptStatus is no list/],
-  ['{{ http.Fetch("https://x.example/", map[string]any{"critical": "yes"}) }}', /critical is no bool/],
+  ['{{ http.Fetch("https://x.example/", map[string]any{"timeout": "soon"}) }}', /timeout must be a duration/],
+  ['{{ http.Fetch("https://x.example/", map[string]any{"retries": 1.5}) }}', /retries must be a whole number/],
+  ['{{ http.Fetch("https://x.example/", map[string]any{"acceptStatus": []any{99}}) }}', /acceptStatus must be a list/],
+  ['{{ http.Fetch("https://x.example/", map[string]any{"critical": "yes"}) }}', /critical must be a bool/],
   ['{{ http.Fetch("https://x.example/", nil, map[string]any{"type": "digest"}) }}', /auth type "digest" is unknown/],
-  ['{{ http.Fetch("https://x.example/", nil, map[string]any{"type": "basic", "username": "u"}) }}', /wants password/],
+  [
+    '{{ http.Fetch("https://x.example/", nil, map[string]any{"type": "basic", "username": "u"}) }}',
+    /requires password/,
+  ],
   [
     '{{ http.Fetch("https://x.example/", nil, map[string]any{"type": "header", "headers": map[string]any{"a b": "c"}}) }}',
     /cannot be a header/,
@@ -103,7 +103,7 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
     '{{ http.Fetch("https://x.example/") }}{{ http.Fetch("https://x.example/", map[string]any{"interval": "1m"}) }}',
     /fetched with other options elsewhere/,
   ],
-  ['{{ http.Pending("x") }}', /http\.Pending: "x" is no http/],
+  ['{{ http.Pending("x") }}', /http\.Pending: .* not an http/],
   [
     '{{ len(resource("nope").List()) }}',
     /no watched resource "nope"; watchedResources has endpoints, routes, services/,

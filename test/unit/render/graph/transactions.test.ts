@@ -227,9 +227,9 @@ test("external content is loaded in one batch, and a change reruns its readers",
     each: ['{{ http.Fetch("https://lists.example/" + tostring(item.spec.host)) }}', {}],
   });
   const batches = [];
-  const load = async (reads) => (batches.push(reads.length), reads.map(() => "a"));
+  const load = async (reads) => (batches.push(reads.length), reads.map(() => ({ data: "a" })));
   assert.is(text((await next({ external: { http: { peek: () => undefined, load } } })).plan, "haproxy.cfg"), "aaa\n");
-  const external = { http: { peek: (_, { url }) => (url.endsWith("h1") ? "b" : "a"), load } };
+  const external = { http: { peek: (_, { url }) => ({ data: url.endsWith("h1") ? "b" : "a" }), load } };
   const changed = await next({ external });
   assert.equal([text(changed.plan, "haproxy.cfg"), changed.stats.executed, batches], ["aba\n", 1, [3]]);
   on.drop("routes", "ns", "r0");

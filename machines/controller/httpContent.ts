@@ -1,0 +1,90 @@
+/**
+ * Fetches the sources of `http.Fetch` and validates new content, both beside reconciliation.
+ *
+ * Lives with the process.
+ * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.
+ * Emits: nothing. Its actors publish HTTP.FETCHED, HTTP.OFFERED, HTTP.VALIDATED and HTTP.CHANGED.
+ *
+ * One validation runs at a time and then rests for a multiple of its duration, so a flapping source cannot take a whole CPU.
+ */
+import { assign, fromCallback, fromPromise, setup } from "xstate";
+import type { BusEventOf } from "./events.ts";
+
+export const httpContentReads = ["PLAN.RENDERED", "GRAPH.WARMED", "ITERATION.ACCEPTED"] as const;
+
+interface HttpContentInput {
+  readonly isPromotionDue: () => boolean;
+}
+
+const providedMs = fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+const outputMs = ({ event }: { event: { output: number } }) => ({ ms: event.output });
+const logError = { type: "logError", params: ({ event }: { event: { error: unknown } }) => event } as const;
+
+export const httpContentMachine = setup({
+  types: {
+    context: {} as HttpContentInput & { readonly dueMs: number; readonly tookMs: number },
+    events: {} as BusEventOf<(typeof httpContentReads)[number]> | { readonly type: "SOURCES.CHANGED" },
+    input: {} as HttpContentInput,
+  },
+  actors: { sources: fromCallback(() => {}), schedule: providedMs, promote: providedMs },
+  actions: {
+    // Timers overflow after 24 days.
+    noteDue: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
+    noteDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
+    logError: (_args, _params: { error: unknown }) => {},
+  },
+  guards: {
+    isPromotionDue: ({ context }) => context.isPromotionDue(),
+    isScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
+  },
+  delays: {
+    due: ({ context }) => context.dueMs,
+    rest: ({ context }) => Math.min(30_000, Math.max(100, 3 * context.tookMs)),
+  },
+}).createMachine({
+  id: "httpContent",
+  context: ({ input }) => ({ ...input, dueMs: 0, tookMs: 0 }),
+  invoke: { id: "sources", src: "sources", onError: { actions: logError } },
+  type: "parallel",
+  states: {
+    downloads: {
+      initial: "scheduling",
+      on: { "SOURCES.CHANGED": ".scheduling", "ITERATION.ACCEPTED": ".scheduling" },
+      states: {
+        scheduling: {
+          invoke: {
+            id: "schedule",
+            src: "schedule",
+            onDone: [
+              {
+                guard: { type: "isScheduled", params: outputMs },
+                target: "waiting",
+                actions: { type: "noteDue", params: outputMs },
+              },
+              { target: "idle" },
+            ],
+            onError: { target: "waiting", actions: [logError, { type: "noteDue", params: { ms: 5_000 } }] },
+          },
+        },
+        waiting: { after: { due: "scheduling" } },
+        idle: {},
+      },
+    },
+    content: {
+      initial: "idle",
+      states: {
+        idle: { on: { "SOURCES.CHANGED": "deciding", "PLAN.RENDERED": "deciding", "GRAPH.WARMED": "deciding" } },
+        deciding: { always: [{ guard: "isPromotionDue", target: "validating" }, { target: "idle" }] },
+        validating: {
+          invoke: {
+            id: "promote",
+            src: "promote",
+            onDone: { target: "resting", actions: { type: "noteDuration", params: outputMs } },
+            onError: { target: "resting", actions: [logError, { type: "noteDuration", params: { ms: 1_000 } }] },
+          },
+        },
+        resting: { after: { rest: "deciding" } },
+      },
+    },
+  },
+});

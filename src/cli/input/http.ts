@@ -1,0 +1,10 @@
+/** HTTP content for commands that render outside the controller. */
+import { AllowList, directSources, LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
+import type { ExternalSource } from "../../render/index.ts";
+
+export const fetchFlag = {
+  help: "Download the sources of http.Fetch and blob.Fetch, within HTTP_FETCH_ALLOW; otherwise they are empty",
+} as const;
+
+export const httpSources = (fetch: boolean, note: (message: string) => void): Record<string, ExternalSource> =>
+  directSources(fetch ? new AllowList(process.env["HTTP_FETCH_ALLOW"] ?? LOCAL_ALLOW_LIST) : undefined, note);

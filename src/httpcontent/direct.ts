@@ -1,0 +1,43 @@
+/** HTTP content for commands that render once: the render waits for each download. */
+import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
+import type { AllowList } from "./allow-list.ts";
+import { download } from "./download.ts";
+
+const CONCURRENCY = 8;
+
+/** Without an allow-list nothing is fetched. `note` is told about each source that stays empty. */
+export function directSources(
+  allowList: AllowList | undefined,
+  note: (message: string) => void,
+): Record<string, ExternalSource> {
+  const bodies = new Map<string, HttpBody | null>();
+  const fetchBody = async (request: HttpRequest, signal: AbortSignal): Promise<HttpBody | null> => {
+    let cause = "pass --fetch to download it";
+    for (let left = allowList === undefined ? 0 : request.retries + 1; left > 0; left--) {
+      try {
+        return (await download(request, { allowList: allowList!, signal })).body;
+      } catch (error) {
+        cause = (error as Error).message;
+      }
+    }
+    note(`no content for ${redactUrl(request.url)}: ${cause}`);
+    return null;
+  };
+  const http: ExternalSource = {
+    peek: (_, request) => bodies.get((request as HttpRequest).source),
+    async load(reads, signal) {
+      const requests = reads.map(({ request }) => request as HttpRequest);
+      const queue = new Map(requests.map((request) => [request.source, request])).values();
+      const work = async (): Promise<void> => {
+        for (const request of queue) bodies.set(request.source, await fetchBody(request, signal));
+      };
+      await Promise.all(Array.from({ length: CONCURRENCY }, work));
+      return requests.map(({ source }) => bodies.get(source));
+    },
+  };
+  const httpPending: ExternalSource = {
+    peek: (source) => allowList === undefined || bodies.get(source) === null,
+    load: () => Promise.resolve([]),
+  };
+  return { http, httpPending };
+}

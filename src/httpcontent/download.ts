@@ -1,0 +1,116 @@
+/** One attempt to fetch a source, with its redirects and limits. */
+import { createHash } from "node:crypto";
+import { lookup } from "node:dns";
+import { isIP, type LookupFunction } from "node:net";
+import { pipeline, type Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { Client, type Dispatcher } from "undici";
+import type { HttpBody, HttpRequest } from "../render/index.ts";
+import type { AllowList } from "./allow-list.ts";
+
+const MAX_BYTES = 10 * 1024 * 1024;
+const MAX_REDIRECTS = 10;
+const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+
+export interface Download {
+  readonly body: HttpBody;
+  /** Headers that make the next request conditional, and the URL they apply to. */
+  readonly conditions: Readonly<Record<string, string>>;
+  readonly href: string;
+}
+
+export interface DownloadOptions {
+  readonly allowList: AllowList;
+  readonly previous?: Download | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** Resolves with `previous` on a 304. Error messages contain no credentials, query or content. */
+export async function download(request: HttpRequest, options: DownloadOptions): Promise<Download> {
+  const timeout = AbortSignal.timeout(request.timeoutMs);
+  try {
+    return await follow(request, { ...options, signal: AbortSignal.any([options.signal, timeout]) });
+  } catch (error) {
+    if (timeout.aborted) throw new Error(`timed out after ${request.timeoutMs} ms`, { cause: error });
+    // A name with several addresses fails with one error for each, and no message of its own.
+    throw error instanceof AggregateError ? error.errors[0] : error;
+  }
+}
+
+async function follow(request: HttpRequest, { allowList, previous, signal }: DownloadOptions): Promise<Download> {
+  let url = new URL(request.url);
+  let credentials = request.auth?.headers();
+  for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {
+    const cached = previous?.href === url.href ? previous : undefined;
+    const client = connect(url, allowList, signal);
+    try {
+      const response = await client.request({
+        method: "GET",
+        path: url.pathname + url.search,
+        headers: { "user-agent": "haptic", "accept-encoding": "gzip", ...credentials, ...cached?.conditions },
+        signal,
+      });
+      // Destroying the client fails a body that was not read.
+      response.body.on("error", () => {});
+      const { statusCode: status, headers } = response;
+      if (status === 304 && cached !== undefined) return cached;
+      if ((status >= 200 && status < 300) || request.acceptStatus.includes(status))
+        return { body: await readBody(response, request), conditions: conditionsOf(response), href: url.href };
+      if (!REDIRECTS.has(status)) throw new Error(`unexpected HTTP status ${status}`);
+      const next = redirectTarget(url, headers["location"]);
+      if (next.origin !== url.origin) credentials = undefined;
+      url = next;
+    } finally {
+      await client.destroy();
+    }
+  }
+  throw new Error(`more than ${MAX_REDIRECTS} redirects`);
+}
+
+export function redirectTarget(from: URL, location: unknown): URL {
+  const to = typeof location === "string" ? URL.parse(location, from.href) : null;
+  if (to === null) throw new Error("redirect without a valid Location header");
+  if (to.protocol !== "https:" && to.protocol !== from.protocol)
+    throw new Error(`redirect from ${from.protocol} to ${to.protocol} is not allowed`);
+  return to;
+}
+
+/** The socket uses the very addresses that were checked, so a DNS answer cannot change in between. */
+function connect(url: URL, allowList: AllowList, signal: AbortSignal): Client {
+  const denied = (): Error =>
+    new Error(`${url.host} is not an allowed destination; see HTTP_FETCH_ALLOW (Helm: controller.httpFetch.allow)`);
+  const host = url.hostname.replace(/^\[|\]$/g, "");
+  if (!allowList.allows(url, isIP(host) === 0 ? undefined : host)) throw denied();
+  const lookupAllowed: LookupFunction = (name, options, callback) => {
+    lookup(name, { ...options, all: true }, (error, addresses) => {
+      const allowed = error === null ? addresses.filter(({ address }) => allowList.allows(url, address)) : [];
+      callback(error ?? (allowed.length === 0 ? denied() : null), allowed);
+    });
+  };
+  return new Client(url.origin, { connect: { lookup: lookupAllowed, autoSelectFamily: true, signal, timeout: 0 } });
+}
+
+function conditionsOf({ headers: { etag, "last-modified": date } }: Dispatcher.ResponseData): Download["conditions"] {
+  return {
+    ...(typeof etag === "string" && { "if-none-match": etag }),
+    ...(typeof date === "string" && { "if-modified-since": date }),
+  };
+}
+
+async function readBody({ headers, body }: Dispatcher.ResponseData, { call }: HttpRequest): Promise<HttpBody> {
+  const encoding = String(headers["content-encoding"] ?? "identity").toLowerCase();
+  if (encoding !== "gzip" && encoding !== "identity") throw new Error("unsupported Content-Encoding");
+  const stream: Readable = encoding === "gzip" ? pipeline(body, createGunzip(), () => {}) : body;
+  const hash = createHash("sha256");
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > MAX_BYTES) throw new Error(`response body exceeds maximum size of ${MAX_BYTES} bytes`);
+    hash.update(chunk);
+    chunks.push(chunk);
+  }
+  const bytes = Buffer.concat(chunks);
+  const data = call === "blob.Fetch" ? bytes.toString("latin1") : new TextDecoder().decode(bytes);
+  return { digest: hash.digest("hex"), data };
+}

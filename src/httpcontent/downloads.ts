@@ -1,0 +1,128 @@
+/** The latest response of each source, and when to ask again. Shared by all configurations of a process. */
+import type { HttpRequest } from "../render/index.ts";
+import type { Download } from "./download.ts";
+
+const MAX_RUNNING = 32;
+/** Keeps one slow server from taking every slot. */
+const MAX_RUNNING_PER_ORIGIN = 4;
+const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
+const MIN_INTERVAL_MS = 1_000;
+const MAX_BACKOFF_MS = 300_000;
+
+interface Source {
+  readonly origin: string;
+  readonly createdAt: number;
+  latest?: Download;
+  /** Set once the retries are used up. */
+  error?: string | undefined;
+  /** Finished attempts: all, those that failed in a row, and those since the content changed. */
+  attempts: number;
+  failures: number;
+  repeats: number;
+  finishedAt: number;
+  running?: AbortController | undefined;
+}
+
+export interface DownloadsDeps {
+  readonly download: (request: HttpRequest, previous: Download | undefined, signal: AbortSignal) => Promise<Download>;
+  readonly now: () => number;
+  readonly onFinished: (source: string, result: "changed" | "unchanged" | "failed") => void;
+}
+
+const intervalOf = ({ intervalMs }: HttpRequest): number =>
+  intervalMs === 0 ? Infinity : Math.max(MIN_INTERVAL_MS, intervalMs);
+
+/** Content that is not served is fetched again even without an interval, or one bad response would last until a restart. */
+function delayOf({ failures, repeats }: Source, request: HttpRequest, isServed: boolean): number {
+  if (failures === 0 && isServed) return intervalOf(request);
+  const backoff = failures > 0 ? 1_000 * 2 ** (failures - 1) : 5_000 * 2 ** repeats;
+  return Math.min(intervalOf(request), backoff, MAX_BACKOFF_MS);
+}
+
+export class Downloads {
+  readonly #sources = new Map<string, Source>();
+  readonly #deps: DownloadsDeps;
+
+  constructor(deps: DownloadsDeps) {
+    this.#deps = deps;
+  }
+
+  get(source: string): Readonly<Source> | undefined {
+    return this.#sources.get(source);
+  }
+
+  /** The source has neither responded nor used up its retries. */
+  isLoading(source: string): boolean {
+    const { latest, error } = this.get(source) ?? {};
+    return latest === undefined && error === undefined;
+  }
+
+  /** Starts what is due, and cancels and forgets what is not requested. Returns the ms until more is due, or Infinity. */
+  schedule(requests: readonly HttpRequest[], isServed: (source: string) => boolean): number {
+    const now = this.#deps.now();
+    const wanted = Map.groupBy(requests, ({ source }) => source);
+    for (const [key, { running }] of this.#sources) {
+      if (wanted.has(key)) continue;
+      running?.abort();
+      this.#sources.delete(key);
+    }
+    const busy = [...this.#sources.values()].filter(({ running }) => running !== undefined);
+    const queue = [...wanted].map(([key, group]) => {
+      const request = group.reduce((a, b) => (intervalOf(a) < intervalOf(b) ? a : b));
+      const source = this.#sources.get(key) ?? this.#add(request, now);
+      const delay = source.attempts === 0 ? 0 : delayOf(source, request, isServed(key));
+      return { request, source, dueAt: source.running === undefined ? source.finishedAt + delay : Infinity };
+    });
+    for (const { request, source, dueAt } of queue.sort((a, b) => a.dueAt - b.dueAt)) {
+      if (dueAt > now) return dueAt - now;
+      const sameOrigin = busy.filter(({ origin }) => origin === source.origin);
+      if (busy.length >= MAX_RUNNING || sameOrigin.length >= MAX_RUNNING_PER_ORIGIN) continue;
+      busy.push(source);
+      void this.#run(source, request);
+    }
+    return Infinity;
+  }
+
+  #add({ source: key, url }: HttpRequest, now: number): Source {
+    const source = {
+      origin: new URL(url).origin,
+      createdAt: now,
+      finishedAt: now,
+      attempts: 0,
+      failures: 0,
+      repeats: 0,
+    };
+    this.#sources.set(key, source);
+    return source;
+  }
+
+  async #run(source: Source, request: HttpRequest): Promise<void> {
+    const { signal } = (source.running = new AbortController());
+    try {
+      const next = await this.#deps.download(request, source.latest, signal);
+      const known = source.latest?.body.digest === next.body.digest ? source.latest.body : undefined;
+      if (known === undefined) this.#checkCapacity(source, next);
+      source.latest = { ...next, body: known ?? next.body };
+      source.repeats = known === undefined ? 0 : source.repeats + 1;
+      source.failures = 0;
+      source.error = undefined;
+    } catch (error) {
+      source.failures += 1;
+      if (source.failures > request.retries) source.error = (error as Error).message;
+    }
+    source.attempts += 1;
+    source.finishedAt = this.#deps.now();
+    source.running = undefined;
+    if (signal.aborted) return;
+    this.#deps.onFinished(
+      request.source,
+      source.failures > 0 ? "failed" : source.repeats > 0 ? "unchanged" : "changed",
+    );
+  }
+
+  #checkCapacity(source: Source, next: Download): void {
+    let total = 0;
+    for (const each of this.#sources.values()) total += (each === source ? next : each.latest)?.body.data.length ?? 0;
+    if (total > MAX_TOTAL_BYTES) throw new Error(`all sources together exceed ${MAX_TOTAL_BYTES} bytes`);
+  }
+}

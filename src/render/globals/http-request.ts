@@ -1,0 +1,208 @@
+/** Parses the arguments of `http.Fetch` and `blob.Fetch`. */
+import { hash } from "node:crypto";
+import { durationOf, TemplateFault } from "../../templating/index.ts";
+
+export interface HttpBody {
+  readonly digest: string;
+  /** Text for `http.Fetch`; one character per byte for `blob.Fetch`. */
+  readonly data: string;
+}
+
+interface Caller {
+  readonly call: "http.Fetch" | "blob.Fetch";
+  readonly url: string;
+  /** Identifies the root template or snippet instance. */
+  readonly reader: string;
+  readonly isAdmission: boolean;
+}
+
+export interface HttpRequest extends Caller {
+  /** A digest of what determines the content. It covers the credentials, so that nobody reads what another's fetched. */
+  readonly source: string;
+  /** The source and the remaining options. */
+  readonly key: string;
+  /** Time between two refreshes; 0 = fetched once. */
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  /** Attempts beside the first. */
+  readonly retries: number;
+  readonly critical: boolean;
+  /** Status codes whose body is content, in addition to 2xx. */
+  readonly acceptStatus: readonly number[];
+  readonly auth: HttpAuth | undefined;
+}
+
+const DEFAULT_TIMEOUT_MS = 30_000;
+const MAX_TIMEOUT_MS = 300_000;
+
+type Json = Readonly<Record<string, unknown>>;
+
+const isMap = (value: unknown): value is Json => typeof value === "object" && value !== null && !Array.isArray(value);
+
+function duration(value: unknown, option: string): number {
+  const ns = typeof value === "string" ? durationOf(value) : value === 0 ? 0n : undefined;
+  if (ns === undefined || ns < 0n)
+    throw new TemplateFault(`${option} must be a duration`, 'write it like "30s" or "5m"');
+  return Number(ns / 1_000_000n);
+}
+
+function retries(value: unknown): number {
+  if (typeof value !== "number" || !Number.isInteger(value) || value < 0 || value > 10)
+    throw new TemplateFault("retries must be a whole number from 0 to 10");
+  return value;
+}
+
+function statuses(value: unknown): readonly number[] {
+  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
+  for (const status of list)
+    if (typeof status !== "number" || !Number.isInteger(status) || status < 100 || status > 599)
+      throw new TemplateFault("acceptStatus must be a list of HTTP status codes", "write it like []any{200, 404}");
+  return [...(list as readonly number[])];
+}
+
+/** Credentials of a request: in requests, never in what is written or logged. */
+class HttpAuth {
+  readonly type: "bearer" | "basic" | "header";
+  readonly #headers: Readonly<Record<string, string>>;
+
+  constructor(type: HttpAuth["type"], headers: Readonly<Record<string, string>>) {
+    this.type = type;
+    this.#headers = headers;
+  }
+
+  /** Headers that the request carries. */
+  headers(): Readonly<Record<string, string>> {
+    return this.#headers;
+  }
+
+  toJSON(): { readonly type: string } {
+    return { type: this.type };
+  }
+}
+
+function authOf(given: unknown): HttpAuth {
+  if (!isMap(given)) throw new TemplateFault("auth must be a map");
+  const want = (key: string): string => {
+    const value = Object.hasOwn(given, key) ? given[key] : undefined;
+    if (typeof value !== "string" || value === "")
+      throw new TemplateFault(`auth of type ${String(given["type"])} requires ${key}, a string`);
+    return value;
+  };
+  const only = (...keys: string[]): void => {
+    const other = Object.keys(given).find((key) => key !== "type" && !keys.includes(key));
+    if (other !== undefined)
+      throw new TemplateFault(`auth has an unknown member ${JSON.stringify(other)}`, `known are ${keys.join(", ")}`);
+  };
+  switch (given["type"]) {
+    case "bearer":
+      only("token");
+      return new HttpAuth("bearer", { authorization: `Bearer ${want("token").trim()}` });
+    case "basic": {
+      only("username", "password");
+      const pair = Buffer.from(`${want("username")}:${want("password")}`).toString("base64");
+      return new HttpAuth("basic", { authorization: `Basic ${pair}` });
+    }
+    case "header": {
+      only("headers");
+      const headers = given["headers"];
+      if (!isMap(headers) || !Object.values(headers).every((value) => typeof value === "string"))
+        throw new TemplateFault("auth of type header requires headers, a map of strings");
+      for (const [name, value] of Object.entries(headers))
+        if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) || /[\r\n\0]/.test(value as string))
+          throw new TemplateFault(`${JSON.stringify(name)} cannot be a header`);
+      return new HttpAuth(
+        "header",
+        Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value as string])),
+      );
+    }
+    default:
+      throw new TemplateFault(
+        `auth type ${JSON.stringify(given["type"] ?? "")} is unknown`,
+        "known are bearer, basic and header",
+      );
+  }
+}
+
+/** A URL for messages. The user information, query and fragment can hold credentials. */
+export function redactUrl(url: string): string {
+  const { origin, pathname, search } = new URL(url);
+  return `${origin}${pathname}${search === "" ? "" : "?***"}`;
+}
+
+export function checkUrl(url: string, call: string): void {
+  const parsed = URL.parse(url);
+  if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:"))
+    throw new TemplateFault(`${call}: the first argument is not an http or https URL`);
+  if (parsed.username !== "" || parsed.password !== "")
+    throw new TemplateFault(`${call}: the URL holds credentials`, "pass them as the third argument");
+}
+
+/** `rest` is `[options[, auth]]`. Throws TemplateFault. */
+export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequest {
+  const { call, url, isAdmission } = caller;
+  checkUrl(url, call);
+  try {
+    const { auth, acceptStatus, ...options } = parseOptions(rest);
+    const source = hash("sha256", JSON.stringify([call, url, acceptStatus, auth?.headers()]));
+    const key = [source, isAdmission, ...Object.values(options)].join(" ");
+    return { ...caller, ...options, auth, acceptStatus, source, key };
+  } catch (error) {
+    throw error instanceof TemplateFault ? new TemplateFault(`${call}: ${error.message}`, error.hint) : error;
+  }
+}
+
+function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller | "source" | "key"> {
+  if (rest.length > 2) throw new TemplateFault(`takes a URL, options and auth, not ${rest.length + 1} arguments`);
+  const [options, auth] = rest;
+  if (options !== undefined && options !== null && !isMap(options)) throw new TemplateFault("options must be a map");
+  let intervalMs = 0;
+  let timeoutMs = 0;
+  let attempts = 2;
+  let critical = false;
+  let acceptStatus: readonly number[] = [];
+  for (const [name, value] of Object.entries(options ?? {})) {
+    if (name === "interval") intervalMs = duration(value, name);
+    else if (name === "timeout") timeoutMs = duration(value, name);
+    else if (name === "retries") attempts = retries(value);
+    else if (name === "acceptStatus") acceptStatus = statuses(value);
+    else if (name === "critical") {
+      if (typeof value !== "boolean") throw new TemplateFault("critical must be a bool");
+      critical = value;
+    } else {
+      throw new TemplateFault(
+        `unknown option ${JSON.stringify(name)}`,
+        name === "delay" ? "it is called interval" : "known are interval, timeout, retries, critical and acceptStatus",
+      );
+    }
+  }
+  return {
+    intervalMs,
+    timeoutMs: Math.min(timeoutMs || DEFAULT_TIMEOUT_MS, MAX_TIMEOUT_MS),
+    retries: attempts,
+    critical,
+    acceptStatus,
+    auth: auth === undefined || auth === null ? undefined : authOf(auth),
+  };
+}
+
+const declaration = (request: HttpRequest): string =>
+  [request.source, request.intervalMs, request.timeoutMs, request.retries].join(" ");
+
+/** The requests of one run. Two for the same URL must agree. */
+export class HttpRequests {
+  readonly #byUrl = new Map<string, HttpRequest>();
+
+  add(request: HttpRequest): void {
+    const known = this.#byUrl.get(request.url);
+    if (known !== undefined && declaration(known) !== declaration(request))
+      throw new TemplateFault(
+        `${request.call}: ${redactUrl(request.url)} is fetched with other options elsewhere in this template`,
+        "use the same function, options and auth for one URL",
+      );
+    this.#byUrl.set(request.url, request);
+  }
+
+  sourceOf(url: string): string | undefined {
+    return this.#byUrl.get(url)?.source;
+  }
+}

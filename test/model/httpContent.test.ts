@@ -1,0 +1,41 @@
+import { httpContentMachine, httpContentReads } from "../../machines/controller/httpContent.ts";
+import { anyOf, done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
+
+modelTests({
+  machine: httpContentMachine,
+  input: { isPromotionDue: () => true },
+  variants: { candidates: {}, none: { input: { isPromotionDue: () => false } } },
+  key: () => [],
+  events: [
+    ...[...httpContentReads, "SOURCES.CHANGED"].map((type) => ({ type })),
+    done("schedule", 1_000),
+    done("schedule", Infinity),
+    done("promote", 0),
+    ...["sources", "schedule", "promote"].map((actor) => failed(actor)),
+    { type: "xstate.after.due.httpContent.downloads.waiting" },
+    { type: "xstate.after.rest.httpContent.content.resting" },
+  ],
+  invariants: {
+    "a validation never holds up downloads": whenever("on SOURCES.CHANGED", "starts schedule"),
+    "no event interrupts a validation": whenever(["on", "from content.validating"], not("stops promote")),
+    "every failure is logged": exactlyWhen(
+      anyOf("failed sources", "failed schedule", "failed promote"),
+      "does logError",
+    ),
+  },
+  scenarios: {
+    "downloads start when they are due": [
+      [done("schedule", 1_000), "downloads.waiting"],
+      [999, "downloads.waiting"],
+      [1, "downloads.scheduling", "starts schedule"],
+      [done("schedule", Infinity), "downloads.idle"],
+    ],
+    "a flapping source is validated a quarter of the time": [
+      ["PLAN.RENDERED", "content.validating", "starts promote"],
+      [done("promote", 1_000), "content.resting"],
+      ["SOURCES.CHANGED", "content.resting", "starts schedule"],
+      [2_999, "content.resting"],
+      [1, "content.validating", "starts promote"],
+    ],
+  },
+});

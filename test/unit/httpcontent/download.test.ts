@@ -1,0 +1,118 @@
+import { setImmediate } from "node:timers/promises";
+import { gzipSync } from "node:zlib";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { AllowList, directSources, download, Downloads } from "../../../src/httpcontent/index.ts";
+import { parseRequest } from "../../../src/render/globals/http-request.ts";
+import { startSource } from "./server.ts";
+
+const redirect = (location) => (response) => response.writeHead(302, { location }).end();
+const gzipped = (body) => (response) => response.writeHead(200, { "content-encoding": "gzip" }).end(gzipSync(body));
+const echo = (response, { headers }) => response.end(headers["x-key"] ?? headers.authorization ?? "anonymous");
+const huge = Buffer.alloc(10 * 1024 * 1024 + 1);
+const other = await startSource({ "/echo": echo });
+const own = await startSource({
+  "/echo": echo,
+  "/same": redirect("/echo"),
+  "/other": redirect(`${other.url}/echo`),
+  "/loop": redirect("/loop"),
+  "/gzip": gzipped("\uFEFFgrün"),
+  "/huge": huge,
+  "/huge-gzip": gzipped(huge),
+  "/stalled": (response) => response.write("a"),
+  "/truncated": (response) => response.write("a", () => response.destroy()),
+  "/etag": (response, { headers }) =>
+    response.writeHead(headers["if-none-match"] === '"1"' ? 304 : 200, { etag: '"1"' }).end("a"),
+});
+test.after(() => [own, other].forEach((server) => server.close()));
+
+const { signal } = new AbortController();
+const allowList = new AllowList("127.0.0.1");
+const request = (path, ...rest) => parseRequest({ call: "http.Fetch", url: new URL(path, own.url).href }, rest);
+const outcome = (wanted, options) =>
+  download(wanted, { allowList, signal, ...options }).then(({ body }) => body.data, String);
+
+test("credentials follow a redirect only within their origin", async () => {
+  for (const [auth, sent] of [
+    [{ type: "bearer", token: "t\n" }, "Bearer t"],
+    [{ type: "basic", username: "u", password: "p" }, "Basic dTpw"],
+    [{ type: "header", headers: { "X-Key": "k" } }, "k"],
+  ]) {
+    assert.is(await outcome(request("/same", null, auth)), sent);
+    assert.is(await outcome(request("/other", null, auth)), "anonymous");
+  }
+});
+
+for (const [path, options, expected] of [
+  ["/gzip", { acceptStatus: [404] }, /^grün$/],
+  ["/down", {}, /status 503/],
+  ["/down", { acceptStatus: [503] }, /^$/],
+  ["/loop", {}, /more than 10 redirects/],
+  ["/huge", {}, /exceeds maximum size of 10485760 bytes/],
+  ["/huge-gzip", {}, /exceeds maximum size/],
+  ["/stalled", { timeout: "100ms" }, /timed out after 100 ms/],
+  ["/truncated", {}, /Error/],
+])
+  test(`${path} yields ${expected}`, async () => assert.match(await outcome(request(path, options)), expected));
+
+test("a refresh is conditional", async () => {
+  const previous = await download(request("/etag"), { allowList, signal });
+  assert.is(await download(request("/etag"), { allowList, signal, previous }), previous);
+});
+
+test("the allow-list covers addresses, resolved names and redirects", async () => {
+  const named = `${other.url.replace("127.0.0.1", "localhost")}/echo`;
+  assert.is(await outcome(request(named)), "anonymous");
+  other.requests.length = 0;
+  for (const url of [`${other.url}/echo`, named, "/other"])
+    assert.match(
+      await outcome(request(url), { allowList: new AllowList(`*,${new URL(own.url).host}`) }),
+      "not an allowed destination",
+    );
+  assert.is(other.requests.length, 0);
+});
+
+test("commands fetch only when asked, and name what is missing", async () => {
+  const notes = [];
+  const load = (list, path) =>
+    directSources(list, (note) => notes.push(note)).http.load([{ request: request(path) }], signal);
+  assert.is((await load(allowList, "/echo"))[0].data, "anonymous");
+  assert.equal([await load(undefined, "/echo"), await load(allowList, "/down?key=secret")], [[null], [null]]);
+  assert.equal(notes, [
+    `no content for ${own.url}/echo: pass --fetch to download it`,
+    `no content for ${own.url}/down?***: unexpected HTTP status 503`,
+  ]);
+});
+
+test("failures back off and are reported after the retries; served content is fetched once", async () => {
+  let now = 0;
+  const respond = () =>
+    now < 7_000 ? Promise.reject(new Error("down")) : Promise.resolve({ body: { digest: "a", data: "a" } });
+  const downloads = new Downloads({ download: respond, now: () => now, onFinished: () => {} });
+  const wanted = request("/list");
+  const steps = [];
+  for (const time of [0, 1_000, 3_000, 7_000]) {
+    now = time;
+    downloads.schedule([wanted], () => true);
+    await setImmediate();
+    steps.push(`${downloads.schedule([wanted], () => true)} ${downloads.get(wanted.source).error}`);
+  }
+  assert.equal(steps, ["1000 undefined", "2000 undefined", "4000 down", "Infinity undefined"]);
+  assert.is(
+    downloads.schedule([wanted], () => false),
+    5_000,
+  );
+});
+
+test("a stalled origin leaves slots for others, and unused downloads are cancelled", () => {
+  const signals = [];
+  const downloads = new Downloads({ download: (...args) => new Promise(() => signals.push(args[2])), now: () => 0 });
+  downloads.schedule([...Array.from({ length: 100 }, (_, i) => request(`/${i}`)), request(other.url)], () => true);
+  downloads.schedule([request(other.url)], () => true);
+  assert.equal(
+    signals.map(({ aborted }) => aborted),
+    [true, true, true, true, false],
+  );
+});
+
+test.run();
