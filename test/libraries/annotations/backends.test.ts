@@ -124,6 +124,8 @@ const objects = [
     "secure",
   ),
   site("through-auth", nginx({ "ssl-passthrough": true, "auth-url": "http://web/" }), "secure"),
+  workload({ ...secure, name: "tenant/secure" }),
+  ingress("tenant/takeover", { "gzip.test/": "secure" }, {}, nginx({ "ssl-passthrough": true })),
   ingress("older", { "mtls.test/public": "web" }, withTls),
   site(
     "mtls",
@@ -205,6 +207,7 @@ trafficSuite(
       assert.is(await refused(get("through", { from: "127.0.1.9" })), "refused");
       assert.is((await get("through", { tls: false })).status, 308);
       assert.is((await get("through", { tls: { servername: "x.test" } })).status, 421);
+      assert.is((await get("gzip")).outcome, "web");
       assert.is((await get("through-auth")).status, 503);
     });
 

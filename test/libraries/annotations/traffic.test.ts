@@ -38,7 +38,7 @@ const objects = [
   path("broken", "paths.test/broken/(", nginx({ "use-regex": true })),
   path("same", "paths.test/same", nginx({ "rewrite-target": "/same" })),
   path("moved", "paths.test/moved/(.*)", nginx({ "rewrite-target": "https://new.test/$1" })),
-  path("catch-all", "~catch.test/(.*)", nginx({ "use-regex": true })),
+  path("catch-all", "~catch.test/(.*)", nginx({ "use-regex": true, "server-alias": "caught.test" })),
   path("lookahead", "~paths.test/v/(?!old)", nginx({ "use-regex": true })),
   path("prefix", "~paths.test/abc", haproxyIngress({ "rewrite-target": "/", "path-type": "begin" })),
   path("tech", "paths.test/tech", haproxytech({ "path-rewrite": "/tech/(.*) /\\1\n(.*) /v2\\1" })),
@@ -156,7 +156,7 @@ trafficSuite(
         "paths/ABCx": "web /x",
         "paths/tech/x": "web /v2/x",
         "catch/admin/x": "other /admin/x",
-        "catch/Admin": "web /Admin",
+        "caught/admin": "web /admin", "catch/Admin": "web /Admin",
       });
       assert.is((await get("paths/rest/a")).echo.headers["x-forwarded-prefix"], "/rest/");
     });

@@ -26,7 +26,7 @@ templateSnippets:
               header("set_response_header", strip(parts[0]), strip(parts[1]))
             }
           default:
-            valid = false
+            valid = directive == "proxy_http_version" and join(words, " ") == "1.1"
           }
           return steps, valid
         }

@@ -45,6 +45,7 @@ templateSnippets:
         for host in append(toStringSlice(s["host-alias"]), route.host) {
           MapEntry("ssl-passthrough.map", host, backend, rank + sprintf(" %04d", len(path.path)))
         }
+        MapEntry("annotation-data.map", "namespace/" + backend, ingress.metadata.namespace, rank)
         if port := s["ssl-passthrough-http-port"]; port {
           route["backend"] = UseService(ingress.metadata.namespace, path.backend.service.name, port, nil).Name
         } else {
@@ -52,3 +53,11 @@ templateSnippets:
         }
         show Filter("passthrough")
       -%%}
+
+  # Passthrough must not take over a host whose root path another namespace serves.
+  ssl-tcp-request-500-annotations:
+    template: |
+      {% import "util-optional-maps" for MapPath %}
+          tcp-request content set-var(txn.namespace) str(namespace/),concat(,txn.backend_name),map_str({{ MapPath("annotation-data") }})
+          acl foreign_root var(txn.host),concat(/),map_str({{ MapPath("path-prefix") }}),field(2,/),strcmp(txn.namespace),bool -m bool
+          tcp-request content unset-var(txn.backend_name) if foreign_root

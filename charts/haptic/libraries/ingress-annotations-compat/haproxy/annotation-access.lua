@@ -73,10 +73,6 @@ local function remove_headers(txn, patterns)
   end
 end
 
-function A.is_framing(name)
-  return A.has_word("host connection content-length transfer-encoding keep-alive upgrade te trailer expect", name:lower())
-end
-
 -- Only an access check may set these headers. A lone "*" would remove every header, so it only overwrites.
 function request.identity_headers(_, state, patterns)
   state.reserved = (state.reserved or "") .. (" " .. patterns .. " "):gsub(" %* ", " ")

@@ -37,6 +37,10 @@ function A.is_true(value) return value == true or value == 1 end
 
 function A.has_word(words, word) return (" " .. words .. " "):find(" " .. word .. " ", 1, true) ~= nil end
 
+function A.is_framing(name)
+  return A.has_word("host connection content-length transfer-encoding keep-alive upgrade te trailer expect", name:lower())
+end
+
 function A.redirect(status, location) return { status = status, headers = { { "location", location } } } end
 
 A.regex = A.memoize(function(pattern) return (select(2, assert(Regex.new(pattern, true)))) end)

@@ -16,6 +16,7 @@ function variables.escaped_request_uri(txn) return A.encode(txn.sf:pathq()) end
 function variables.args(txn) return txn.sf:query() end
 function variables.is_args(txn) return txn.sf:query() ~= "" and "?" end
 function variables.request_method(txn) return txn.sf:method() end
+function variables.proxy_add_x_forwarded_for(txn) return txn.sf:req_fhdr("x-forwarded-for") end
 function variables.namespace(txn) return txn:get_var("txn.route_id"):match("/([^/]+)") end
 function variables.ingress_name(txn) return txn:get_var("txn.route_id"):match("/[^/]+/([^/]+)") end
 function variables.service_name(_, state) return state.service_name end
