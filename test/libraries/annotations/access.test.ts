@@ -1,6 +1,6 @@
 import { generateKeyPairSync, hash, sign } from "node:crypto";
 import * as assert from "uvu/assert";
-import { ingress, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, reasons, service, startBackend, startDns, trafficSuite, workload } from "../harness/index.ts";
 import {
   allDialects,
   configMap,
@@ -48,6 +48,8 @@ const auth = await startBackend("sso/auth", {
 const session = (status, more = {}) => ({ headers: { cookie: `s=${status}`, ...more } });
 const AUTH_URL = "http://auth.sso.svc.cluster.local/check?host=$host";
 const manyNetworks = Array.from({ length: 1000 }, (_, i) => `10.${i >> 8}.${i & 255}.0/24`);
+
+const extraContext = { nameservers: [await startDns()] };
 
 const closed = {
   "bad-list": nginx({ "whitelist-source-range": "127.0.0.0/33" }),
@@ -113,6 +115,7 @@ const objects = [
       "auth-response-headers": "X-User, X-Groups",
       "auth-proxy-set-headers": "auth-headers",
     }),
+    remote: nginx({ "auth-url": `http://login.example.test:${auth.port}` }),
     down: nginx({ "auth-url": "http://empty.default.svc/" }),
     signin: nginx({ "auth-url": "https://$host/oauth2/auth", "auth-signin": "https://$host/oauth2/start" }),
     itself: nginx({ "auth-url": "https://$host/oauth2/auth" }),
@@ -143,7 +146,7 @@ const objects = [
 
 trafficSuite(
   "access annotations",
-  (version) => allDialects({ version }).put(...objects),
+  (version) => allDialects({ version, extraContext }).put(...objects),
   (test) => {
     const both = onBothSchemes(test);
 
@@ -272,6 +275,7 @@ trafficSuite(
         500,
       ]);
       assert.is((await get("external")).headers["www-authenticate"], "Bearer");
+      assert.equal(await repeat(2, (i) => get("remote", session([200, 403][i]))), ["web", 403]);
       assert.is((await get("down")).status, 500);
       const relayed = await get("relay", { ...session(429, { "x-private": "1" }), method: "PUT" });
       assert.equal([relayed.status, relayed.body, relayed.headers["x-user"]], [429, "verdict", "u1"]);

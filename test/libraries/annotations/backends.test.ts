@@ -18,7 +18,9 @@ import {
   site,
   withTls,
 } from "./fixtures.ts";
+import { createRevokedClient } from "./revocation.ts";
 
+const revocation = await createRevokedClient();
 const [ca, otherCa] = [await createAuthority("ca", new Date()), await createAuthority("other-ca", new Date())];
 const identity = async (authority, name, usage = "client") => {
   const { certificate, key } = await authority.issue([name], usage);
@@ -126,6 +128,8 @@ const objects = [
   site("through-auth", nginx({ "ssl-passthrough": true, "auth-url": "http://web/" }), "secure"),
   workload({ ...secure, name: "tenant/secure" }),
   ingress("tenant/takeover", { "gzip.test/": "secure" }, {}, nginx({ "ssl-passthrough": true })),
+  opaque("with-crl", revocation.secretData),
+  site("crl", nginx({ "auth-tls-secret": "with-crl" }), "web", withTls),
   ingress("older", { "mtls.test/public": "web" }, withTls),
   site(
     "mtls",
@@ -224,6 +228,8 @@ trafficSuite(
         "refused",
         421,
       ]);
+      assert.is(await refused(get("crl", { tls: revocation.valid })), "web");
+      assert.is(await refused(get("crl", { tls: revocation.revoked })), "refused");
       assert.is((await get("mtls/public")).outcome, "web");
       assert.is((await get("error-page")).headers.location, "https://help.test");
       const { echo } = await get("optional", {

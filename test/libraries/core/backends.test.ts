@@ -1,4 +1,3 @@
-import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { connect } from "node:http2";
 import { connect as connectTcp } from "node:net";
@@ -13,23 +12,10 @@ import {
   secret,
   service,
   startBackend,
+  startDns,
   trafficSuite,
   workload,
 } from "../harness/index.ts";
-
-/** Responds to every query with the A record 127.0.0.1. */
-async function startDns() {
-  const socket = createSocket("udp4", (query, peer) => {
-    const question = query.subarray(12, query.indexOf(0, 12) + 5);
-    const [header, answer] = [
-      Buffer.from("81800001000100000000", "hex"),
-      Buffer.from("c00c000100010000003c00047f000001", "hex"),
-    ];
-    socket.send([query.subarray(0, 2), header, question, answer], peer.port, peer.address);
-  });
-  await once(socket.bind(0, "127.0.0.1").unref(), "listening");
-  return `127.0.0.1:${socket.address().port}`;
-}
 
 const identity = await issue(["default.test"]);
 const [right, wrong] = [await startBackend("right"), await startBackend("wrong")];

@@ -1,4 +1,5 @@
 /** Loopback servers that describe each request in their response. They do not keep the test process alive. */
+import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createH2cServer } from "node:http2";
@@ -52,3 +53,18 @@ export async function startBackend(
   await once(server.listen(0, address).unref(), "listening");
   return { name, address, port: (server.address() as AddressInfo).port, server, requests };
 }
+
+/** Responds to every query with the A record 127.0.0.1. */
+export async function startDns(): Promise<string> {
+  const socket = createSocket("udp4", (query, peer) => {
+    const question = query.subarray(12, query.indexOf(0, 12) + 5);
+    const [header, answer] = [
+      Buffer.from("81800001000100000000", "hex"),
+      Buffer.from("c00c000100010000003c00047f000001", "hex"),
+    ];
+    socket.send([query.subarray(0, 2), header, question, answer], peer.port, peer.address);
+  });
+  await once(socket.bind(0, "127.0.0.1").unref(), "listening");
+  return `127.0.0.1:${socket.address().port}`;
+}
+

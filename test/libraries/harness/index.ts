@@ -1,4 +1,4 @@
-export { startBackend } from "./backend.ts";
+export { startBackend, startDns } from "./backend.ts";
 export { send } from "./proxy.ts";
 export { Libraries, type Rendered } from "./render.ts";
 export { endpointSlice, ingress, issue, secret, service, serviceBackend, workload } from "./objects.ts";
