@@ -129,7 +129,9 @@ async function mapDifference(
     const wanted = parseMapFile(content.toString("utf8")).length;
     const name = holding.nameOf(path);
     const line = lines.find((each) => each.includes(`(${name})`));
-    const count = Number(/entry_cnt=(\d+)/.exec(line ?? "")?.[1]);
+    if (Number(/entry_cnt=(\d+)/.exec(line ?? "")?.[1]) === wanted) continue;
+    // entry_cnt is too high for a map that is used with several match types, such as map_beg and map_str.
+    const count = (await session.command(`show map ${name}`, undefined, 30_000)).text.match(/^0x/gm)?.length ?? 0;
     if (count !== wanted) return { object: "map", text: `map ${path} has ${count} entries, not ${wanted}` };
   }
   return undefined;
