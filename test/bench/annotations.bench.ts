@@ -8,12 +8,22 @@ import { Pool } from "undici";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { allDialects, nginx, site } from "../libraries/annotations/fixtures.ts";
-import { ingress, serve, workload } from "../libraries/harness/index.ts";
+import { ingress, workload } from "../libraries/harness/index.ts";
+import { serve } from "../libraries/harness/proxy.ts";
 import { recordRow } from "../support/report.ts";
 
 const ROUTES = Number(process.env["HAPTIC_BENCH_ROUTES"] ?? 1000);
 const [ROUNDS, CHANGES, REQUESTS] = [15, 40, 1000];
-const HOOKS = ["ingress-options-500", "backend-directives-500", "ingress-route-500", "ingress-tls-500", "map-hostaliasregex-500", "frontend-routing-owner-500", "frontend-filters-200", "frontend-switching-000"];
+const HOOKS = [
+  "ingress-options-500",
+  "backend-directives-500",
+  "ingress-route-500",
+  "ingress-tls-500",
+  "map-hostaliasregex-500",
+  "frontend-routing-owner-500",
+  "frontend-filters-200",
+  "frontend-switching-000",
+];
 
 const childPids = () => readFileSync(`/proc/self/task/${process.pid}/children`, "utf8").trim().split(" ");
 /** CPU milliseconds of a single-threaded process. */
@@ -25,7 +35,12 @@ async function start(origin, snippets, annotated) {
   const rendered = await live.put(Array.from({ length: ROUTES }, (_, i) => site(`site-${i}`, undefined))).render();
   const others = childPids();
   const proxy = await serve(rendered);
-  return { live, proxy, pid: childPids().find((pid) => !others.includes(pid)), pool: new Pool(`http://${proxy.address}:8080`, { connections: 32 }) };
+  return {
+    live,
+    proxy,
+    pid: childPids().find((pid) => !others.includes(pid)),
+    pool: new Pool(`http://${proxy.address}:8080`, { connections: 32 }),
+  };
 }
 
 async function addRoutes({ live }, round) {
@@ -37,7 +52,8 @@ async function addRoutes({ live }, round) {
 
 async function sendRequests({ pool, pid }, host) {
   const before = cpuOf(pid);
-  const send = async () => assert.is(await (await pool.request({ method: "GET", path: "/healthz", headers: { host } })).body.text(), "OK\n");
+  const send = async () =>
+    assert.is(await (await pool.request({ method: "GET", path: "/healthz", headers: { host } })).body.text(), "OK\n");
   await Promise.all(Array.from({ length: REQUESTS }, send));
   return cpuOf(pid) - before;
 }
@@ -60,9 +76,20 @@ test("routes without annotations", async () => {
     site("listed", nginx({ "allowlist-source-range": "127.0.0.0/8", "enable-cors": true })),
     ingress("limited", { "limited.test/a/(.*)": "web" }, {}, nginx({ "limit-rps": 5, "rewrite-target": "/$1" })),
   ]);
-  await compare("new plain route, render CPU", (round) => addRoutes(full, round), (round) => addRoutes(floor, round));
-  for (const [name, host] of [["plain route", "site-0.test"], ["allow list and CORS", "listed.test"]])
-    await compare(`${name}, HAProxy CPU per ${REQUESTS} requests`, () => sendRequests(full, host), () => sendRequests(floor, "site-0.test"));
+  await compare(
+    "new plain route, render CPU",
+    (round) => addRoutes(full, round),
+    (round) => addRoutes(floor, round),
+  );
+  for (const [name, host] of [
+    ["plain route", "site-0.test"],
+    ["allow list and CORS", "listed.test"],
+  ])
+    await compare(
+      `${name}, HAProxy CPU per ${REQUESTS} requests`,
+      () => sendRequests(full, host),
+      () => sendRequests(floor, "site-0.test"),
+    );
   for (const each of [floor.pool, full.pool, floor.proxy, full.proxy, origin]) await each.close();
 });
 

@@ -4,7 +4,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { startDevCluster } from "../../../src/devcluster/cluster.ts";
 import { haproxyIngress, native, nginx, opaque, site, withTls } from "../../libraries/annotations/fixtures.ts";
-import { issue, send, startBackend, workload } from "../../libraries/harness/index.ts";
+import { ingress, issue, send, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { until } from "../agent/harness.ts";
@@ -12,13 +12,26 @@ import { until } from "../agent/harness.ts";
 const test = needing(base, missingHaproxy("3.4"));
 const CRYPT_HASH = "$5$9rEcEU4cuyrxNe/c$OJ61Gh0.Tuvc3Oh.DmyO5UMWE6Ue6k2xy0DpbMIH.TC";
 
-async function changeAnnotations({ api: { objects }, pods: [{ spec: { address } }] }) {
+async function changeAnnotations({
+  api: { objects },
+  pods: [
+    {
+      spec: { address },
+    },
+  ],
+}) {
   const apply = (...list) => {
-    for (const { metadata: { name, namespace, labels, annotations }, ...rest } of list.flat())
+    for (const {
+      metadata: { name, namespace, labels, annotations },
+      ...rest
+    } of list.flat())
       objects.apply({ ...rest, metadata: { name, namespace, labels: labels ?? {}, annotations: annotations ?? {} } });
   };
-  const get = async (name, password = "") => (await send(address, { host: `${name}.test`, headers: { authorization: `Basic ${btoa(`user:${password}`)}` } })).outcome;
-  const expect = (name, outcome, password) => until(`${name} results in ${outcome}`, async () => (await get(name, password)) === outcome, 30_000);
+  const get = async (name, password = "") =>
+    (await send(address, { host: `${name}.test`, headers: { authorization: `Basic ${btoa(`user:${password}`)}` } }))
+      .outcome;
+  const expect = (name, outcome, password) =>
+    until(`${name} results in ${outcome}`, async () => (await get(name, password)) === outcome, 30_000);
   const worker = async () => /pid = <\/b> (\d+)/.exec((await send(address, { port: 8404, path: "/stats" })).body)[1];
 
   const first = await worker();
@@ -41,8 +54,18 @@ async function changeAnnotations({ api: { objects }, pods: [{ spec: { address } 
   await expect("c", "login");
   const outcomes = new Set();
   apply(opaque("users", { auth: `user:${CRYPT_HASH}` }), opaque("ca", { "ca.crt": (await issue(["ca"])).ca }));
+  apply(site("oauth", native({ oauth: "oauth2_proxy" }), "shop"));
   apply(site("mtls", nginx({ "auth-tls-secret": "ca" }), "shop", withTls));
-  apply(site("tuned", { ...native({ affinity: "cookie", "consistent-hash-by": "$uri" }), ...haproxyIngress({ "health-check-uri": "/", "initial-weight": 5 }) }, "shop"));
+  apply(
+    site(
+      "tuned",
+      {
+        ...native({ affinity: "cookie", "consistent-hash-by": "$uri" }),
+        ...haproxyIngress({ "health-check-uri": "/", "initial-weight": 5 }),
+      },
+      "shop",
+    ),
+  );
   for (let i = 0; i < 5000 && (await get("tuned")) !== "shop"; i++)
     for (const outcome of await Promise.all([get("c"), get("c"), get("c")])) outcomes.add(outcome);
   assert.equal([...outcomes], ["login"]);
@@ -53,6 +76,9 @@ async function changeAnnotations({ api: { objects }, pods: [{ spec: { address } 
   assert.not.match(JSON.stringify(published()), CRYPT_HASH);
 
   const second = await worker();
+  // The semicolon makes the agent replace the prefix map, which oauth reads with a second match type.
+  apply(ingress("d", { "d.test/": "shop", "d.test/a;b": "shop" }));
+  await expect("d", "shop");
   apply(workload({ ...(await startBackend("next", { address: "127.0.0.2" })), name: "shop" }));
   await expect("tuned", "next");
   assert.is(await worker(), second);
@@ -64,7 +90,13 @@ test("annotations and their Secrets reach traffic, and password hashes stay out 
     {
       manifests: resolve(import.meta.dirname, "../../../examples/demo"),
       libraries: ["nginx-ingress", "haproxytech", "haproxy-ingress"],
-      haproxy: testHaproxy("3.4"), environment: process.env, pods: 1, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false,
+      haproxy: testHaproxy("3.4"),
+      environment: process.env,
+      pods: 1,
+      controllers: 1,
+      apiPort: 6443,
+      httpPort: 8080,
+      keep: false,
     },
     { line: (text) => void log.push(text) },
   );

@@ -95,6 +95,7 @@ for (const version of ["3.0", "3.4"]) {
       });
       assert.equal([index, diff.verdict, diff.reasons], [index, "runtime", []]);
       assert.ok(after.result.stats.executed <= 8, `step ${index} ran ${after.result.stats.executed} templates`);
+      assert.not.match(JSON.stringify(diff), "map_replace");
       before = after;
     }
   });

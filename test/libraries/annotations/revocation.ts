@@ -8,7 +8,9 @@ export async function createRevokedClient() {
   const { publicKey, privateKey } = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
   const signer = { issuer: "CN=ca", signingAlgorithm, signingKey: privateKey };
   const issue = async (subject, serialNumber, extensions = []) => ({
-    cert: (await X509CertificateGenerator.create({ ...signer, subject, serialNumber, publicKey, extensions })).toString("pem"),
+    cert: (await X509CertificateGenerator.create({ ...signer, subject, serialNumber, publicKey, extensions })).toString(
+      "pem",
+    ),
     key: KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" }),
   });
   const ca = await issue("CN=ca", "01", [new BasicConstraintsExtension(true)]);

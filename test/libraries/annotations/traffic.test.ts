@@ -24,7 +24,7 @@ const web = await startBackend("web", {
   },
 });
 const [other, shadow] = [await startBackend("other"), await startBackend("shadow")];
-const AWKWARD = String.raw`a "b" 'c' # \n %[src] $` + "{HOME}; x,y:z+%41";
+const AWKWARD = String.raw`a "b" 'c' # \n %[src] $` + "{HOME}; x,y:z!|+%41";
 const path = (name, route, annotations, backend = "web") => ingress(name, { [route]: backend }, {}, annotations);
 const canary = (name, annotations, backend = "other") =>
   path(`${name}-canary`, `${name}.test/`, nginx({ canary: true, ...annotations }), backend);
@@ -156,7 +156,8 @@ trafficSuite(
         "paths/ABCx": "web /x",
         "paths/tech/x": "web /v2/x",
         "catch/admin/x": "other /admin/x",
-        "caught/admin": "web /admin", "catch/Admin": "web /Admin",
+        "caught/admin": "web /admin",
+        "catch/Admin": "web /Admin",
       });
       assert.is((await get("paths/rest/a")).echo.headers["x-forwarded-prefix"], "/rest/");
     });

@@ -67,4 +67,3 @@ export async function startDns(): Promise<string> {
   await once(socket.bind(0, "127.0.0.1").unref(), "listening");
   return `127.0.0.1:${socket.address().port}`;
 }
-

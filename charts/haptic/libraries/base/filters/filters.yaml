@@ -12,7 +12,8 @@ templateSnippets:
           for _, argument := range arguments {
             name += "," + queryEscape(tostring(argument))
           }
-          return name + ";"
+          // Not ";": the runtime API could change such a value only by replacing the whole map.
+          return name + "!"
         }
 
         // Changing the headers that frame a message would allow request smuggling.

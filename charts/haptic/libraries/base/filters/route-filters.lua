@@ -1,4 +1,4 @@
--- Runs the filter chain in txn.filters: "name,argument,argument;name,argument;" with URL-encoded arguments.
+-- Runs the filter chain in txn.filters: "name,argument,argument!name,argument!" with URL-encoded arguments.
 -- A chain is a map value, so it changes without a reload and HAProxy never parses the text in it.
 
 local MAX_CACHED_CHAINS = 4096
@@ -14,7 +14,7 @@ end
 
 local function parse(text)
   local chain = {}
-  for entry in text:gmatch("[^;]+") do
+  for entry in text:gmatch("[^!]+") do
     local words = {}
     for word in (entry .. ","):gmatch("([^,]*),") do words[#words + 1] = decode(word) end
     chain[#chain + 1] = words

@@ -37,7 +37,7 @@ end
 
 local function parse(text)
   local conditions = {}
-  for subject, name, type, expected in text:gmatch("(%a+),([^,]*),(%a+),([^;]*);") do
+  for subject, name, type, expected in text:gmatch("(%a+),([^,]*),(%a+),([^!]*)!") do
     conditions[#conditions + 1] = { read = subjects[subject], name = decode(name), test = comparison(type, decode(expected)) }
   end
   if cached >= MAX_CACHED then parsed, cached = {}, 0 end

@@ -59,5 +59,5 @@ templateSnippets:
     template: |
       {% import "util-optional-maps" for MapPath %}
           tcp-request content set-var(txn.namespace) str(namespace/),concat(,txn.backend_name),map_str({{ MapPath("annotation-data") }})
-          acl foreign_root var(txn.host),concat(/),map_str({{ MapPath("path-prefix") }}),field(2,/),strcmp(txn.namespace),bool -m bool
+          acl foreign_root var(txn.host),concat(/),map_beg({{ MapPath("path-prefix") }}),field(2,/),strcmp(txn.namespace),bool -m bool
           tcp-request content unset-var(txn.backend_name) if foreign_root

@@ -1,4 +1,4 @@
--- Runs the steps in txn.policy: "name,argument,argument;name,argument;" with URL-encoded arguments.
+-- Runs the steps in txn.policy: "name,argument,argument!name,argument!" with URL-encoded arguments.
 -- The other annotation-*.lua files add a handler(txn, state, arguments...) to each phase in which a step acts.
 -- A handler ends its phase by returning a reply: a table with status, and optionally body and a list of headers.
 
@@ -67,7 +67,7 @@ local parse = A.memoize(function(text)
     for i = 0, tonumber(count) - 1 do text = text .. A.data:lookup(id .. "/" .. i) end
   end
   local steps = {}
-  for entry in text:gmatch("[^;]+") do
+  for entry in text:gmatch("[^!]+") do
     local words = {}
     for word in (entry .. ","):gmatch("([^,]*),") do words[#words + 1] = A.decode(word) end
     steps[#steps + 1] = words

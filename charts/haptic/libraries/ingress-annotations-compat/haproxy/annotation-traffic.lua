@@ -5,8 +5,8 @@ local prepare, request, response = A.prepare, A.request, A.response
 
 -- Queues a step of route-filters.lua.
 function request.filter(_, state, name, ...)
-  for _, argument in ipairs({ ... }) do name = name .. "," .. A.encode(argument, "[%%+,;]") end
-  state.filters = state.filters .. name .. ";"
+  for _, argument in ipairs({ ... }) do name = name .. "," .. A.encode(argument, "[%%+,!]") end
+  state.filters = state.filters .. name .. "!"
 end
 
 -- A header whose value expands to nothing is not sent.

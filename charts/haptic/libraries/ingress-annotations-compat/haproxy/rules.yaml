@@ -61,7 +61,6 @@ templateSnippets:
   frontends-500-annotation-subrequests:
     template: |
       {% import "util-internal-socket" for InternalSocket %}
-      {% import "util-optional-maps" for MapPath %}
 
       frontend annotation-subrequests from haptic-base
           bind {{ InternalSocket("subrequest") }}
@@ -71,7 +70,7 @@ templateSnippets:
           http-request set-var(txn.path) path
           http-request set-var-fmt(txn.path_match) BACKEND:%[var(txn.target)] if { var(txn.target) -m found }
       {{ render "frontend-routing" }}
-          http-request set-var(txn.path_match) var(txn.host_match),concat(,txn.target),map_str({{ MapPath("path-prefix") }}) if { var(txn.target) -m beg / }
+      {{ incremental_ranked_fragments("routes", "annotation-rules/subrequest") }}
           # A protected application must not answer its own auth request.
           http-request deny deny_status 500 if { var(txn.path_match),field(4,:) -m sub ,external-auth, }
           use_backend %[var(txn.path_match),field(2,:)]

@@ -4,7 +4,8 @@ templateSnippets:
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotation-values" for IsTemplate -%}
-      {%- import "util-annotations" for Derive, Flag, Invalid, Unresolved -%}
+      {%- import "util-annotations" for Derive, Flag, Invalid, Rule, Unresolved -%}
+      {%- import "util-optional-maps" for MapPath -%}
       {%- import "util-route-filters" for Filter -%}
       {%%-
         if s.oauth {
@@ -27,6 +28,7 @@ templateSnippets:
         } else if s.oauth {
           // Only the rule for this prefix may answer. A catch-all that returns 200 would let everyone in.
           backend = trimSuffix(s["oauth-uri-prefix"], "/") + "/"
+          Rule("subrequest", "http-request set-var(txn.path_match) var(txn.host_match),concat(,txn.target),map_str(" + MapPath("path-prefix") + ") if { var(txn.target) -m beg / }")
         }
 
         signin := tostring(s["auth-signin"])

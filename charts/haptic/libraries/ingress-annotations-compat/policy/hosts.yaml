@@ -12,8 +12,8 @@ templateSnippets:
           aliases = append(aliases, key)
         }
         for alias in aliases {
-          // The flag regex=LENGTH=HOST= names the host whose prefixes compete with the expression.
-          flags := toStringSlice(route.flags) | map(flag => regexp(`=[^=]*=$`).ReplaceAll(flag, "=" + trimPrefix(alias, "*") + "="))
+          // The flag regex|LENGTH|HOST| names the host whose prefixes compete with the expression.
+          flags := toStringSlice(route.flags) | map(flag => regexp(`[^|]*\|$`).ReplaceAll(flag, trimPrefix(alias, "*") + "|"))
           _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias, "flags": flags}), "~" + rank)
         }
       -%%}

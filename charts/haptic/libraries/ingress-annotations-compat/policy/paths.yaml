@@ -27,10 +27,10 @@ templateSnippets:
           return
         }
         // Expressions are tried before prefixes. This gives the request back to a prefix that is at least as long.
-        key := "var(txn.path_match),field(3,=),concat(,txn.path,/)"
-        Flag(route, "regex=" + len(route.path) + "=" + trimPrefix(route.host, "*") + "=")
+        key := "var(txn.path_match),field(3,|),concat(,txn.path,/)"
+        Flag(route, join_key("|", "regex", len(route.path), trimPrefix(route.host, "*"), ""))
         Rule("matchers",
-          "http-request set-var(req.regex_length,ifnotempty) var(txn.path_match),field(2,=)",
+          "http-request set-var(req.regex_length,ifnotempty) var(txn.path_match),field(2,|)",
           "http-request set-var(txn.path_match) " + key + ",map_beg(" + MapPath("path-prefix") + ") if { var(req.regex_length) -m found } { " +
             key + ",map_beg_key(" + MapPath("path-prefix") + "),regsub(^[^/]*,),length,sub(req.regex_length) gt 0 }")
         route["match"], route["path"] = "regex", route.pattern
