@@ -24,6 +24,7 @@ export const EMPTY_CONFIG: HAProxyTemplateConfig = {
 
 interface ManifestEntry {
   readonly name: string;
+  readonly valuesKey: string;
   readonly enabled: boolean;
   readonly requires?: readonly string[];
 }
@@ -100,14 +101,20 @@ function selectOwnContext({ spec }: HAProxyTemplateConfig, libraries: readonly L
   return Object.fromEntries(entries.filter(([key]) => !defaults.some((context) => Object.hasOwn(context, key))));
 }
 
-function mergeAll(layers: readonly object[]): JsonMap {
+/** Later layers win. */
+export function mergeAll(layers: readonly object[]): JsonMap {
   return layers.reduce<JsonMap>((merged, layer) => deepMerge(merged, layer as JsonMap) as JsonMap, {});
+}
+
+/** All bundled libraries, in merge order. */
+export function readCatalog(): readonly ManifestEntry[] {
+  const manifest = readFileSync(packagePath(`${FOLDER}/libraries.yaml`), "utf8");
+  return (parseYaml(manifest)[0] as { libraries: readonly ManifestEntry[] }).libraries;
 }
 
 /** The libraries to load, in merge order. */
 function selectLibraries(names: readonly string[]): string[] {
-  const manifest = readFileSync(packagePath(`${FOLDER}/libraries.yaml`), "utf8");
-  const { libraries } = parseYaml(manifest)[0] as { libraries: readonly ManifestEntry[] };
+  const libraries = readCatalog();
   const known = libraries.map(({ name }) => name);
   const unknown = names.find((name) => name !== DEFAULT_SET && !known.includes(name));
   if (unknown !== undefined)

@@ -1,6 +1,6 @@
 /** Specifications: defaults, libraries, checks, templates and watches. A pure library. */
 export { type Assembled, assemble, type Held, type Origin, type Override, type TemplateField } from "./assemble.ts";
-export { EMPTY_CONFIG, withBundledLibraries } from "./bundled.ts";
+export { EMPTY_CONFIG, mergeAll, readCatalog, withBundledLibraries } from "./bundled.ts";
 export {
   compressionThresholdOf,
   type Dataplane,

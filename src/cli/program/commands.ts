@@ -21,6 +21,10 @@ export const commands: CommandTable = {
   },
   completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
   preflight: { summary: "Check Helm values before an install or upgrade", load: () => import("../preflight.ts") },
+  "migrate-check": {
+    summary: "Check a migration from another ingress controller",
+    load: () => import("../migrate-check.ts"),
+  },
   "apply-crds": { summary: "Install or upgrade the CRDs", load: () => import("../apply-crds.ts") },
   version: { summary: "Print the version", load: () => import("../version.ts") },
 };

@@ -1,0 +1,64 @@
+/** Corrects the declared status of each annotation with the Events of a render. */
+import type { Finding, Input, Rules, Subject, Verdict } from "./types.ts";
+
+/** From best to worst. */
+export const VERDICTS: readonly Verdict[] = ["same", "different", "unverified", "lost", "blocked", "exposed"];
+
+export interface Notice {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export const describeObject = ({ kind, namespace, name }: Pick<Subject, "kind" | "namespace" | "name">): string =>
+  `${kind} ${namespace}/${name}`;
+
+export function worstVerdict(findings: readonly Finding[]): Verdict {
+  const counted = new Set(
+    findings.map(({ accepted, impact, status }) => (accepted ? "different" : (impact ?? status))),
+  );
+  return VERDICTS.findLast((verdict) => counted.has(verdict)) ?? "same";
+}
+
+function classify(base: Finding, message: string, { events }: Rules, input: Input): Finding {
+  const { kind, namespace, name = "" } = new RegExp(events.missingReference).exec(message)?.groups ?? {};
+  if (kind !== undefined && !input.knows(kind, namespace, name))
+    return { ...base, status: "unverified", message: `${kind} ${name} is not in the input. ${base.message}`.trim() };
+  const lost = { ...base, status: "lost", message } as const;
+  if (new RegExp(events.blocked).test(message)) return { ...lost, impact: "blocked" };
+  return base.security ? { ...lost, impact: "exposed" } : lost;
+}
+
+/** `notices` holds the Events by object. The message of an annotation's Event starts with its key. */
+export function applyEvents(
+  subject: Subject,
+  notices: ReadonlyMap<string, readonly Notice[]>,
+  rules: Rules,
+  input: Input,
+): Finding[] {
+  const id = describeObject(subject);
+  const { ignoredReasons, reroutingReasons } = rules.events;
+  const own = notices.get(id) ?? [];
+  const explained = new Set<Notice>();
+  const findings = subject.findings.flatMap((finding) => {
+    const prefix = `${finding.key}: `;
+    const matching = notices.get(finding.object)?.filter(({ message }) => message.startsWith(prefix)) ?? [];
+    for (const notice of matching) explained.add(notice);
+    if (matching.length === 0) return [finding];
+    return matching.map(({ message }) => classify(finding, message.slice(prefix.length), rules, input));
+  });
+  const isProtected = subject.findings.some(({ security }) => security);
+  for (const { reason, message } of own.filter((notice) => !explained.has(notice))) {
+    if (ignoredReasons.includes(reason)) continue;
+    const security = isProtected && reroutingReasons.includes(reason);
+    findings.push(classify({ object: id, key: reason, status: "lost", message: "", security }, message, rules, input));
+  }
+  return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
+}
+
+/** A disabled library reads nothing, so it cannot fail closed either. */
+export function applyLibraries(finding: Finding, enabled: readonly string[]): Finding {
+  const { library, security } = finding;
+  if (library === undefined || enabled.includes(library)) return finding;
+  const message = `The values do not enable the library ${library}.`;
+  return { ...finding, status: "lost", message, ...(security && { impact: "exposed" }) };
+}

@@ -1,0 +1,68 @@
+/** Collects the objects to check, from files or from a cluster. */
+import { readFileSync } from "node:fs";
+import type { LoadedFiles, LoadedObject } from "../../config/index.ts";
+import { KubeError } from "../../errors.ts";
+import type { KubeClient } from "../../kube/index.ts";
+import { parseYaml } from "../../manifest/index.ts";
+import { packagePath } from "../../package-path.ts";
+import { InputError } from "../output/errors.ts";
+import { ofFile } from "../output/problems.ts";
+import type { Input, Rules } from "./types.ts";
+
+export function loadRules(): Rules {
+  return parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-check.yaml"), "utf8"))[0] as Rules;
+}
+
+/** `namespace` applies to objects that have none. Throws InputError for a subject that could not be checked. */
+export function fromFiles(files: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
+  const objects = files.objects.filter(({ object }) =>
+    [subject, ...references].some(({ kind }) => kind === object.kind),
+  );
+  const ids = new Set<string>();
+  for (const { object, position } of objects) {
+    const id = `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`;
+    const reject = (problem: string): InputError =>
+      new InputError([ofFile(position.file, `${id} ${problem}`, position.line)]);
+    if (object.kind === subject.kind) {
+      if (object.apiVersion !== subject.apiVersion)
+        throw reject(`is ${object.apiVersion}. Convert it to ${subject.apiVersion}.`);
+      if (ids.has(id)) throw reject("is defined twice. Check one environment at a time.");
+    }
+    ids.add(id);
+  }
+  return {
+    ...files,
+    objects,
+    knows: (kind, scope, name) => scope !== undefined && ids.has(`${kind} ${scope}/${name}`),
+  };
+}
+
+/** Lists one namespace, or all. Only the permission to list the subjects is required. */
+export async function fromCluster(
+  kube: KubeClient,
+  { subject, references }: Rules,
+  namespace?: string,
+): Promise<Input> {
+  const objects: LoadedObject[] = [];
+  const listed = new Set<string>();
+  const notes = namespace === undefined ? [] : [`Only ${namespace} was read. Other namespaces may share its hosts.`];
+  const position = { file: "the cluster", line: 1 };
+  for (const { apiVersion, kind, resource, fieldSelector } of [subject, ...references]) {
+    try {
+      const target = { apiVersion, resource, ...(namespace !== undefined && { namespace }) };
+      const { items } = await kube.list(target, fieldSelector === undefined ? {} : { fieldSelector });
+      for (const item of items)
+        objects.push({ object: { ...item, apiVersion, kind }, position, templates: new Map(), locate: () => position });
+      listed.add(kind);
+    } catch (error) {
+      if (kind === subject.kind || !(error instanceof KubeError && error.status === 403)) throw error;
+      notes.push(`Listing ${resource} is forbidden, so they were not checked.`);
+    }
+  }
+  return {
+    objects,
+    problems: [],
+    notes,
+    knows: (kind, scope) => listed.has(kind) && (namespace === undefined || scope === namespace),
+  };
+}

@@ -1,0 +1,70 @@
+import type { LoadedFiles } from "../../config/index.ts";
+
+export interface Resource {
+  readonly apiVersion: string;
+  readonly kind: string;
+  readonly resource: string;
+  readonly fieldSelector?: string;
+}
+
+/** The content of charts/haptic/files/migrate-check.yaml. */
+export interface Rules {
+  readonly dialects: readonly string[];
+  readonly subject: Resource;
+  readonly references: readonly Resource[];
+  /** How to read the libraries' Events. The strings are regular expressions over the message. */
+  readonly events: {
+    readonly missingReference: string;
+    readonly blocked: string;
+    readonly optIn: string;
+    readonly ignoredReasons: readonly string[];
+    readonly reroutingReasons: readonly string[];
+  };
+  readonly spec: object;
+}
+
+export interface Input extends LoadedFiles {
+  /** Whether the input proves that the object exists, or that it does not. */
+  knows(kind: string, namespace: string | undefined, name: string): boolean;
+}
+
+export interface Finding {
+  /** `KIND NAMESPACE/NAME` of the subject, or of an object that it refers to. */
+  readonly object: string;
+  /** An annotation, a field or an Event reason. */
+  readonly key: string;
+  readonly status: "same" | "different" | "unverified" | "lost";
+  readonly message: string;
+  readonly security: boolean;
+  readonly library?: string;
+  /** `exposed`: served without a protection. `blocked`: not served. */
+  readonly impact?: "exposed" | "blocked";
+  /** Named by `--accept`. */
+  readonly accepted?: true;
+}
+
+export interface Subject {
+  readonly kind: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly class?: string;
+  readonly findings: readonly Finding[];
+}
+
+export type Verdict = Finding["status"] | NonNullable<Finding["impact"]>;
+
+export interface Report {
+  readonly objects: readonly (Subject & { readonly verdict: Verdict })[];
+  /** The number of objects with each verdict. */
+  readonly summary: Readonly<Record<string, number>>;
+  readonly helmValues: object;
+  /** Values that would resolve findings but give tenants more power. The verdicts do not assume them. */
+  readonly optInValues: object;
+  readonly notes: readonly string[];
+}
+
+/** The parts of a `migrationCoverage` declaration that select Helm values. */
+export interface Dialect {
+  readonly detect?: { readonly ingressClasses: readonly string[] };
+  readonly controllerDefaults?: object;
+}

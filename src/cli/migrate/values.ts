@@ -1,0 +1,66 @@
+/** Reads and suggests Helm values. */
+import { mergeAll, readCatalog } from "../../config/index.ts";
+import { isMap, readDocuments } from "../../manifest/index.ts";
+import { InputError } from "../output/errors.ts";
+import { ofFile } from "../output/problems.ts";
+import type { Dialect, Subject } from "./types.ts";
+
+const LIBRARIES = "controller.templateLibraries";
+const CONTEXT = "controller.config.templatingSettings.extraContext";
+
+export interface Settings {
+  readonly libraries: readonly string[];
+  readonly extraContext: object;
+}
+
+const get = (value: unknown, path: string): unknown =>
+  path.split(".").reduce((parent, key) => (isMap(parent) ? parent[key] : undefined), value);
+
+const nest = (path: string, value: unknown): object =>
+  path.split(".").reduceRight((child, key) => ({ [key]: child }), value) as object;
+
+/** Later files override earlier ones. Throws InputError. */
+export function readSettings(paths: readonly string[]): Settings {
+  const { documents, problems } = readDocuments(paths);
+  const errors = [
+    ...problems,
+    ...documents
+      .filter(({ value }) => !isMap(value))
+      .map(({ file, line }) => ({ file, line, message: "Helm values must be a map" })),
+  ];
+  if (errors.length > 0) throw new InputError(errors.map(({ file, message, line }) => ofFile(file, message, line)));
+  const values = mergeAll(documents.map(({ value }) => value as object));
+  const context = get(values, CONTEXT);
+  return {
+    libraries: readCatalog()
+      .filter(({ valuesKey, enabled }) => (get(values, `${LIBRARIES}.${valuesKey}.enabled`) ?? enabled) === true)
+      .map(({ name }) => name),
+    extraContext: isMap(context) ? context : {},
+  };
+}
+
+/** Enables the dialects in use and reproduces the defaults of their controllers. */
+export function suggestValues(subjects: readonly Subject[], dialects: Readonly<Record<string, Dialect>>): object {
+  const used = new Set(subjects.flatMap(({ findings }) => findings.map(({ library }) => library)));
+  for (const name of new Set(subjects.map((subject) => subject.class ?? ""))) {
+    const claiming = Object.entries(dialects).filter(([, { detect }]) => detect?.ingressClasses.includes(name));
+    if (claiming.length === 1) used.add(claiming[0]![0]);
+  }
+  return mergeAll(
+    readCatalog()
+      .filter(({ name }) => used.has(name))
+      .flatMap(({ name, valuesKey }) => {
+        const defaults = dialects[name]?.controllerDefaults;
+        return [nest(`${LIBRARIES}.${valuesKey}.enabled`, true), defaults === undefined ? {} : nest(CONTEXT, defaults)];
+      }),
+  );
+}
+
+/** `pattern` captures the path of an `extraContext` switch in a message. */
+export function suggestOptIns(subjects: readonly Subject[], pattern: RegExp): object {
+  const paths = subjects
+    .flatMap(({ findings }) => findings)
+    .filter(({ status }) => status === "lost")
+    .flatMap(({ message }) => pattern.exec(message)?.[1] ?? []);
+  return mergeAll([...new Set(paths)].map((path) => nest(`${CONTEXT}.${path}`, true)));
+}

@@ -1,0 +1,74 @@
+// runner: tier full
+// runner: needs kubernetes, helm
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { test } from "uvu";
+import { parse } from "yaml";
+import { renderChart } from "../../cluster/chart/render.ts";
+import { missingRealPlane, startRealPlane } from "../../cluster/kube/real-plane.ts";
+import { ingress, service } from "../../libraries/harness/objects.ts";
+import { missingPrograms, programPath } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { Folder } from "./harness.ts";
+
+const shop = ingress(
+  "shop",
+  { "shop.test/": "web" },
+  { ingressClassName: "nginx" },
+  { "nginx.ingress.kubernetes.io/auth-secret": "users" },
+);
+const manifest = JSON.stringify({ apiVersion: "v1", kind: "List", items: [shop, service("web")] });
+const folder = new Folder().write({ "shop.json": manifest, "empty.yaml": "{}" });
+
+async function check(args, expectedCode, pattern, input = "") {
+  const { code, out, err } = await folder.haptic(["migrate-check", ...args], input);
+  assert.equal(code, expectedCode, out + err);
+  assert.match(out + err, pattern);
+  return out;
+}
+
+needing(test, missingPrograms("helm"))(
+  "the chart takes the suggested values, and routes are exposed without them",
+  async () => {
+    const values = await check(["-f", "-", "-o", "values"], 0, /nginxIngress/, manifest);
+    const { libraryRefs } = (await renderChart(parse(values))).get("HAProxyTemplateConfig").spec;
+    assert.match(libraryRefs.at(-1).name, /nginx-ingress$/);
+    await check(["-f", "shop.json", "--values", "-", "--fail-on", "unverified"], 1, /nginx\): unverified/, values);
+    await check(["-f", "shop.json", "--values", "empty.yaml", "-o", "json"], 1, /"verdict": "exposed"/);
+  },
+);
+
+test("invalid or empty input exits with 2", async () => {
+  await check(["-f", "-"], 2, /:\d+: /, "a: [");
+  await check(["-f", "shop.json", "--class", "other"], 2, /no Ingress found/);
+});
+
+needing(test, missingRealPlane())(
+  "in a cluster a missing Secret blocks, and an unreadable one is unverified",
+  async () => {
+    const plane = await startRealPlane("127.41.9.2");
+    const kubectl = (args, input = "") =>
+      execFileSync(programPath("kubectl"), ["--kubeconfig", plane.kubeconfig, ...args.split(" ")], {
+        input,
+        encoding: "utf8",
+      });
+    try {
+      kubectl("create -f -", manifest);
+      await check(["--kubeconfig", plane.kubeconfig], 1, /BLOCKED .*auth-secret/);
+      kubectl("create secret generic users --from-literal=auth=user:{PLAIN}test");
+      await check(["--kubeconfig", plane.kubeconfig], 0, /nginx\): different/);
+
+      kubectl("create role reader --verb=list --resource=ingresses,services");
+      kubectl("create rolebinding reader --role=reader --group=system:authenticated");
+      const config = JSON.parse(kubectl("config view --minify --flatten -o json"));
+      config.users[0].user = { token: plane.powerlessToken };
+      folder.write({ reader: JSON.stringify(config) });
+      await check(["--kubeconfig", "reader", "-n", "default"], 0, /nginx\): unverified.*Listing secrets is forbidden/s);
+    } finally {
+      await plane.close();
+    }
+  },
+);
+
+test.after(() => folder.remove());
+test.run();

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { checkMigration } from "../../../src/cli/migrate/check.ts";
+import { formatReport } from "../../../src/cli/migrate/format.ts";
+import { fromFiles, loadRules } from "../../../src/cli/migrate/input.ts";
+import { parseObjects } from "../../../src/config/index.ts";
+import { ingress, service } from "../../libraries/harness/objects.ts";
+
+const NGINX = "nginx.ingress.kubernetes.io/";
+const rules = loadRules();
+const read = (...items) =>
+  fromFiles(parseObjects(JSON.stringify({ apiVersion: "v1", kind: "List", items }), "in.json"), rules);
+const site = (name, annotations, path = `${name}.test/`, backend = "web") =>
+  ingress(
+    name,
+    { [path]: backend },
+    { ingressClassName: "nginx" },
+    Object.fromEntries(
+      Object.entries(annotations).map(([key, value]) => [key.includes("/") ? key : NGINX + key, value]),
+    ),
+  );
+const office = { "whitelist-source-range": "192.0.2.0/24" };
+
+const cases = {
+  same: [
+    site("unrelated", { "cert-manager.io/issuer": "a" }),
+    site("allow-list", office),
+    site("harmless-value", { "enable-modsecurity": "false" }),
+  ],
+  different: [
+    site("body-size", { "proxy-body-size": "8m" }),
+    site("header-snippet", { "configuration-snippet": 'more_set_headers "A: b";' }),
+    site("string-prefix", {}, "~prefix.test/api"),
+  ],
+  unverified: [
+    site("secret-not-given", { "auth-type": "basic", "auth-secret": "users" }),
+    site("service-not-given", {}, "absent.test/", "absent"),
+  ],
+  lost: [
+    site("unsupported", { "enable-opentelemetry": "true" }),
+    site("invalid-timeout", { "proxy-connect-timeout": "soon" }),
+    site("unknown", { colour: "red" }),
+  ],
+  blocked: [
+    site("invalid-list", { "whitelist-source-range": "office" }),
+    site("misspelled", { "whitelist-source-ranges": "192.0.2.0/24" }),
+    site("waf", { "enable-modsecurity": "true" }),
+    site("deny-snippet", { "configuration-snippet": "deny all;" }),
+    site("unusable-secret", { "auth-secret": "empty" }),
+    site("other-namespace", { "auth-secret": "shared/users" }),
+    site("host-snippet", { "server-snippet": "deny all;" }),
+    site("annotated-service", {}, "service.test/", "guarded"),
+  ],
+  exposed: [
+    site("snippet-sibling", {}, "host-snippet.test/api"),
+    site("mtls-sibling", {}, "mtls.test/api"),
+    site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
+    site("literal-pattern", office, "~literal.test/admin/.*"),
+    site("shadowed", office, "unrelated.test/"),
+    {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      metadata: { name: "controller-settings", labels: { "app.kubernetes.io/name": "ingress-nginx" } },
+      data: { "global-auth-url": "http://user:s3cret@auth.test" },
+    },
+  ],
+};
+const input = read(
+  ...Object.values(cases).flat(),
+  site("mtls", { "auth-tls-secret": "ca" }),
+  ingress(
+    "internal",
+    { "internal.test/": "web" },
+    {},
+    { "kubernetes.io/ingress.class": "internal", "haproxy.org/allow-list": "192.0.2.1" },
+  ),
+  service("web"),
+  service("guarded", undefined, { annotations: { "haproxy.org/allow-list": "192.0.2.1" } }),
+  { apiVersion: "v1", kind: "Secret", metadata: { name: "empty" } },
+);
+const report = await checkMigration(input, rules);
+const find = ({ objects }, name) => objects.find((each) => each.name === name);
+
+for (const [verdict, objects] of Object.entries(cases))
+  for (const { name } of objects.map(({ metadata }) => metadata))
+    test(`${name} is ${verdict}`, () =>
+      assert.equal(find(report, name).verdict, verdict, JSON.stringify(find(report, name))));
+
+test("it suggests the libraries in use, and opt-ins separately", () => {
+  const { templateLibraries, config } = report.helmValues.controller;
+  assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
+  assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
+  assert.deepEqual(report.optInValues.controller.config.templatingSettings.extraContext, {
+    annotations: { allowCrossNamespaceSecrets: true },
+  });
+});
+
+test("the text names the cause and the mixed classes, but no setting's value", () => {
+  const text = formatReport(report);
+  assert.match(text, /EXPOSED +\S+auth-tls-secret\n +Ingress default\/mtls sets this/);
+  assert.match(text, /\["internal","nginx"\] were checked as one release/);
+  assert.doesNotMatch(text, /s3cret/);
+});
+
+test("values, classes and accepted keys change the verdicts", async () => {
+  const annotations = { allowCrossNamespaceSecrets: true, ignore: [`${NGINX}server-snippet`] };
+  const settings = { libraries: ["nginx-ingress", "spoa-hub"], extraContext: { annotations } };
+  const checked = await checkMigration(input, rules, { settings, classes: ["nginx"], accept: ["global-auth-url"] });
+  const expected = {
+    waf: "different",
+    "other-namespace": "unverified",
+    "host-snippet": "lost",
+    "controller-settings": "different",
+    "annotated-service": "exposed",
+    internal: undefined,
+  };
+  for (const [name, verdict] of Object.entries(expected)) assert.equal(find(checked, name)?.verdict, verdict, name);
+});
+
+test("an Ingress that would be skipped is an error", () => {
+  assert.throws(() => read({ ...site("old", {}), apiVersion: "extensions/v1beta1" }), /in.json:1: .*Convert it/);
+  assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);
+});
+
+test.run();
