@@ -312,6 +312,12 @@ haproxy:
     # Further flags of `haptic agent`.
     extraArgs: []
 
+spoaHub:
+  # Container of an SPOP agent, such as a WAF, for the HAProxy pods. It needs `image` and the library spoaHub.
+  agent: {}
+  # Container for the controller pods that validates the agent's files on /var/run/haptic-validators/spoa-hub.sock.
+  validator: {}
+
 tls:
   # Source of the certificates for mutual TLS between controllers and agents: helm, certManager or existing.
   source: helm

@@ -70,3 +70,7 @@ libraries:
     valuesKey: nginxIngress
     enabled: false
     requires: [ingress-annotations-compat]
+  - name: spoa-hub
+    valuesKey: spoaHub
+    enabled: false
+    requires: [haptic-annotations]

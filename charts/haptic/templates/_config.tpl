@@ -118,6 +118,7 @@ templatingSettings:
 {{- end -}}
 {{- $_ := mustMergeOverwrite .haptic.context (deepCopy $context) -}}
 {{- include "haptic.addWatchRules" . -}}
+{{- include "haptic.configureSpoa" . -}}
 {{- include "haptic.addObject" (list . "HAProxyTemplateConfig" (include "haptic.configName" .) $spec) -}}
 {{- end -}}
 

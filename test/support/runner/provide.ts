@@ -3,6 +3,7 @@ import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.t
 import { provideAioquic } from "../../parts/aioquic.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
+import { provideSpop } from "../../parts/spop.ts";
 import { type HaproxyVersion, testHaproxy } from "../parts.ts";
 import { type Part, PARTS, type Tier } from "./directives.ts";
 
@@ -22,6 +23,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     kubectl: () => providePrograms(["kubectl"], options),
     helm: () => providePrograms(["helm"], options),
     node: () => provideNode(),
+    spop: () => provideSpop(console.log),
     aioquic: () => provideAioquic(console.log),
   };
   for (const part of PARTS) if (needed.has(part)) await providers[part]();

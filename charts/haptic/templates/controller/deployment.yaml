@@ -114,6 +114,7 @@ spec:
             {{- with $mounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with include "haptic.spoaValidator" . }}{{ nindent 8 . }}{{ end }}
         {{- with $values.sidecars }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -101,6 +101,7 @@ spec:
             - {name: tree, mountPath: /etc/haproxy}
             - {name: tls, mountPath: /etc/haptic/agent-tls, readOnly: true}
             - {name: agent-tmp, mountPath: /tmp}
+        {{- with include "haptic.spoaAgent" (list . "initContainers") }}{{ nindent 8 . }}{{ end }}
       containers:
         - name: haproxy
           image: {{ include "haptic.image" . }}
@@ -147,6 +148,7 @@ spec:
             {{- with $values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
+        {{- with include "haptic.spoaAgent" (list . "containers") }}{{ nindent 8 . }}{{ end }}
         {{- with $values.sidecars }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -1,0 +1,46 @@
+# Overrides the dialects' WAF annotations, which are unsupported without this library.
+templatingSettings:
+  extraContext:
+    annotationSettings:
+      waf: {type: bool, security: true, doc: Sends requests to the SPOP agent with the default policy.}
+      waf-policy: {type: token, security: true, doc: Sends requests to the SPOP agent with this policy.}
+      waf-mode: {values: [deny, detect], security: true, doc: Whether the verdict is enforced or only logged.}
+    migrationCoverage:
+      haptic-annotations:
+        annotations:
+          waf-policy: &supported {status: supported, note: ""}
+          waf-mode: *supported
+      haproxy-ingress:
+        annotations:
+          waf: {status: different, setting: waf-engine, values: [modsecurity], note: &agent "The rules are those of your SPOP agent, and its verdict is enforced by default."}
+          waf-mode: *supported
+      nginx-ingress:
+        annotations:
+          enable-modsecurity: {status: different, setting: waf, note: *agent}
+          enable-owasp-core-rules: {status: different, setting: waf-core-rules, type: bool, note: *agent}
+          modsecurity-snippet:
+            status: different
+            setting: waf-mode
+            values: {SecRuleEngine On: deny, SecRuleEngine DetectionOnly: detect}
+            note: Only SecRuleEngine is translated. Move rules to the agent.
+
+templateSnippets:
+  # The policy is part of the route's map entry, so both change in one operation.
+  annotation-policy-015-waf:
+    template: |
+      {%- import "util-annotations" for Flag, Invalid -%}
+      {%%-
+        implied := s["waf-engine"] or s["waf-core-rules"] or s["waf-mode"]
+        if not (s["waf-policy"] or fallback(s.waf, implied)) {
+          return
+        }
+        policy := tostring(s["waf-policy"] | fallback(extraContext.spoaHub.defaultPolicy))
+        if keys(extraContext.spoaHub.policies) not contains policy {
+          Invalid(a, "waf-policy", "the policy does not exist. Use a key of extraContext.spoaHub.policies")
+          return
+        }
+        Flag(route, "waf=" + policy + "=")
+        if s["waf-mode"] == "detect" {
+          Flag(route, "waf-detect")
+        }
+      -%%}

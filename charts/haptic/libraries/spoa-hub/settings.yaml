@@ -1,0 +1,58 @@
+templatingSettings:
+  extraContext:
+    spoaHub:
+      address: 127.0.0.1:9000
+      # For connecting to the agent and getting its verdict.
+      timeout: 500ms
+      # Whether requests pass while the agent fails.
+      failOpen: false
+      inspectBody: true
+      # The names that routes may select. Each may override failOpen and inspectBody.
+      policies: {default: {}}
+      # For annotations that name no policy.
+      defaultPolicy: default
+      # Policies by "*", KIND, KIND/NAMESPACE or KIND/NAMESPACE/NAME. The longest key wins; "" exempts.
+      routes: {}
+      # The agent's own files, deployed as general/spoa-hub-NAME.
+      files: {}
+      # The agent's interface. These are the names that Coraza SPOA uses.
+      message: coraza-req
+      args: >-
+        app=var(txn.waf_policy) src-ip=src src-port=src_port dst-ip=dst dst-port=dst_port method=method path=path query=query
+        version=req.ver headers=req.hdrs body=req.body,bytes(0,txn.waf_body_limit)
+      denyIf: "{ var(txn.spoa.action) -m str deny drop redirect }"
+
+templateSnippets:
+  features-950-spoa-hub:
+    template: |
+      {%- import "util-names" for IsDuration -%}
+      {%%-
+        const name = `^\w[-.\w]*$`
+        hub := extraContext.spoaHub
+        policies := keys(hub.policies)
+        check := func(key string, value any, valid bool, expected string) {
+          if not valid {
+            fail("extraContext.spoaHub." + key + " has " + toJSON(value) + ". Use " + expected + ".")
+          }
+        }
+        check("address", hub.address, regex_search(tostring(hub.address), `^(([\d.]+|\[[\da-f:]+\]):\d+|unix@/[-./\w]+)$`), "IP:PORT or unix@/PATH")
+        check("timeout", hub.timeout, IsDuration(tostring(hub.timeout)), "a duration such as 500ms")
+        check("message", hub.message, regex_search(tostring(hub.message), name), "the name of an SPOE message")
+        check("defaultPolicy", hub.defaultPolicy, policies contains tostring(hub.defaultPolicy), "a key of policies")
+        for policy in policies {
+          check("policies", policy, regex_search(policy, name), "letters, digits, dots, dashes and underscores")
+          for key in []string{"failOpen", "inspectBody"} {
+            value := merge(hub, hub.policies[policy])[key]
+            check(key, value, regex_search(toJSON(value), `^(true|false)$`), "true or false")
+          }
+        }
+        for key, policy := range hub.routes {
+          check("routes", key, regex_search(key, `^(\*|(ingress|httproute|grpcroute)(/[-.a-z\d]+){0,2})$`), "* or a key such as ingress/NAMESPACE or httproute/NAMESPACE/NAME")
+          check("routes", policy, policy == "" or policies contains tostring(policy), `a key of policies, or ""`)
+        }
+        for file, content := range hub.files {
+          text, isText := content.(string)
+          check("files", file, isText and regex_search(file, name), "a plain file name with a string as its content")
+          _ = fileRegistry.Register("file", "spoa-hub-" + file, text, false)
+        }
+      -%%}

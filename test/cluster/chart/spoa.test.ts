@@ -1,0 +1,55 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const container = { image: "example.com/waf" };
+const own = { name: "own", socketPath: "/own.sock", files: ["haproxy.cfg"] };
+const values = (spoaHub, files = {}) => ({
+  spoaHub,
+  controller: {
+    templateLibraries: { spoaHub: { enabled: true } },
+    config: { validators: [own], templatingSettings: { extraContext: { spoaHub: { files } } } },
+  },
+});
+
+test("an agent without files is a native sidecar", async () => {
+  const { initContainers, containers } = (await renderChart(values({ agent: container }))).pod("haproxy");
+  assert.partialDeepStrictEqual(initContainers.at(-1), {
+    ...container,
+    restartPolicy: "Always",
+    securityContext: containers[0].securityContext,
+  });
+  assert.equal(containers.length, 1);
+});
+
+test("an agent with files reads them, outlives the drain and has them validated", async () => {
+  const { pod, get } = await renderChart(
+    values({ agent: container, validator: container }, { "config.yaml": "a", "rules.conf": "b" }),
+  );
+  assert.partialDeepStrictEqual(pod("haproxy").containers[1], {
+    volumeMounts: [{ mountPath: "/etc/haproxy", readOnly: true }],
+    lifecycle: { preStop: { sleep: { seconds: pod("haproxy").terminationGracePeriodSeconds } } },
+  });
+  const [{ mountPath }] = pod("controller").containers[1].volumeMounts;
+  assert.deepEqual(get("HAProxyTemplateConfig").spec.validators, [
+    own,
+    {
+      name: "spoa-hub",
+      socketPath: `${mountPath}/spoa-hub.sock`,
+      files: ["general/spoa-hub-config.yaml"],
+      dataFiles: ["general/spoa-hub-rules.conf"],
+    },
+  ]);
+});
+
+test("sidecars that would do nothing are rejected", async () => {
+  await assert.rejects(renderChart({ spoaHub: { agent: container } }), /needs its library/);
+  await assert.rejects(renderChart(values({ validator: container })), /nothing to check/);
+  await assert.rejects(renderChart(values({ agent: { args: [] } })), /image/);
+});
+
+base.run();

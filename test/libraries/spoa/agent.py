@@ -1,0 +1,28 @@
+"""An SPOP agent for tests. It denies requests that contain a word from the file in argv[1], and prints its port."""
+import asyncio
+import sys
+from pathlib import Path
+
+from haproxyspoa.payloads.ack import AckPayload
+from haproxyspoa.spoa_server import SpoaServer
+
+agent = SpoaServer()
+
+
+@agent.handler("coraza-req")
+async def inspect(**request):
+    if request["path"] == "/hang":
+        await asyncio.Event().wait()
+    ack = AckPayload().set_txn_var("seen", f"{request['app']} {request['src-ip']} {request['path']}")
+    if any(word in str(request) for word in Path(sys.argv[1]).read_text().split()):
+        ack.set_txn_var("action", "deny")
+    return ack
+
+
+async def main():
+    server = await asyncio.start_server(agent.handle_connection, "127.0.0.1", 0)
+    print(server.sockets[0].getsockname()[1], flush=True)
+    await server.serve_forever()
+
+
+asyncio.run(main())

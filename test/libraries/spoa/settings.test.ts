@@ -1,0 +1,37 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { test } from "uvu";
+import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { diffPlans } from "../../../src/plan/index.ts";
+import { ingress, Libraries, service } from "../harness/index.ts";
+
+const build = (spoaHub) => new Libraries({ libraries: ["spoa-hub"], extraContext: { spoaHub } });
+const site = (annotations) => ingress("shop", { "shop.test/": "web" }, {}, annotations);
+const verdict = (before, after) =>
+  diffPlans(after.result.plan, before.result.plan, { haproxyVersion: "3.4", agentOps: new Set(agentOpsBeside("3.4")) })
+    .verdict;
+
+test("changing the agent's file or a route's policy needs no reload", async () => {
+  const [old, live] = ["a", "b"].map((text) => build({ files: { "config.yaml": text } }).put(service("web"), site({})));
+  const current = await live.render();
+  assert.equal(verdict(await old.render(), current), "file_only");
+  assert.equal(
+    verdict(current, await live.put(site({ "haproxy-haptic.org/waf-policy": "default" })).render()),
+    "runtime",
+  );
+});
+
+test("admission denies a policy that does not exist or is not a name", async () => {
+  const live = build({});
+  for (const policy of ["other", "default=,waf-detect", "default\nx", ""]) {
+    live.put(site({ "haproxy-haptic.org/waf-policy": policy }));
+    await assert.rejects(live.render({ alias: "ingresses", id: "default/shop" }), /waf-policy: /);
+  }
+});
+
+for (const settings of [{ failOpen: "false" }, { routes: { "Ingress/shop": "default" } }, { files: { "../x": "" } }]) {
+  test(`${JSON.stringify(settings)} is rejected by name`, () =>
+    assert.rejects(build(settings).render(), new RegExp(`spoaHub.${Object.keys(settings)[0]} has`)));
+}
+
+test.run();
