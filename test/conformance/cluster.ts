@@ -52,6 +52,8 @@ export async function install(node: RealNode, values: readonly string[]): Promis
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
   const settings = [
     "image.repository=localhost/haptic,image.tag=test,controller.replicas=1,haproxy.replicas=1",
+    // The suite creates about 100 Gateways, most of them one after another, and each needs a reload.
+    "haproxy.agent.reloadInterval=500ms",
     ...values,
   ];
   const chart = join(import.meta.dirname, "../../charts/haptic");
