@@ -2,7 +2,7 @@
 // runner: beside
 /** The block list example with a real controller and HAProxy, while its source misbehaves. */
 import { randomBytes } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
@@ -44,7 +44,6 @@ test("a configuration that lacks a critical source is loaded once the source res
 });
 
 test("bad responses keep the list, and a good one replaces it without a reload", async () => {
-  const { reloads } = stage.counters();
   for (const [body, warning] of [
     ["<html>", /HTTPContentRejected.*line 1 of the block list/s],
     ["192.0.2.0/99", /HTTPContentRejected.*ALERT/s],
@@ -56,7 +55,7 @@ test("bad responses keep the list, and a good one replaces it without a reload",
   }
   source.routes["/list"] = "192.0.2.0/24\n";
   await responds(200);
-  assert.equal([stage.counters().reloads, variable("inputRejections")], [reloads, []]);
+  assert.equal([stage.counters().reloads, variable("inputRejections")], [1, []]);
 });
 
 test("while one source hangs, an object waits for its own and gets the exact bytes", async () => {
@@ -71,8 +70,9 @@ test("while one source hangs, an object waits for its own and gets the exact byt
   });
   await until("the object is quarantined", () => variable("inputRejections").length === 1);
   const bytes = (source.routes["/file"] = Buffer.concat([randomBytes(200_000), Buffer.from([0xff])]));
-  const copies = () => globSync(`${stage.identities.root}/haproxy-0/**/data.bin`);
-  await until("the pod has the file", () => copies().some((path) => readFileSync(path).equals(bytes)), 25_000);
+  const path = `${stage.pods[0].baseDir}/general/data.bin`;
+  await until("the pod has the file", () => existsSync(path), 25_000);
+  assert.ok(readFileSync(path).equals(bytes));
   assert.equal([held.destroyed, variable("inputRejections")], [false, []]);
 });
 
