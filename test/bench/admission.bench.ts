@@ -1,5 +1,3 @@
-// runner: needs haproxy
-// runner: limit 600 s
 // Admission latency with the bundled libraries, relative to a bare `haproxy -c` of the same files. ROUTES=1000,5000 sets the sizes.
 import { execFileSync } from "node:child_process";
 import { Agent, request } from "undici";
@@ -9,6 +7,7 @@ import { createMirror } from "../../src/haproxy/mirror.ts";
 import { PlanCache } from "../../src/controller/reconcile/plan-cache.ts";
 import { ingress, service, startCluster } from "../cluster/admission/harness.ts";
 import { testHaproxy } from "../support/parts.ts";
+import { recordRow } from "../support/report.ts";
 
 const BURST = 150;
 const ROUNDS = 5;
@@ -75,6 +74,13 @@ for (const routes of (process.env.ROUTES ?? "1000,5000").split(",").map(Number))
       for (let round = 0; round < ROUNDS; round++)
         for (const [index, step] of steps.entries()) samples[index].push(await timed(step));
       const [bare, single, burst] = samples.map((each) => each.toSorted((a, b) => a - b)[ROUNDS >> 1]);
+      for (const [name, p50, times] of [
+        ["one admission", single, samples[1]],
+        [`${BURST} parallel admissions`, burst, samples[2]],
+      ]) {
+        const max = Math.max(...times);
+        recordRow({ name, objects: routes, p50, p95: max, p99: max, max, floor: bare, ratio: p50 / bare });
+      }
       const show = (ms, target) => `${ms.toFixed(0)} ms = ${(ms / bare).toFixed(2)}x (target ${target}x)`;
       const checks = await controller.metric("haptic_webhook_haproxy_checks_total");
       console.log(
