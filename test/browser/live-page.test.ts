@@ -211,10 +211,7 @@ test("a change of a Service is followed across the page, from watcher to pods", 
   await inForce.locator("button").focus();
   await page.keyboard.press("Enter");
   assert.is(await page.locator("#followed").innerText(), id);
-  assert.is(
-    await page.locator("#events li:not(.empty)").count(),
-    await page.locator(`#events li[data-id="${id}"]`).count(),
-  );
+  assert.is(await page.locator(`#events li:not([data-id="${id}"])`).count(), 0);
   const types = await page.locator("#events li b").allInnerTexts();
   for (const type of [
     "RESOURCES.CHANGED",
@@ -372,7 +369,7 @@ test("the leader is killed: the other's components light as soon as it has the L
     .first()
     .waitFor({ timeout: 10_000 });
   assert.ok(
-    lines.some((line) => line.startsWith(`${leader.name} ended`)),
+    lines.some((line) => line.startsWith(`${leader.name} exited`)),
     lines.slice(-10).join("\n"),
   );
   await other.close();

@@ -1,4 +1,4 @@
-/** Decides which response of each HTTP source an iteration renders. See docs/adr/0050-accept-http-content-beside-reconciliation.md. */
+/** Decides which response of each HTTP source an iteration renders. See docs/adr/0016-accept-http-content-beside-reconciliation.md. */
 import type { Contents, ContentStore } from "../../httpcontent/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { HttpRequest, RenderEffects, RenderResult, RenderTransaction } from "../../render/index.ts";

@@ -153,19 +153,23 @@ export class ComponentMap {
 
   /** What was said since the last frame: `SOURCE TYPE` → how often. @param {Record<string, number>} flows */
   light(flows) {
+    // Flashing twice in one frame would restore the old class and skip the animation.
+    /** @type {Set<SVGElement>} */
+    const lit = new Set();
     for (const key of Object.keys(flows)) {
       const space = key.indexOf(" ");
       const machine = key.slice(0, space).replace(/:.*/, "");
-      for (const line of this.lines.get(machine + key.slice(space)) ?? []) flash(line, "lit");
+      for (const line of this.lines.get(machine + key.slice(space)) ?? []) lit.add(line);
       const said = this.boxes.get(machine);
-      if (said !== undefined) flash(said.box, "lit");
+      if (said !== undefined) lit.add(said.box);
       if (machine === "deployer" && key.includes(" POD.")) {
         for (const id of ["podApply", "pods"]) {
           const box = this.boxes.get(id)?.box;
-          if (box !== undefined) flash(box, "lit");
+          if (box !== undefined) lit.add(box);
         }
       }
     }
+    for (const element of lit) flash(element, "lit");
   }
 }
 
