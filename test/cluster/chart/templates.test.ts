@@ -83,6 +83,12 @@ test("config.spec is merged over the single-file example, and null removes a key
   );
 });
 
+test("the HTTP allow-list reaches the controller", async () => {
+  const { pod } = await renderChart({ controller: { httpFetch: { allow: ["*.a.example", "10.0.0.0/8"] } } });
+  const variable = pod("controller").containers[0].env.find(({ name }) => name === "HTTP_FETCH_ALLOW");
+  assert.equal(variable.value, "*.a.example,10.0.0.0/8");
+});
+
 test("OpenShift assigns the ids of every pod, and the configuration check gets HAProxy's variables", async () => {
   const extraEnv = [
     { name: "A", value: "1" },
