@@ -3,8 +3,8 @@ import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import type { InputCatalog } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
-import { isSameMessage } from "./search.ts";
-import type { Trials } from "./trials.ts";
+import { isSameMessage, search } from "./search.ts";
+import type { Failure, Trials } from "./trials.ts";
 
 export interface RetryScope {
   readonly catalog: InputCatalog;
@@ -31,10 +31,8 @@ export async function retrySnippetFailures({ catalog, quarantine, trials, observ
 }
 
 /** Tries them together, then one by one. The accepted inputs must be valid, or another object's error would be reported on these. */
-export async function retryRejections(
-  due: readonly Rejection[],
-  { quarantine, trials, observed }: RetryScope,
-): Promise<void> {
+export async function retryRejections(due: readonly Rejection[], scope: RetryScope): Promise<void> {
+  const { quarantine, trials, observed } = scope;
   if (due.length > 1 && (await trials.validate(quarantine.apply(observed, due))) === undefined) {
     for (const { input } of due) quarantine.release(input.key);
     return;
@@ -44,6 +42,25 @@ export async function retryRejections(
     if (quarantine.get(rejection.input.key) !== rejection) continue;
     if (failure === undefined) quarantine.release(rejection.input.key);
     else if (isSameMessage(failure.message, rejection.message)) quarantine.set(rejection, observed);
-    else quarantine.set({ ...rejection, reason: failure.reason, message: failure.message }, observed);
+    else await attributeAgain(rejection, failure, scope);
   }
+}
+
+/** A new error may be another object's fault, such as a bad certificate that nothing used while the route was quarantined. */
+async function attributeAgain(
+  rejection: Rejection,
+  { reason, message }: Failure,
+  { catalog, quarantine, trials, observed }: RetryScope,
+): Promise<void> {
+  const { key } = rejection.input;
+  const snapshot = quarantine.apply(observed, [rejection]);
+  const changes = catalog.changes(snapshot, quarantine.apply(observed));
+  const { rejections, failure } = await search({ catalog, trials, snapshot, changes, isExcessive: () => false });
+  if (quarantine.get(key) !== rejection) return;
+  if (failure !== undefined || rejections.some(({ input }) => input.key === key)) {
+    quarantine.set({ ...rejection, reason, message }, observed);
+    return;
+  }
+  quarantine.release(key);
+  for (const other of rejections) quarantine.set(other, observed);
 }

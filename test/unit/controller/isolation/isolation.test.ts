@@ -50,14 +50,12 @@ function cluster(routes: number) {
         .upsert({ ...object, metadata: { ...object.metadata, uid: name, creationTimestamp: ages.get(name) } });
     },
     putSlice: (name, endpoints) =>
-      stores
-        .get("slices")!
-        .upsert({
-          apiVersion: "discovery.k8s.io/v1",
-          kind: "EndpointSlice",
-          metadata: { name: `${name}-1`, namespace: "default" },
-          endpoints,
-        }),
+      stores.get("slices")!.upsert({
+        apiVersion: "discovery.k8s.io/v1",
+        kind: "EndpointSlice",
+        metadata: { name: `${name}-1`, namespace: "default" },
+        endpoints,
+      }),
     remove: (name) => stores.get("routes")!.remove(route(name)),
     async load(edit = (text: string) => text, wasRejected = false) {
       const config = {
@@ -254,6 +252,22 @@ test("a cold start that fails on most objects names them and does not condemn th
   assert.match(message, /ConfigMap default\/r0, .*r1, .*r2[^]*nonsense/);
   assert.is(isInconclusive(message), true);
   assert.is(isInconclusive((await world.load(undefined, true)).message), false);
+});
+
+test("a fixed route is not blamed for the bad certificate that it brings into use", async () => {
+  const world = cluster(3);
+  const certificate = String.raw` ssl verify none crt {{ fileRegistry.Register(\"cert\", \"c.pem\", \"garbage\") }}`;
+  await world.load((text) =>
+    text.replace(":9080", `:9080${certificate}`).replace('"source":"routes"', '$&,"effects":["registerFile"]'),
+  );
+  world.put("new", { line: "nonsense" });
+  await world.settle();
+  world.putSlice("new", [{ addresses: ["127.0.0.8"] }]);
+  await world.settle();
+  assert.equal(world.rejected(), ["new HAProxyValidationFailed"]);
+  world.put("new");
+  assert.match(await world.settle(), "backend new");
+  assert.equal(world.rejected(), ["new-1 HAProxyValidationFailed"]);
 });
 
 test("a check that cannot run quarantines nothing", async () => {
