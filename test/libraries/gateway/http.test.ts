@@ -3,7 +3,7 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { ingress, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, issue, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import {
   backendRef,
   filter,
@@ -41,6 +41,7 @@ const headers = [{ name: "Version", value: "two" }];
 const objects = [
   [a, b, c, shadow, grpc, flaky].map((backend) => workload(backend)),
   service("empty"),
+  secret("default-certificate", await issue(["default.test"])),
   ingress("shop", { "shop.test/": "c" }),
   gateway("edge", [
     listener("http", "HTTP", 80, { allowedRoutes: { namespaces: { from: "All" } } }),
@@ -114,6 +115,7 @@ const objects = [
     "grpc",
     [
       rule({ method: { service: "shop.Cart" } }, "grpc"),
+      rule({ method: { service: "shop.Copy" } }, "grpc", { filters: [mirror("grpc")] }),
       rule({ method: { method: "Get" } }, "grpc", {
         backendRefs: [backendRef("grpc", { filters: [setHeader("get")] })],
       }),
@@ -268,6 +270,23 @@ trafficSuite(
         session.destroy(),
       );
       assert.equal(marks, [undefined, "get"]);
+    });
+
+    test("a unary gRPC call is mirrored with its message", async ({ proxy, rendered }) => {
+      const [before, message] = [grpc.requests.length, "\0\0\0\0\x02hi"];
+      const session = connect(`http://${proxy.address}:${podPort(rendered)}`);
+      const head = {
+        ":method": "POST",
+        ":authority": "grpc.test",
+        ":path": "/shop.Copy/Put",
+        "content-type": "application/grpc",
+      };
+      await text(session.request(head).end(message)).finally(() => session.destroy());
+      for (let i = 0; i < 1000 && grpc.requests.length < before + 2; i++) await sleep(10);
+      assert.equal(
+        grpc.requests.slice(before).map(({ body }) => body),
+        [message, message],
+      );
     });
 
     test("no request caused a Lua error", ({ proxy }) => assert.not.match(proxy.stderr(), /lua/i));

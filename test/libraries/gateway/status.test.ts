@@ -143,6 +143,13 @@ test("routes, matches, weights, backends, filters and certificates change withou
     web({ matches: [{ method: "GET" }] }),
     web({ timeouts: { request: "5s" } }),
     secret("site", await issue(["site.test"])),
+    [
+      secret("more", await issue(["more.test"])),
+      gateway("edge", [
+        ...base[0].spec.listeners,
+        listener("more", "HTTPS", 443, { hostname: "more.test", tls: certificates("more") }),
+      ]),
+    ],
   ];
   let before = await renderWith(base);
   for (const step of steps) {
@@ -152,6 +159,7 @@ test("routes, matches, weights, backends, filters and certificates change withou
       agentOps: new Set(agentOpsBeside("3.4")),
     });
     assert.is(diff.verdict, "runtime", diff.reasons.join("\n"));
+    assert.not(diff.ops.some(({ kind, path }) => kind === "map_replace" && !path.includes("wildcards")));
     before = after;
   }
 });

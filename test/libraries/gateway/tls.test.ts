@@ -57,6 +57,7 @@ const objects = [
   [a, b, secure].map((backend) => workload(backend)),
   await certificate("wild", "*.site.test", "own.site.test"),
   await certificate("own", "own.site.test"),
+  await certificate("default-certificate", "default.test"),
   secret("client", client),
   secret("broken", { certificate: "x", key: "y" }),
   caBundle("ca", authority.certificate),
@@ -104,7 +105,10 @@ const get = ({ proxy, rendered }, port: number, options = {}) =>
 
 trafficSuite(
   "TLS and TCP",
-  (version) => withGatewayClass({ version }).put(...objects),
+  (version) =>
+    withGatewayClass({ version, extraContext: { proxyProtocol: { enabled: true, sources: ["127.0.0.9"] } } }).put(
+      ...objects,
+    ),
   (test) => {
     test("HTTPS, passthrough and terminating listeners share a port", async (site) => {
       const seen = [];
@@ -121,9 +125,10 @@ trafficSuite(
         host: "x.site.test",
         tls: true,
         from: "127.0.0.9",
+        preamble: "PROXY TCP4 192.0.2.7 192.0.2.1 1234 443\r\n",
         headers: { origin: "https://app.test" },
       });
-      assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-forwarded-port"]], ["127.0.0.9", "443"]);
+      assert.equal([echo.headers["x-forwarded-for"], echo.headers["x-forwarded-port"]], ["192.0.2.7", "443"]);
       assert.is(headers["access-control-allow-origin"], "https://app.test");
     });
 

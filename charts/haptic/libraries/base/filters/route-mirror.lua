@@ -5,6 +5,7 @@ local ADDRESS = table.pack(...)[1]
 local MAX_IN_FLIGHT = 128
 local TIMEOUT_SECONDS = 5
 local GRPC_WAIT_MS, GRPC_POLL_MS = 20, 2
+local HAS_BODY = { POST = true, PUT = true, PATCH = true }
 local NOT_COPIED = {
   ["connection"] = true, ["content-length"] = true, ["expect"] = true, ["upgrade"] = true,
   ["transfer-encoding"] = true, ["x-haptic-mirror"] = true,
@@ -26,7 +27,10 @@ end
 local function complete_body(txn)
   if txn.sf:req_fhdr("content-type"):find("^application/grpc") then return first_grpc_message(txn) end
   local body = txn.f:req_body() or ""
-  if not txn.f:req_fhdr("transfer-encoding") and #body == (tonumber(txn.sf:req_fhdr("content-length")) or 0) then return body end
+  local length = tonumber(txn.sf:req_fhdr("content-length"))
+  -- HTTP/2 and HTTP/3 can stream a body without any header that announces it.
+  local streamed = txn.f:req_fhdr("transfer-encoding") or not length and txn.f:fc_http_major() > 1 and HAS_BODY[txn.sf:method()]
+  if not streamed and #body == (length or 0) then return body end
 end
 
 local function send(request)

@@ -1,0 +1,64 @@
+// runner: tier ci
+// runner: beside
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { request } from "undici";
+import { filter, problems, rule } from "../../libraries/gateway/objects.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { until } from "../agent/harness.ts";
+import { GATEWAY_PORT, httpRoute, withExample } from "./example.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+
+test("the Gateway example serves its route, reports status, takes changes without a reload and denies invalid routes", () =>
+  withExample(async ({ api, client }, address) => {
+    const expectHeader = (path: string, headers: Record<string, string>, name: string, value: string) =>
+      until(
+        `${name}: ${value}`,
+        async () => {
+          const response = await request(`http://${address}:${GATEWAY_PORT}${path}`, { headers, reset: true }).catch(
+            () => undefined,
+          );
+          await response?.body.dump();
+          return response?.headers[name] === value && response.statusCode < 400;
+        },
+        40_000,
+      );
+    const worker = async () =>
+      /pid = <\/b> *(\d+)/.exec(await (await request(`http://${address}:8404/stats`, { reset: true })).body.text())![1];
+    const status = (kind: string, name: string) =>
+      api.objects.get({ apiVersion: "gateway.networking.k8s.io/v1", kind, name }).status;
+
+    await expectHeader("/", { host: "shop.localhost", "x-canary": "always" }, "x-release", "canary");
+    await expectHeader("/basket/1", { host: "shop.localhost" }, "location", "http://shop.localhost:8000/cart/1");
+    await until("status is written", () => Boolean(status("HTTPRoute", "shop") && status("Gateway", "edge")), 40_000);
+    assert.is(problems(status("HTTPRoute", "shop").parents[0]), "");
+    assert.equal(status("Gateway", "edge").addresses, [{ type: "IPAddress", value: address }]);
+
+    const before = await worker();
+    for (const [value, match] of [
+      ["one", "/"],
+      ["two; %[src]", "/"],
+      ["three", { method: "GET" }],
+      ["four", { method: "GET" }],
+      ["five", "/"],
+    ]) {
+      const filters = [filter("ResponseHeaderModifier", { set: [{ name: "x-step", value }] })];
+      api.objects.apply(
+        httpRoute("live", rule(match, "stable", { filters, timeouts: { request: `${value.length}s` } }), "*.live.test"),
+      );
+      await expectHeader("/", { host: "a.b.live.test" }, "x-step", value);
+    }
+    assert.is(await worker(), before);
+
+    const target = { apiVersion: "gateway.networking.k8s.io/v1", resource: "httproutes", namespace: "default" };
+    const invalid = httpRoute("invalid", rule({ path: { type: "RegularExpression", value: "/(" } }, "stable"));
+    assert.match(
+      await client.create(target, invalid).then(() => "admitted", String),
+      "spec.rules[0]: invalid regular expression",
+    );
+    assert.ok(await client.create(target, httpRoute("early", rule("/", "not-yet-created"))));
+  }));
+
+test.run();
