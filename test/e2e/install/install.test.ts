@@ -20,14 +20,15 @@ const upgrade = (values = {}, ...args) =>
     chart,
     ...args,
   );
-const createIngress = (path) =>
+const createIngress = (timeout) =>
   node.kubectl(
     "create",
     "ingress",
     "new",
     "--dry-run=server",
     "--class=haptic",
-    `--rule=new.example.com${path}=web:80`,
+    "--rule=new.example.com/=web:80",
+    `--annotation=haproxy-haptic.org/timeout-connect=${timeout}`,
   );
 let node;
 
@@ -54,8 +55,8 @@ test("helm installs it into a restricted namespace, and an Ingress is served and
 });
 
 test("The webhook admits a valid Ingress and denies an invalid one", async () => {
-  await createIngress("/fine");
-  assert.match(await createIngress("/a b").catch(String), "denied the request");
+  await createIngress("1s");
+  assert.match(await createIngress("soon").catch(String), "denied the request");
 });
 
 test("Controllers and agents export the expiry of their certificates", async () => {
@@ -225,7 +226,7 @@ test("With all controllers down, traffic, deletion and rollback work, and uninst
   const settings = ["--reuse-values", "--no-hooks", "--set=controller.replicas=0"];
   await helm("upgrade", chart, ...settings);
   await until("the webhook is down", async () =>
-    (await createIngress("/fine").catch(String)).includes("failed calling webhook"),
+    (await createIngress("1s").catch(String)).includes("failed calling webhook"),
   );
   assert.match(await curl(), "hello");
   await node.kubectl("delete", "ingress", "web");
