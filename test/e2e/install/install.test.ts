@@ -224,14 +224,16 @@ test("A pod that is deleted while it starts is gone long before its grace period
 
 test("With all controllers down, traffic, deletion and rollback work, and uninstall leaves only the CRDs", async () => {
   const settings = ["--reuse-values", "--no-hooks", "--set=controller.replicas=0"];
-  await helm("upgrade", chart, ...settings);
+  // With --wait, Helm 4 would wait for a controller to report on the configuration.
+  const helmNoWait = (verb, ...args) => node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`);
+  await helmNoWait("upgrade", chart, ...settings);
   await until("the webhook is down", async () =>
     (await createIngress("1s").catch(String)).includes("failed calling webhook"),
   );
   assert.match(await curl(), "hello");
   await node.kubectl("delete", "ingress", "web");
-  await helm("upgrade", chart, ...settings, "--set=haproxy.maxconn=1000");
-  await helm("rollback");
+  await helmNoWait("upgrade", chart, ...settings, "--set=haproxy.maxconn=1000");
+  await helmNoWait("rollback");
   await helm("uninstall");
   await until("the pods are gone", async () => (await kubectl("get", "pods", "-o", "name")) === "");
   // What the garbage collector takes goes after its owner.

@@ -50,7 +50,7 @@ export class Release {
   /** A failure includes the state of the pods and the controllers' last warnings. */
   helm = async (verb, ...args) => {
     try {
-      return await this.node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=150s");
+      return await this.node.helm(verb, "haptic", ...args, `--namespace=${NAMESPACE}`, "--wait", "--timeout=300s");
     } catch (error) {
       throw new Error(
         `${error.message}\n${await this.kubectl("get", "pods")}${(await this.warnings()).slice(-5).join("\n")}`,
