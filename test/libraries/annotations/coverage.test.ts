@@ -1,3 +1,4 @@
+// runner: tier ci
 /** Checks that are generated from the coverage declarations and the embedded tests. */
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -18,7 +19,7 @@ const MINIMUM = { "haptic-annotations": 150, "nginx-ingress": 86, haproxytech: 5
 const KINDS = { services: "Service", endpointSlices: "EndpointSlice", secrets: "Secret", configMaps: "ConfigMap" };
 const PAYLOADS = ["\nzzz zzz", "'zzz", '"zzz', "#zzz", "\\zzz", "%[zzz]", "${zzz}", " zzz"];
 
-/** The fast tier gives every payload to one annotation of each type, and all payloads at once to the others. */
+/** Below the full tier, this gives every payload to one annotation of each type, and all payloads at once to the others. */
 const seenTypes = new Set();
 function payloadsFor({ type }) {
   const isFirst = !seenTypes.has(type);

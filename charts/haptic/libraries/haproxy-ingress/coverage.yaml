@@ -111,7 +111,7 @@ templatingSettings:
           auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
           auth-tls-cert-header: {}
 
-          waf: {status: unsupported, security: true, note: &waf There is no built-in WAF.}
+          waf: {status: unsupported, security: true, note: &waf Enable the library spoa-hub and connect a WAF.}
           waf-mode: {status: unsupported, note: *waf}
           auth-tls-strict: {status: unsupported, accepts: ["true"], note: An unusable CA always closes the routes.}
           auth-external-placement: {status: unsupported, accepts: [frontend], note: Authentication always runs in the frontend.}

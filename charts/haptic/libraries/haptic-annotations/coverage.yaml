@@ -221,7 +221,7 @@ templatingSettings:
           mock-response: {status: unsupported, security: true, note: Use fixed-response.}
           mock-response-code: &mock {status: unsupported, note: Use fixed-response.}
           mock-response-content-type: *mock
-          waf-policy: {status: unsupported, security: true, note: &waf There is no built-in WAF.}
+          waf-policy: {status: unsupported, security: true, note: &waf Enable the library spoa-hub and connect a WAF.}
           waf-mode: {status: unsupported, note: *waf}
           hmac-secret: &external {status: unsupported, security: true, note: Check this in the application or with auth-url.}
           hmac-algorithm: *external

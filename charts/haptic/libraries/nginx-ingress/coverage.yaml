@@ -117,7 +117,7 @@ templatingSettings:
           server-snippet: &snippet {status: unsupported, security: true, note: NGINX configuration cannot run in HAProxy and may contain access rules.}
           auth-snippet: *snippet
           stream-snippet: {status: unsupported, note: Use a TCPRoute.}
-          enable-modsecurity: &waf {status: unsupported, security: true, accepts: ["false"], note: There is no built-in WAF.}
+          enable-modsecurity: &waf {status: unsupported, security: true, accepts: ["false"], note: Enable the library spoa-hub and connect a WAF.}
           enable-owasp-core-rules: *waf
           modsecurity-snippet: *waf
           modsecurity-transaction-id: {status: unsupported, note: There is no built-in WAF.}
