@@ -93,7 +93,7 @@ export class StoreVersion {
       const oldPlace = places.get(id);
       const kept = object === undefined || stored === true ? object : this.#store.admit(object);
       const keys = kept && this.#store.keysOf(kept);
-      const place = keys?.every((key) => key !== undefined) === true ? placeOf(keys as string[], kept!) : undefined;
+      const place = keys?.every((key) => key !== undefined) === true ? placeOf(keys, kept!) : undefined;
       if (oldPlace !== undefined && oldPlace !== place) ordered.delete(oldPlace);
       if (place !== undefined) ordered.set(place, deepFreeze(kept!));
       places.put(id, place);

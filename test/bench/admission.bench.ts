@@ -29,7 +29,7 @@ const slice = (name, index) => ({
 
 // The baseline needs the files that the controller rendered.
 let plan;
-const { put } = PlanCache.prototype;
+const put = Reflect.get(PlanCache.prototype, "put");
 PlanCache.prototype.put = function (rendered) {
   return put.call(this, (plan = rendered));
 };

@@ -53,8 +53,8 @@ export class DeployedStateTracker {
   /** Undefined before the first deployment. Rejects when the API server cannot be reached. */
   async get(signal: AbortSignal): Promise<DeployedState | undefined> {
     // A render can start in the same tick in which the previous one is announced. Let the bus deliver that event first.
-await Promise.resolve();
-while (this.#stale !== undefined) {
+    await Promise.resolve();
+    while (this.#stale !== undefined) {
       const stale = this.#stale;
       const published = await this.#readPublished(signal);
       if (this.#stale !== stale) continue;

@@ -53,7 +53,11 @@ export async function startCluster(address, isReal = false) {
   const url = api.url ?? `https://${address}:${api.port}`;
   const connection = isReal ? await findConnection({ kubeconfig: api.kubeconfig }) : directConnection({ server: url });
   const dispatcher = new Agent({ connect: { ca: api.ca } });
-  const closers = [() => rmSync(folder, { recursive: true }), () => api.close(), () => dispatcher.close()];
+  const closers: (() => unknown)[] = [
+    () => rmSync(folder, { recursive: true }),
+    () => api.close(),
+    () => dispatcher.close(),
+  ];
   const authority = await createAuthority("test", new Date());
   writeIdentity(folder, await authority.issue([address], "server"), authority);
 

@@ -111,7 +111,10 @@ test("values that cannot be used are told by file and line", async () => {
     (await folder.haptic(["template", "-e", "1", "--values", "list.yaml"])).err,
     "list.yaml:1: expected a map",
   );
-  assert.match((await folder.haptic(["template", "-e", "1", "--values", "names.yaml"])).err, 'the key "a-b" is not a valid');
+  assert.match(
+    (await folder.haptic(["template", "-e", "1", "--values", "names.yaml"])).err,
+    'the key "a-b" is not a valid',
+  );
   const missing = await folder.haptic(["template", "-e", "1", "--values", "none.yaml"]);
   assert.is(missing.code, 1);
   assert.match(missing.err, /^none\.yaml: cannot be read: /);

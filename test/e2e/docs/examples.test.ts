@@ -29,18 +29,26 @@ function checkFragment(spec) {
   const isBundled = Object.keys(spec.templateSnippets ?? {}).some((name) => /-\d{3}-/.test(name));
   const config = isBundled ? EMPTY_CONFIG : deepMerge(minimal, { spec: { watchedResources: { routes } } });
   const flags = ["--check", "--haproxy", testHaproxy("3.4"), ...(isBundled ? ["--library", "default"] : [])];
-  const output = execFileSync(process.execPath, ["bin/haptic.mjs", "render", "-f", "-", "-f", "examples/demo", ...flags], {
-    cwd: root,
-    input: JSON.stringify(deepMerge(config, { spec })),
-    stdio: "pipe",
-  });
+  const output = execFileSync(
+    process.execPath,
+    ["bin/haptic.mjs", "render", "-f", "-", "-f", "examples/demo", ...flags],
+    {
+      cwd: root,
+      input: JSON.stringify(deepMerge(config, { spec })),
+      stdio: "pipe",
+    },
+  );
   assert.match(String(output), /^frontend http/m);
 }
 
 for (const page of globSync("docs/**/*.md", { cwd: root }).sort()) {
   for (const [index, [, text]] of [...read(page).matchAll(/^```yaml\n(.*?)^```$/gms)].entries()) {
     const documents = parseAllDocuments(text);
-    assert.deepEqual(documents.flatMap(({ errors }) => errors), [], page);
+    assert.deepEqual(
+      documents.flatMap(({ errors }) => errors),
+      [],
+      page,
+    );
     const example = documents[0].toJS();
     const [firstKey] = Object.keys(example);
     if (firstKey in helmValues) {

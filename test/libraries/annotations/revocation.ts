@@ -1,6 +1,12 @@
 import "reflect-metadata";
 import { KeyObject } from "node:crypto";
-import { BasicConstraintsExtension, PemConverter, X509CertificateGenerator, X509CrlGenerator } from "@peculiar/x509";
+import {
+  BasicConstraintsExtension,
+  PemConverter,
+  X509CertificateGenerator,
+  X509CrlGenerator,
+  X509CrlReason,
+} from "@peculiar/x509";
 
 /** A CA with a revocation list, and the TLS options of a valid and a revoked client. All share one key. */
 export async function createRevokedClient() {
@@ -14,7 +20,10 @@ export async function createRevokedClient() {
     key: KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" }),
   });
   const ca = await issue("CN=ca", "01", [new BasicConstraintsExtension(true)]);
-  const list = await X509CrlGenerator.create({ ...signer, entries: [{ serialNumber: "03", reason: 1 }] });
+  const list = await X509CrlGenerator.create({
+    ...signer,
+    entries: [{ serialNumber: "03", reason: X509CrlReason.keyCompromise }],
+  });
   return {
     secretData: { "ca.crt": ca.cert, "ca.crl": PemConverter.encode(list.rawData, "X509 CRL") },
     valid: await issue("CN=valid", "02"),

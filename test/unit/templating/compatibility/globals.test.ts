@@ -26,7 +26,7 @@ const store = new ObjectStore({ indexBy, ignoreFields: [], fieldSelector: "" }, 
 for (const app of apps) store.upsert({ apiVersion: "v1", kind: "App", ...app });
 const set = createStoreSet([["apps", store]]);
 
-async function renderPlan(template, { snippets = {}, incremental = false, deployed = undefined } = {}) {
+async function renderPlan(template, { snippets = {}, incremental = false, deployed } = {}) {
   const variables = '{% a, b := resources.apps.GetSingle("n", "a"), resources.apps.GetSingle("n", "b") %}';
   const sources = incremental
     ? { "haproxy.cfg": '{{ render "each" }}', each: template }
