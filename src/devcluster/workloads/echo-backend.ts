@@ -1,6 +1,6 @@
 /**
- * Sample backends: servers that stand for the containers of the demo's pods. An answer tells who gave it; a POST's length
- * is told back. `?delay=MS` and `?status=N` ask for a slow or a failing answer.
+ * Echo servers that stand in for containers. A response names the pod and describes the request as it arrived.
+ * `?delay=MS` and `?status=N` make it slow or failing.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 
@@ -42,25 +42,29 @@ function listen(server: Server, address: string, port: number): Promise<void> {
 export async function startSample(options: SampleOptions): Promise<EchoBackend> {
   let answered = 0;
   const reply = (request: IncomingMessage, response: ServerResponse, received: number): void => {
-    const url = new URL(request.url ?? "/", "http://sample");
+    // `new URL` would normalize the path, and throws on "//".
+    const [path, query = ""] = (request.url ?? "/").split(/\?(.*)/);
+    const parameters = new URLSearchParams(query);
     const answer = (): void => {
       answered += 1;
       const said = {
         pod: options.name,
         address: options.address,
         host: request.headers.host ?? "",
-        path: url.pathname,
+        path,
+        query,
         method: request.method ?? "",
         received,
+        headers: request.headers,
       };
-      const status = Number(url.searchParams.get("status") ?? 200);
+      const status = Number(parameters.get("status") ?? 200);
       response.writeHead(status >= 200 && status <= 599 ? status : 200, {
         "content-type": "application/json",
         "x-served-by": options.name,
       });
       response.end(`${JSON.stringify(said)}\n`);
     };
-    const delay = Math.min(Number(url.searchParams.get("delay") ?? 0), MAX_DELAY_MS);
+    const delay = Math.min(Number(parameters.get("delay") ?? 0), MAX_DELAY_MS);
     if (delay > 0) setTimeout(answer, delay);
     else answer();
   };

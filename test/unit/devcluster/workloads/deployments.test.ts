@@ -101,6 +101,12 @@ test("replicas become backends that answer, pods that are ready, and endpoints; 
   const answer = await fetch(`http://${readyOf(three)[0]}:8080/x?status=201`, { method: "POST", body: "12345" });
   const said = (await answer.json()) as { pod: string; received: number; path: string };
   assert.equal([answer.status, said.received, said.path], [201, 5, "/x"]);
+  for (const path of ["//", "//a/b"]) {
+    const echo = await (
+      await fetch(`http://${readyOf(three)[0]}:8080${path}?a=?`, { headers: { "x-user": "u" } })
+    ).json();
+    assert.equal([echo.path, echo.query, echo.headers["x-user"]], [path, "a=?", "u"]);
+  }
   assert.is(said.pod, three.endpoints[0]!.targetRef.name);
   const pods = api.objects.list("v1", "Pod", "default") as unknown as { status: { phase: string; podIP: string } }[];
   assert.equal(
