@@ -1,7 +1,7 @@
 /** A folder of YAML and JSON files that is applied and followed: what is added, changed or removed there happens in the API. */
 import { watch } from "node:fs";
 import type { FSWatcher } from "node:fs";
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import { formatProblem, loadFiles } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { deepEqual } from "./objects.ts";
@@ -14,8 +14,9 @@ const SETTLE_MS = 30;
 interface Manifest {
   readonly target: ObjectName;
   readonly body: Fields;
-  /** The file that says it. */
+  /** Relative to the folder; empty for a default object. */
   readonly file: string;
+  readonly line: number;
 }
 
 /** Changes what a folder's files say before it is applied. */
@@ -78,20 +79,20 @@ export class ManifestsFolder {
     const manifests = new Map<string, Manifest>();
     const { objects, problems, notes } = loadFiles([this.#folder], { recursive: true });
     for (const text of [...problems.map(formatProblem), ...notes]) this.#log(`manifests: ${text}`);
-    const add = (object: KubeObject, file: string): void => {
+    const add = (object: KubeObject, file = "", line = 0): void => {
       const {
         apiVersion,
         kind,
         metadata: { name, namespace },
       } = object;
       const target = { apiVersion, kind, name, ...(namespace !== undefined && { namespace }) };
-      manifests.set(idOf(target), { target, body: object, file });
+      manifests.set(idOf(target), { target, body: object, file, line });
     };
     const complete = problems.length === 0;
-    if (complete)
-      for (const each of this.#transform?.defaults(objects.map(({ object }) => object)) ?? []) add(each, "");
+    if (complete) for (const each of this.#transform?.defaults(objects.map(({ object }) => object)) ?? []) add(each);
     for (const { object, position } of objects) {
-      for (const each of this.#transform?.replace(object) ?? [object]) add(each, relative(this.#folder, position.file));
+      for (const each of this.#transform?.replace(object) ?? [object])
+        add(each, relative(this.#folder, position.file), position.line);
     }
     return { manifests, complete };
   }
@@ -131,12 +132,15 @@ export class ManifestsFolder {
     return applied;
   }
 
-  #attempt(manifest: Manifest, action: () => unknown): boolean {
+  #attempt({ target, file, line }: Manifest, action: () => unknown): boolean {
     try {
       action();
       return true;
     } catch (error) {
-      this.#log(`manifests: ${idOf(manifest.target)}: ${error instanceof Error ? error.message : String(error)}`);
+      const where = file === "" ? "" : `${join(this.#folder, file)}:${line}: `;
+      this.#log(
+        `manifests: ${where}${target.kind} ${target.name}: ${error instanceof Error ? error.message : String(error)}`,
+      );
       return false;
     }
   }

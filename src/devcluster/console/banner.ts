@@ -84,7 +84,6 @@ function tries(session: DevSession, route: DemoRoute): string[] {
   const { object, collection } = helloObject(route, namespace);
   if (isOnPath("kubectl", session.options.environment["PATH"] ?? "")) {
     return [
-      `  export KUBECONFIG=${session.kubeconfigPath}`,
       ask,
       `  kubectl scale deployment ${route.service} --replicas=5`,
       route.by === "Ingress"
@@ -120,7 +119,10 @@ export function introduction(session: DevSession): string[] {
         `metrics${whose}: ${metricsUrl}; debug variables: ${debugUrl}/debug/vars`,
       ];
     }),
-    ...(route === undefined ? [] : ["", "Try, in another terminal:", ...tries(session, route)]),
+    "",
+    "Try, in another terminal:",
+    `  export KUBECONFIG=${session.kubeconfigPath}`,
+    ...(route === undefined ? [] : tries(session, route)),
     "",
   ];
 }

@@ -62,6 +62,7 @@ test("a JSON file is read like a YAML file, and told when it is none", async () 
   await writeFile(join(folder, "list.json"), JSON.stringify({ apiVersion: "v1", kind: "List", items: [map("b")] }));
   await writeFile(join(folder, "array.json"), JSON.stringify([map("c")]));
   await writeFile(join(folder, "broken.json"), "{");
+  await writeFile(join(folder, "rejected.json"), JSON.stringify({ ...map("d"), kind: "ConfigMop" }));
   const api = await startEmbeddedApi({ host: "127.11.4.1", manifests: folder, log: (line) => said.push(line) });
   try {
     assert.equal(
@@ -72,6 +73,7 @@ test("a JSON file is read like a YAML file, and told when it is none", async () 
     );
     assert.ok(said.some((line) => line.includes("array.json:1: the document is not a Kubernetes object")));
     assert.ok(said.some((line) => line.includes("broken.json:")));
+    assert.match(said.join("\n"), "rejected.json:1: ConfigMop d: ");
   } finally {
     await api.close();
     await rm(folder, { recursive: true, force: true });
