@@ -23,7 +23,9 @@ export async function checkWithHaproxy(rendered: Rendered, checks: CheckPool): P
   const { accepted, message } = await checks.check(rendered.files);
   if (accepted) return undefined;
   const line = /haproxy\.cfg:(\d+)/.exec(message)?.[1];
-  return { error: message, excerpt: line && excerptAround(rendered.get(MAIN_TEMPLATE), Number(line)) };
+  // HAProxy lists every keyword it knows before it names the wrong one.
+  const error = message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
+  return { error, excerpt: line && excerptAround(rendered.get(MAIN_TEMPLATE), Number(line)) };
 }
 
 function compareRenders(first: Rendered, second: Rendered): Failure | undefined {

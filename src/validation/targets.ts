@@ -66,7 +66,7 @@ export class Rendered {
   constructor({ result, problems, isolated }: RenderOutcome, k8sTemplates: readonly string[]) {
     const errors = [...problems, ...isolated.map(({ problem }) => problem)];
     this.hasOutput = result !== undefined;
-    this.error = errors.map(({ text }) => text).join("\n");
+    this.error = [...new Set(errors.map(({ text }) => text))].join("\n");
     this.files = [...(result?.plan.files.entries() ?? [])].map(([, file]) => file);
     for (const { kind, path, blocks, secret } of this.files) {
       const target = kind === "config" ? MAIN_TEMPLATE : PREFIXES[kind] + path.slice(path.indexOf("/") + 1);

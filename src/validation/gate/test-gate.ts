@@ -4,6 +4,7 @@ import { hash } from "node:crypto";
 import { addAbortListener } from "node:events";
 import { ControllerError } from "../../errors.ts";
 import { packagePath } from "../../package-path.ts";
+import { findRepeatedFailures } from "../failures.ts";
 import { listTests } from "../run-suite.ts";
 import type { SuiteResult } from "../types.ts";
 import type { GateRequest, GateResponse } from "./messages.ts";
@@ -45,8 +46,9 @@ function runInProcess(request: GateRequest, signal: AbortSignal): Promise<SuiteR
 /** The message goes into the status, Events and logs, so it leaves out the excerpts of rendered output. */
 function describeFailures({ tests, failedTests, totalTests }: SuiteResult): string | undefined {
   if (failedTests === 0) return undefined;
+  const repeated = findRepeatedFailures(tests);
   const lines = tests
-    .flatMap(({ assertions }) => assertions.filter(({ passed }) => !passed))
+    .flatMap(({ assertions }) => assertions.filter((each) => !each.passed && !repeated.has(each)))
     .map(({ field, description, error }) => `${field}: ${description}: ${error}`);
   return [
     `${failedTests} of ${totalTests} validation tests failed; run haptic validate for details`,

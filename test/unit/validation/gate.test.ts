@@ -1,10 +1,11 @@
 import { subscribe } from "node:diagnostics_channel";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { formatSummary } from "../../../src/cli/validate/summary.ts";
 import { assemble } from "../../../src/config/index.ts";
 import { TestGate } from "../../../src/validation/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
-import { config } from "./suite.ts";
+import { config, HEAD } from "./suite.ts";
 
 const children = [];
 subscribe("child_process", (message) => children.push(message.process));
@@ -52,6 +53,18 @@ test("an aborted or killed run gives no verdict, and the next run does", async (
     children.map(({ exitCode }) => exitCode),
     [0, null, 0],
   );
+});
+
+test("a mistake that fails several tests is reported once, without HAProxy's keyword list", async () => {
+  const template = `${HEAD}{{ extraContext.padding }}  http-response set-hedaer a b\n`;
+  const padded = (padding) => ({ extraContext: { padding }, assertions: [{ type: "haproxy_valid" }] });
+  const spec = { haproxyConfig: { template }, validationTests: { a: padded(""), b: padded("# moved\n") } };
+  let summary;
+  const gate = new TestGate((result) => (summary = formatSummary(result)));
+  const message = await gate.check({ ...passing, assembled: assemble(config(spec)) }, signal);
+  for (const report of [message, summary]) assert.is(report.match(/a known keyword, but got 'set-hedaer'/g).length, 1);
+  assert.match(message, "2 of 2");
+  assert.match(summary, "the same error as in a");
 });
 
 test.run();

@@ -1,0 +1,21 @@
+/** One mistake in a shared template fails many tests. Reports state it once. */
+import type { AssertionResult, TestResult } from "./types.ts";
+
+const SHARED_CHECKS = new Set(["rendering", "deployed_context", "haproxy_valid"]);
+
+/** The failed checks that repeat an earlier error, each with the name of the test that had it first. */
+export function findRepeatedFailures(tests: readonly TestResult[]): Map<AssertionResult, string> {
+  const firstTests = new Map<string, string>();
+  const repeated = new Map<AssertionResult, string>();
+  for (const { testName, assertions } of tests) {
+    for (const assertion of assertions) {
+      if (assertion.error === undefined || !SHARED_CHECKS.has(assertion.type)) continue;
+      // Each test's fixtures move the line.
+      const cause = assertion.error.replaceAll(/haproxy\.cfg:\d+\]/g, "");
+      const first = firstTests.get(cause);
+      if (first === undefined) firstTests.set(cause, testName);
+      else repeated.set(assertion, first);
+    }
+  }
+  return repeated;
+}
