@@ -1,6 +1,6 @@
 /** `haptic preflight`: runs the controller's load checks on a Helm release before it is applied. */
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
-import { UsageError } from "../errors.ts";
+import { KubeConfigError, UsageError } from "../errors.ts";
 import { withCluster } from "./input/cluster.ts";
 import { loadObjects } from "./input/loading.ts";
 import { listing } from "./output/errors.ts";
@@ -44,6 +44,12 @@ function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles {
   return hasValues ? renderRelease(flags) : loadFiles(flags.rendered);
 }
 
+function suggestOffline(error: unknown): never {
+  if (!(error instanceof KubeConfigError)) throw error;
+  const hint = [error.hint, "to check without a cluster, pass --offline"].filter(Boolean).join("; ");
+  throw new KubeConfigError(error.message, { cause: error, hint });
+}
+
 export const command = defineCommand({
   description:
     "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests.",
@@ -59,7 +65,7 @@ export const command = defineCommand({
         ? { schemaDirs }
         : await withCluster({ ...flags, namespace: config.metadata.namespace ?? namespace }, (cluster) =>
             readClusterInputs(cluster, config, release),
-          );
+          ).catch(suggestOffline);
     const loaded = loadObjects(release, "the release", { namespace, ...inputs });
     process.stderr.write(listing(loaded.warnings));
     // Only a warning: the CRD may be installed together with the release.

@@ -36,7 +36,11 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
     reject("at least one label of the HAProxy pods is required", ["podSelector", "matchLabels"]);
   }
   if (spec.haproxyConfig === undefined) {
-    reject("is required", ["haproxyConfig"], "define it here or in a referenced library");
+    reject(
+      "is required",
+      ["haproxyConfig"],
+      "define it here or in a referenced library; on the command line, --library default adds the bundled ones",
+    );
   }
   const watched = Object.entries(spec.watchedResources ?? {});
   if (watched.length === 0) reject("at least one entry is required", ["watchedResources"]);
