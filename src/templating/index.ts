@@ -20,7 +20,6 @@ export { DEFAULT_DEPTH, DEFAULT_FUEL, DEFAULT_OUTPUT } from "./runtime/limits.ts
 export { plainJson } from "./functions/values.ts";
 export { setAtPath } from "./functions/jsonpath.ts";
 export { durationOf } from "./runtime/durations.ts";
-export { nearestName } from "./syntax/problems.ts";
 export { bytesOfText, textOfBytes } from "./runtime/bytes.ts";
 export { textOf } from "./runtime/text.ts";
 export { families } from "./functions/registry.ts";

@@ -3,7 +3,7 @@ import { fieldPath } from "../../config/index.ts";
 import { UsageError } from "../../errors.ts";
 import { locateHaproxy } from "../../haproxy/index.ts";
 import type { RenderServiceOptions } from "../../render/index.ts";
-import { nearestName } from "../../templating/index.ts";
+import { nearestName } from "../../spelling.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
 import { type Loaded, locateField } from "../input/loading.ts";
 import { compile } from "../input/compile.ts";

@@ -1,7 +1,7 @@
 /** Snippets in expressions: render, render_glob, and what `default` stands for. */
 import { literal, type Code } from "../emit/code.ts";
 import { globMatches } from "../runtime/glob.ts";
-import { nearestName } from "../syntax/problems.ts";
+import { nearestName } from "../../spelling.ts";
 import type { Expression, RenderExpression } from "../syntax/tree.ts";
 import { Expressions } from "./expressions.ts";
 import type { Value } from "./scope.ts";

@@ -30,6 +30,23 @@ test("admission denies invalid values of the proposed Ingress only, and tolerate
   assert.match(await denial({ "permanent-redirect": "/$unknown" }), "supported variables");
 });
 
+test("a security annotation with a misspelled name or prefix fails closed, and other products' annotations do not", async () => {
+  const live = allDialects().put(service("web"));
+  const admit = (key) => live.put(site("new", { [key]: "x" })).render({ alias: "ingresses", id: "default/new" });
+  for (const [key, meant] of [
+    ["nginx.ingress.kubernetes.io/atuh-url", "auth-url"],
+    ["nginx.ingres.kubernetes.io/whitelist-source-range", "nginx.ingress.kubernetes.io/"],
+    ["nginx.ingress.kubernetes.io.auth-url", "nginx.ingress.kubernetes.io/"],
+    ["haproxy-haptic.io/allowlist-source-range", "haproxy-haptic.org/"],
+  ])
+    assert.match(await admit(key).then(() => "allowed", String), `Check its spelling against "${meant}"`);
+  for (const key of ["alb.ingress.kubernetes.io/auth-type", "ingress.kubernetes.io/auth-type", "author"])
+    assert.equal(reasons(await admit(key), "Ingress default/new"), []);
+  assert.equal(reasons(await admit("nginx.ingress.kubernetes.io/app-roto"), "Ingress default/new"), [
+    "UnknownAnnotation",
+  ]);
+});
+
 test("options allow references, ignore annotations and add a dialect", async () => {
   const company = {
     detect: { annotationPrefixes: ["example.com/"] },

@@ -4,6 +4,40 @@ templateSnippets:
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Derive, Invalid, Report -%}
       {%%
+        var looksProtective = func(name string) bool {
+          return regex_search(toLower(name), extraContext.annotations.securityPattern)
+        }
+
+        // A misspelled security annotation fails closed like an invalid one.
+        var unknownName = func(dialect any, name string) map[string]any {
+          entry := map[string]any{"status": "unknown", "security": looksProtective(name)}
+          best := 3
+          for _, known := range keys(dialect.annotations) {
+            if distance := editDistance(toLower(name), known); distance < best and distance * 4 <= len(name) {
+              best = distance
+              meant := dialect.annotations[known]
+              meant = extraContext.annotationSettings[meant | dig_string(known, "setting")] | merge(meant)
+              entry["suggestion"] = known
+              entry["security"] = looksProtective(name) or meant.security == true
+            }
+          }
+          return entry
+        }
+
+        // The limit keeps out the prefixes of other products, such as alb.ingress.kubernetes.io/.
+        var misspelledPrefix = func(key string, prefix string) map[string]any {
+          for library, dialect := range extraContext.migrationCoverage {
+            for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
+              distance := editDistance(prefix, known)
+              lacksSlash := prefix == "" and hasPrefix(key, trimSuffix(known, "/"))
+              if lacksSlash or distance <= 3 and distance * 6 <= len(known) {
+                return map[string]any{"key": key, "library": library, "status": "unknown", "security": true, "suggestion": known}
+              }
+            }
+          }
+          return nil
+        }
+
         // The coverage entry of an annotation over the fields of its setting, or nil if no library knows its prefix.
         var lookUp = func(key string) map[string]any {
           prefix := key[:index(key, "/") + 1]
@@ -14,7 +48,7 @@ templateSnippets:
             }
             entry := dialect.annotations[name]
             if isNil(entry) {
-              entry = map[string]any{"status": "unknown", "security": regex_search(toLower(name), extraContext.annotations.securityPattern)}
+              entry = unknownName(dialect, name)
             }
             setting := entry | dig_string(name, "setting")
             inherited := extraContext.annotationSettings[setting]
@@ -24,6 +58,9 @@ templateSnippets:
           }
           if library := extraContext.annotations.libraries[prefix]; library {
             return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
+          }
+          if looksProtective(name) {
+            return misspelledPrefix(key, prefix)
           }
           return nil
         }
@@ -68,7 +105,11 @@ templateSnippets:
           case "disabled":
             Report(a, entry, "AnnotationLibraryDisabled", "this prefix needs the library " + entry.library + ", even for access rules", true)
           case "unknown":
-            Report(a, entry, "UnknownAnnotation", "the library " + entry.library + " has no such annotation. Check its spelling", not entry.security)
+            advice := "Check its spelling"
+            if entry.suggestion {
+              advice += " against " + toJSON(entry.suggestion)
+            }
+            Report(a, entry, "UnknownAnnotation", "the library " + entry.library + " has no such annotation. " + advice, not entry.security)
           case "unsupported":
             if text != "" and toStringSlice(entry.accepts) not contains toLower(text) {
               Report(a, entry, "UnsupportedAnnotation", "the annotation is not supported. " + trimSuffix(entry.note, "."), not entry.security)

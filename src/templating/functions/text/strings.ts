@@ -1,5 +1,6 @@
 /** Strings. Functions marked lenient take any scalar and make text of it first. */
 import { createHash } from "node:crypto";
+import { editDistance } from "../../../spelling.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { byteLength, format, textOf } from "../../runtime/text.ts";
@@ -314,6 +315,13 @@ export const stringFunctions: readonly TemplateFunction[] = [
     doc: "Removes the suffix if present.",
     examples: [['{{ trimSuffix("a/", "/") }}', "a"]],
     run: (_: Runtime, s: string, p: string) => (s.endsWith(p) ? s.slice(0, s.length - p.length) : s),
+  }),
+  define({
+    name: "editDistance",
+    signature: "func(a string, b string) int",
+    doc: "Counts the insertions, deletions, replacements and adjacent swaps that turn a into b. Compares the first 512 characters.",
+    examples: [['{{ editDistance("atuh-urls", "auth-url") }}', "2"]],
+    run: (_: Runtime, a: string, b: string) => editDistance(a.slice(0, 512), b.slice(0, 512)),
   }),
   define({
     name: "hasPrefix",

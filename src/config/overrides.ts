@@ -1,0 +1,79 @@
+/** Warns about settings and snippets that were probably meant for a library, but that it does not read as written. */
+import { nearestName } from "../spelling.ts";
+import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
+import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
+
+type Finding = Pick<ConfigProblem, "field" | "message">;
+type Member = HAProxyTemplateConfig | HAProxyTemplateLibrary;
+
+const settingsOf = ({ spec }: Member): JsonMap => (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
+const wordsOf = (text: string): Set<string> => new Set(text.match(/\w+/g));
+
+function templateText({ spec }: Member): string {
+  const groups = [spec.templateSnippets, spec.maps, spec.files, spec.sslCertificates, spec.k8sResources];
+  const entries = groups.flatMap((group) => Object.values<{ readonly template?: string }>(group ?? {}));
+  return [spec.haproxyConfig, ...entries].map((entry) => entry?.template).join("\n");
+}
+
+function describeMismatch(value: Json, standard: Json | undefined): string | undefined {
+  if (typeof standard === "boolean" && typeof value === "string")
+    return 'should be true or false without quotes; the string "false" counts as true';
+  if (!isMap(standard) || value === null || isMap(value)) return undefined;
+  const keys = Object.keys(standard).slice(0, 8).join(", ");
+  return `should be a map${keys && ` with keys such as ${keys}`}`;
+}
+
+/** `extraContext` is open, so an unknown key counts only if it resembles a default and no own template mentions it. */
+function checkSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>, path: string[] = []): Finding[] {
+  return Object.entries(own).flatMap(([key, value]) => {
+    const field = fieldPath("spec", "templatingSettings", "extraContext", ...path, key);
+    if (!Object.hasOwn(defaults, key)) {
+      const meant = mentioned.has(key) ? undefined : nearestName(key, Object.keys(defaults));
+      // A compound, such as clientFin beside client, is deliberate.
+      if (meant === undefined || (key.startsWith(meant) && key.length > meant.length + 1)) return [];
+      return { field, message: `no library defines this setting; did you mean "${meant}"?` };
+    }
+    const standard = defaults[key];
+    if (isMap(standard) && isMap(value)) return checkSettings(value, standard, mentioned, [...path, key]);
+    const message = describeMismatch(value, standard);
+    return message === undefined ? [] : { field, message };
+  });
+}
+
+/** Searches the text, because a pattern can also reach `render_glob` or `glob_match` through a variable. */
+function checkSnippets(names: readonly string[], text: string): Finding[] {
+  const prefixes = [...new Set(text.match(/(?<=["`])\w[\w./-]*(?=[*?[])/g))];
+  const isUsed = (name: string): boolean =>
+    prefixes.some((prefix) => name.startsWith(prefix)) || text.includes(`"${name}"`) || text.includes(`\`${name}\``);
+  return names
+    .filter((name) => !isUsed(name))
+    .map((name) => {
+      const meant = nearestName(name.replace(/\d.*|[^-]*$/, ""), prefixes);
+      return {
+        field: fieldPath("spec", "templateSnippets", name),
+        message: `no template refers to this snippet${meant === undefined ? "" : `; should its name start with "${meant}"?`}`,
+      };
+    });
+}
+
+export function checkOverrides(
+  config: HAProxyTemplateConfig,
+  available: readonly HAProxyTemplateLibrary[],
+): ConfigProblem[] {
+  const libraries = (config.spec.libraryRefs ?? []).flatMap(
+    ({ name }) =>
+      available.findLast(
+        ({ metadata }) => metadata.name === name && metadata.namespace === config.metadata.namespace,
+      ) ?? [],
+  );
+  if (libraries.length === 0) return [];
+  const defaults = libraries.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap);
+  return [
+    ...checkSettings(settingsOf(config), defaults, wordsOf(templateText(config))),
+    ...checkSnippets(
+      Object.keys(config.spec.templateSnippets ?? {}),
+      [config, ...libraries].map(templateText).join("\n"),
+    ),
+  ].map(({ field, message }) => ({ kind: "ignored", object: objectName(config), field, message }));
+}

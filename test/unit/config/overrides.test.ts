@@ -1,0 +1,45 @@
+import { readFileSync } from "node:fs";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { assembleAndCheck, EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+
+const bundled = withBundledLibraries(["default"], EMPTY_CONFIG);
+const libraries = bundled.libraries.map(({ object }) => object);
+
+function warnings(extraContext, templateSnippets = {}) {
+  const spec = { ...bundled.config.spec, templatingSettings: { extraContext }, templateSnippets };
+  return assembleAndCheck({ ...bundled.config, spec }, libraries).warnings.map(
+    ({ field, message }) => `${field.replace(/.*(extraContext|Snippets)\./, "")}: ${message}`,
+  );
+}
+
+test("a misspelled setting or one of the wrong type gets a warning", () => {
+  assert.equal(
+    warnings({ trustedProxy: [], hsts: { enable: true }, sslRedirect: true, externalName: { enabled: "false" } }),
+    [
+      'trustedProxy: no library defines this setting; did you mean "trustedProxies"?',
+      'hsts.enable: no library defines this setting; did you mean "enabled"?',
+      "sslRedirect: should be a map with keys such as enabled, code",
+      'externalName.enabled: should be true or false without quotes; the string "false" counts as true',
+    ],
+  );
+});
+
+test("a snippet outside every extension point gets a warning", () => {
+  assert.equal(warnings({}, { "frontend-filter-300-a": { template: "#" }, mine: { template: "#" } }), [
+    'frontend-filter-300-a: no template refers to this snippet; should its name start with "frontend-filters-"?',
+    "mine: no template refers to this snippet",
+  ]);
+});
+
+test("own settings, own helpers and every documented extension point get none", () => {
+  const page = readFileSync(new URL("../../../docs/reference/libraries.md", import.meta.url), "utf8");
+  const prefixes = [...page.match(/(?<=`)[a-z-]+-(?=\*`)/g), "uses-route-filters-"];
+  const snippets = Object.fromEntries(
+    prefixes.map((prefix) => [`${prefix}900-a`, { template: '{{ render "mine" }}' }]),
+  );
+  snippets.mine = { template: "{{ extraContext.port }}" };
+  assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
+});
+
+test.run();
