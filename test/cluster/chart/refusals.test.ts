@@ -40,6 +40,7 @@ const cases: readonly { readonly sets: readonly string[]; readonly says: readonl
   { sets: ["image.tag=1.0 beta"], says: ["/image/tag", "'1.0 beta'"] },
   { sets: ["ingressClass.controller=haptic"], says: ["/ingressClass/controller", "'haptic'"] },
   { sets: ["haproxy.podDisruptionBudget.maxUnavailable=null"], says: ["haproxy.podDisruptionBudget", "both null"] },
+  { sets: ["controller.httpFetch.allow={https://lists.example/}"], says: ["/controller/httpFetch/allow/0"] },
   { sets: ["haproxy.replica=3"], says: ["replica"] },
   { sets: ["image.repository="], says: ["image.repository is empty"] },
   { sets: ["controller.templateLibraries.ingres.enabled=true"], says: ["ingres is not", "kubernetesBackends"] },
@@ -63,6 +64,13 @@ test("durations at their bounds are taken", async () => {
 
 test("one port of two may be disabled", async () => {
   assert.is(await refusal(["haproxy.service.http.enabled=false"]), "");
+});
+
+test("every documented form of an HTTP allow-list entry is accepted", async () => {
+  assert.is(
+    await refusal(["controller.httpFetch.allow={*,*.a.example,a.example:443,10.0.0.0/8:80,::1,fd00::/8,[::1]:8000}"]),
+    "",
+  );
 });
 
 test.run();
