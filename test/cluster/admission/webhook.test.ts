@@ -98,7 +98,7 @@ test("a dry run claims no host", async () => {
 test("a missing Service is a warning", async () => {
   assert.match(
     (await expectCode(201, "create", ingress("early", { service: "later" }))).warnings,
-    /BackendUnresolved.*later/,
+    /ServiceNotFound.*later/,
   );
 });
 

@@ -168,10 +168,10 @@ trafficSuite(
         "bucket.test/": 503,
       });
       assert.equal(reasons(rendered, "Ingress default/broken"), [
-        "BackendUnresolved",
         "InvalidHost",
         "InvalidPath",
         "LiteralPath",
+        "ServiceNotFound",
         "ServicePortNotFound",
       ]);
       assert.equal(reasons(rendered, "Ingress default/bucket"), ["InvalidBackend"]);

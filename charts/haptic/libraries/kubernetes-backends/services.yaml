@@ -22,7 +22,7 @@ templateSnippets:
         var ResolveService = func(namespace string, name string, port string) ServicePort {
           service := resources.services.GetSingle(namespace, name)
           if isNil(service) {
-            return ServicePort{Reason: "BackendUnresolved", Message: "Service " + toJSON(name) + " does not exist"}
+            return ServicePort{Reason: "ServiceNotFound", Message: "Service " + toJSON(name) + " does not exist"}
           }
           unusable := func(reason string, problem string) ServicePort {
             return ServicePort{Service: service, Reason: reason, Message: "Service " + toJSON(name) + " " + problem}

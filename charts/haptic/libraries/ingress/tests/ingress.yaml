@@ -37,5 +37,5 @@ validationTests:
       - {type: contains, pattern: "server starting .*disabled"}
       - {type: contains, target: "status:haptic-test/older:deployed", pattern: 192.0.2.1}
       - {type: contains, target: events, pattern: "RouteConflict .* haptic-test/newer"}
-      - {type: contains, target: events, pattern: "BackendUnresolved .* haptic-test/newer"}
+      - {type: contains, target: events, pattern: "ServiceNotFound .* haptic-test/newer"}
       - {type: contains, target: events, pattern: "CertificateNotFound .* haptic-test/newer"}
