@@ -195,7 +195,7 @@ export const RELOAD_RULES = {
   },
   "operation-refused": {
     when: "HAProxy rejected a runtime operation, for example after a manual change through its socket",
-    hint: "make sure that only the agent uses HAProxy's sockets; otherwise report this as a bug",
+    hint: "fix the input that HAProxy names, and make sure that only the agent uses its sockets",
   },
   "operation-failed": {
     when: "the agent could not finish: HAProxy's socket or the disk failed",

@@ -80,7 +80,10 @@ export const retainedConfigMachine = setup({
           target: "waiting",
           actions: {
             type: "announce",
-            params: ({ event }) => ({ state: "unavailable" as const, message: String(event.error) }),
+            params: ({ event }) => ({
+              state: "unavailable" as const,
+              message: event.error instanceof Error ? event.error.message : String(event.error),
+            }),
           },
         },
       },

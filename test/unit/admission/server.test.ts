@@ -67,7 +67,8 @@ test("pending bodies share a memory budget, which answers free", async () => {
   await start();
   const { handler: allow } = server;
   const large = review().padEnd(6.9 * 2 ** 20);
-  const [held, calls] = [[], []];
+  const held = [];
+  const calls: Promise<unknown>[] = [];
   while (held.length < 9) {
     calls.push(call(large));
     held.push(await new Promise((resolve) => (server.handler = resolve)));

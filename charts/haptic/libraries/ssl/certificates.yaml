@@ -48,7 +48,7 @@ templateSnippets:
             secret = resources.secrets.GetSingle(namespace, name)
           }
           if isNil(secret) {
-            return Certificate{Reason: "CertificateNotFound", Message: "Secret " + toJSON(name) + " does not exist"}
+            return Certificate{Reason: "CertificateNotFound", Message: "Secret " + toJSON(name) + " does not exist or was rejected (see its Events)"}
           }
           chain, _ := b64decode(secret | dig_string("", "data", "tls.crt"))
           key, _ := b64decode(secret | dig_string("", "data", "tls.key"))
