@@ -29,7 +29,7 @@ const RUNAWAYS: readonly (readonly [what: string, line: string, message: RegExp]
     /fuel limit reached/,
   ],
   ["a huge sequence", "{{ len(seq@(1000000000)) }}", /1000000000 numbers are too many/],
-  ["a text that doubles", '{% s := "aaaaaaaa" %}{% for %}{% s = s @+ s %}{% end %}', /a text of more than 32 MiB/],
+  ["a text that doubles", '{% s := "aaaaaaaa" %}{% for %}{% s = s @+ s %}{% end %}', /a string of more than 32 MiB/],
   ["a catastrophic pattern", `${LONG}{{ regex_search@(s, "(a*)*(b|a*)*c$") }}`, /too much work without a pause/],
   [
     "a huge sort",
@@ -205,7 +205,8 @@ test("an object that makes the main template run away is quarantined with the te
   // Read once: fifty million turns that each read the annotation take a slow processor a minute.
   const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
-  await applyConfig({ haproxyConfig: { template: `${text}${line}\n` } });
+  // The previous test's snippet reads the same annotation and would fail first.
+  await applyConfig({ haproxyConfig: { template: `${text}${line}\n` }, templateSnippets: good.templateSnippets });
   await accepted();
   const pids = await cluster.workerPids();
   await whileProbed("an object's annotation in the main template", async () => {
@@ -215,7 +216,7 @@ test("an object that makes the main template run away is quarantined with the te
       async () => (await cluster.variable("inputRejections")).find(({ object }) => object.name === "app") ?? false,
       60_000,
     );
-    assert.match(message, new RegExp(`^haproxy\\.cfg:${text.split("\n").length}:\\d+: .*fuel limit`));
+    assert.match(message, new RegExp(`^haproxy\\.cfg:${text.split("\n").length}:\\d+: .*fuel limit`), message);
     await served(cluster, HOST);
     await othersFlow();
   });

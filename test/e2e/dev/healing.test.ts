@@ -23,6 +23,7 @@ test.before(async () => {
       apiPort: 6443,
       httpPort: 8080,
       keep: false,
+      webhook: true,
       configName: undefined,
       environment: process.env,
     },

@@ -823,8 +823,8 @@ const CERTIFICATES: readonly Row[] = [
     change: "a new crt-list and the bind that names it",
     mode: "reload",
     why: [
-      ["section-new", "frontend more from base is new (from Section a and File more.txt, haproxyConfig.template)"],
-      ["crt-list-new", "crt-list general/more.txt is new (from Section a and File more.txt)"],
+      ["section-new", "frontend more from base is new (from File more.txt and Section a, haproxyConfig.template)"],
+      ["crt-list-new", "crt-list general/more.txt is new (from File more.txt and Section a)"],
     ],
     make(model) {
       model.lists = { "more.txt": [{ cert: "base.pem", names: [] }] };

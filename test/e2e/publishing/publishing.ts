@@ -184,7 +184,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       assert.ok(entry.mode === "reload" || entry.mode === "scheduled", JSON.stringify(entry));
       assert.match(
         entry.reasons?.join("\n") ?? "",
-        /^defaults base changed: timeout tarpit none → 7s \(from HAProxyTemplateConfig default\/ingress, haproxyConfig\.template line \d+\); unavoidable: /m,
+        /^defaults base changed: timeout tarpit none → 7s \(from HAProxyTemplateConfig default\/ingress, haproxyConfig\.template line \d+\); unavoidable for such sections; /m,
       );
     }
     const told =
