@@ -7,6 +7,15 @@ metadata:
 spec:
   templatingSettings:
     extraContext:
+      gatewayClass: {enabled: false}
       gateway:
         service: {enabled: false}
         podPorts: {first: 1024, last: 32767}
+---
+# Declared here, so that the first configuration already serves the Gateway.
+apiVersion: gateway.networking.k8s.io/v1
+kind: GatewayClass
+metadata:
+  name: haptic
+spec:
+  controllerName: haproxy-haptic.org/controller

@@ -84,6 +84,13 @@ test("a reference to another namespace needs a grant for its kind", async () => 
   assert.not.match(denied.cfg, "other_web");
 });
 
+test("an unknown section and a missing port are reported", async () => {
+  const parentRefs = [{ name: "edge", sectionName: "absent" }];
+  const rendered = await renderWith(edge, route("web", [{ backendRefs: [{ name: "web" }] }], { parentRefs }));
+  assert.match(rendered.events.join("\n"), "NoMatchingParent HTTPRoute default/web: Not attached to Gateway edge");
+  assert.match(statusOf(rendered, "HTTPRoute", "web").parents[0].conditions[1].message, "needs a port");
+});
+
 test("a route's status stays within the CRD's limits", async () => {
   const parentRefs = Array.from({ length: 40 }, (_, i) => ({ name: "edge", port: 80 + i }));
   const rules = Array.from({ length: 16 }, () =>

@@ -77,6 +77,9 @@ templateSnippets:
           if problem := GrantProblem(route, target); problem {
             return problem
           }
+          if not ref.port {
+            return Problem("BackendNotFound", "The reference to the Service " + target.Name + " needs a port")
+          }
           if port := ResolveService(target.Namespace, target.Name, tostring(toint(ref.port))); port.Reason != "" {
             return Problem("BackendNotFound", port.Message)
           }

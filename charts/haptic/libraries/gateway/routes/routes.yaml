@@ -75,6 +75,9 @@ templateSnippets:
           attachments := []Attachment{}
           for _, parent := range parents {
             attachments = append(attachments, parent.Attachments...)
+            if parent.Rejected {
+              recordEvent(route, parent.Rejected.reason, "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". " + parent.Rejected.message)
+            }
           }
           served := attachments | filter(attachment => IsValid(attachment.Listener))
 
