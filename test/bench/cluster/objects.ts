@@ -7,7 +7,7 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { packagePath } from "../../../src/package-path.ts";
 import { options } from "./options.ts";
 
-export const PORTS = { http: 8080, https: 8443, gateway: 8081, backend: 9000, minimal: 8090 };
+export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000, minimal: 8090 };
 export const POD_IP = "10.123.0.2";
 const GATEWAY_API = "gateway.networking.k8s.io/v1";
 

@@ -101,7 +101,7 @@ test("No container runs as root, writes its root file system or holds a capabili
 
 test("The agent tells from inside its pod what it holds and runs", async () => {
   const [pod] = await podsOf("loadbalancer");
-  const ask = (verb: string): Promise<string> => kubectl("exec", pod!, "-c", "agent", "--", "haptic", "agent", verb);
+  const ask = (verb: string): Promise<string> => kubectl("exec", pod, "-c", "agent", "--", "haptic", "agent", verb);
   assert.equal(JSON.parse(await ask("health")), { ok: true, ready: true });
   const state = JSON.parse(await ask("state")) as { haproxy: { version: string }; files: object };
   assert.match(state.haproxy.version, /^3\.4/);
@@ -169,7 +169,7 @@ test("helm upgrade changes a template under load and updates an outdated CRD; he
 test("A HAProxy pod is deleted under load: no request fails, and it is gone long before its grace period", async () => {
   await withoutLoss(async () => {
     const [victim] = await podsOf("loadbalancer");
-    await kubectl("delete", "pod", victim!, "--wait=true", "--timeout=45s");
+    await kubectl("delete", "pod", victim, "--wait=true", "--timeout=45s");
     await kubectl("rollout", "status", "deployment/haptic-haproxy", "--timeout=120s");
   });
 });
@@ -190,7 +190,7 @@ later("The leader's pod is killed under load: no request fails, and another one 
             "-n",
             NAMESPACE,
             "exec",
-            (await podsOf("loadbalancer"))[0]!,
+            (await podsOf("loadbalancer"))[0],
             "-c",
             "haproxy",
             "--",
@@ -208,7 +208,7 @@ later("The leader's pod is killed under load: no request fails, and another one 
 test("A pod that is deleted while it starts is gone long before its grace period", async () => {
   for (const component of ["loadbalancer", "controller"]) {
     const [old] = await podsOf(component);
-    await kubectl("delete", "pod", old!, "--wait=false");
+    await kubectl("delete", "pod", old, "--wait=false");
     const fresh = async (): Promise<string | undefined> => {
       const list = await kubectl("get", "pods", `--selector=app.kubernetes.io/component=${component}`, "--output=json");
       const { items } = JSON.parse(list) as { items: { metadata: { name: string }; status: { phase?: string } }[] };

@@ -64,6 +64,11 @@ test("helm upgrade moves to the libraries, loses no request, and keeps the Servi
   assert.match(await curl(), /^server: haptic/im);
 });
 
+test("the upgraded controllers accept a configuration change", async () => {
+  await upgrade({ "controller.config.templatingSettings.extraContext.serverHeader": "mine" }, chart, "--no-hooks");
+  await until("the header changes", async () => /^server: mine/im.test(await curl()));
+});
+
 test("helm rollback to the last release loses no request", () =>
   withoutLoss(async () => {
     await helm("rollback", "1");
