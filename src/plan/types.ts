@@ -51,7 +51,7 @@ export interface ServerRecord {
   readonly extra?: string;
 }
 
-/** What planRegistry.Backend declares (seeds, "planRegistry"; behaviour.md §1.9). Unknown keys are refused. */
+/** What planRegistry.Backend declares. Unknown keys are rejected. */
 export interface BackendRecord {
   readonly name: string;
   readonly guid?: string;

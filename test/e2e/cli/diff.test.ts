@@ -88,7 +88,7 @@ test("two folders of resources over one configuration: each version's verdict, o
     `
 HAProxy 3.2, 3.0: reloads
   because backend default_new_80 is new, which requires a reload before HAProxy 3.4 (from Ingress default/new);
-          upgrade to HAProxy 3.4, which adds and removes backends at run time
+          to avoid it: upgrade to HAProxy 3.4, which adds and removes backends at run time
 `,
   );
 });

@@ -54,7 +54,7 @@ templateSnippets:
           return ""
         }
 
-        // Why a rule cannot be carried out, or "".
+        // Why a rule is unsupported, or "".
         var RuleError = func(rule any) string {
           for _, each := range allFilters(rule) {
             if message := filterError(each); message != "" {
