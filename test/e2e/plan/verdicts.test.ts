@@ -104,7 +104,7 @@ for (const [i, version] of VERSIONS.entries()) {
       assert.is(mode, "reload");
       assert.match(
         reasons.join(),
-        "the runtime operation server_set_weight failed: No such server. (from Backend web, server_set_weight); to avoid it: make sure that only the agent uses HAProxy's sockets",
+        "the runtime operation server_set_weight failed: No such server. (from Backend web, server_set_weight); to avoid it: fix the input that HAProxy names, and make sure that only the agent uses its sockets",
       );
       assert.is((await on.worker()).get("server web/b")?.["srv_uweight"], "55");
     },
