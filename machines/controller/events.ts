@@ -59,7 +59,13 @@ export type CoordinatorEmitted =
       readonly iteration: number;
       readonly reasons: readonly TriggerReason[];
     }
-  | { readonly type: "RENDER.FAILED"; readonly iteration: number; readonly message: string };
+  | {
+      readonly type: "RENDER.FAILED";
+      readonly iteration: number;
+      readonly message: string;
+      /** Set when the templates rendered, but an output validator did not pass the result. */
+      readonly cause?: "validatorRejected" | "validatorUnavailable";
+    };
 
 export type DeployerEmitted =
   | {
@@ -199,6 +205,8 @@ export interface PodsListed {
 
 export type IsolatorEmitted =
   | { readonly type: "QUARANTINE.CHANGED" }
+  /** The inputs fail, and no object is to blame. */
+  | { readonly type: "ISOLATION.FAILED" }
   /** No valid plan replaces this rejected one soon, so pods that run it revert. */
   | { readonly type: "PLAN.ABANDONED"; readonly planId: string };
 

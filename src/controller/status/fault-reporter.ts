@@ -296,7 +296,7 @@ export class FaultReporter {
   }
 
   /** What a render said of single objects: components that failed, and what templates recorded. */
-  noteObjects(isolated: readonly IsolatedFault[], events: readonly TemplateEvent[]): void {
+  noteObjects(isolated: readonly IsolatedFault[], events: readonly TemplateEvent[] = []): void {
     // A render hands the same list on while no event came or went; with many standing warnings a comparison is not cheap.
     if (isolated.length === 0 && this.#noted?.isolated === 0 && this.#noted.events === events) return;
     this.#noted = { isolated: isolated.length, events };
