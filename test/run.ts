@@ -2,12 +2,14 @@
  * The test runner: one process per uvu file. See docs/development/testing.md.
  *
  *     node test/run.ts [--tier fast|ci|full] [AREA | FOLDER | FILE …] [--list] [--limit SECONDS] [--json FILE] [--quick]
+ *                      [--allow-missing PART,…]
  */
 import { writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
 import { oneOf, type TestFile, TIERS } from "./support/runner/directives.ts";
 import { execute, type FileResult, killAll } from "./support/runner/execute.ts";
+import { failMissingParts } from "./support/runner/missing-parts.ts";
 import { printResult, printRows, printSummary } from "./support/runner/output.ts";
 import { selectFiles } from "./support/runner/select.ts";
 
@@ -35,6 +37,7 @@ async function main(): Promise<void> {
       json: { type: "string" },
       limit: { type: "string" },
       quick: { type: "boolean", default: false },
+      "allow-missing": { type: "string", multiple: true, default: [] },
     },
   });
   const tier = oneOf(TIERS, values.tier, "--tier");
@@ -61,7 +64,9 @@ async function main(): Promise<void> {
   const shown = values.quick ? rows.filter((row) => row.ratio !== undefined) : rows;
   if (shown.length > 0) printRows(shown, values.quick);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
-  process.exitCode = printSummary(results) ? 0 : 1;
+  const allowed = values["allow-missing"].flatMap((names) => names.split(","));
+  const final = tier === "ci" ? results.map((result) => failMissingParts(result, allowed)) : results;
+  process.exitCode = printSummary(final) ? 0 : 1;
 }
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) {

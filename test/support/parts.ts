@@ -1,13 +1,17 @@
-/** Locates the HAProxy binaries that the runner has installed. */
+/** Locates the HAProxy binaries that the runner has found or installed. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { cacheFolder, type installableVersions } from "../../src/haproxy/locate.ts";
 
 export type HaproxyVersion = (typeof installableVersions)[number];
 
+/** The variable in which the runner passes a binary to the test files. It may be on PATH rather than in the cache. */
+export const haproxyVariable = (version: HaproxyVersion): string => `HAPTIC_FOUND_HAPROXY_${version.replace(".", "_")}`;
+
 /** Path of a HAProxy binary for tests, or undefined where it could not be installed (`needing` says so). */
 export function testHaproxy(version: HaproxyVersion): string | undefined {
-  const binary = join(cacheFolder(process.env), `haproxy-${version}`, "sbin", "haproxy");
+  const binary =
+    process.env[haproxyVariable(version)] ?? join(cacheFolder(process.env), `haproxy-${version}`, "sbin", "haproxy");
   return existsSync(binary) ? binary : undefined;
 }
 

@@ -4,5 +4,8 @@ export const isFullTier: boolean = process.env["HAPTIC_TEST_TIER"] === "full";
 /** The seed of a randomized test: `HAPTIC_SEED` if set, otherwise `fixed`. The runner sets a new one daily in the full tier. */
 export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SEED"] ?? fixed);
 
+/** The HAProxy version of the rollout and fault suites: `HAPTIC_TEST_HAPROXY`, or else 3.4. */
+export const clusterVersion = (process.env["HAPTIC_TEST_HAPROXY"] || "3.4") as "3.4" | "3.2" | "3.0";
+
 /** The HAProxy versions to test against, newest first. */
 export const haproxyVersions: readonly ("3.4" | "3.2" | "3.0")[] = isFullTier ? ["3.4", "3.2", "3.0"] : ["3.4"];

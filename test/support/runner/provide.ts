@@ -4,21 +4,25 @@ import { provideAioquic } from "../../parts/aioquic.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideSpop } from "../../parts/spop.ts";
-import { type HaproxyVersion, testHaproxy } from "../parts.ts";
+import { type HaproxyVersion, haproxyVariable, testHaproxy } from "../parts.ts";
+import { clusterVersion } from "../tier.ts";
 import { type Part, PARTS, type Tier } from "./directives.ts";
 
-async function provideHaproxy(versions: readonly HaproxyVersion[]): Promise<void> {
+export async function provideHaproxy(versions: readonly HaproxyVersion[]): Promise<void> {
   for (const version of versions.filter((version) => testHaproxy(version) === undefined)) {
-    await locateHaproxy({ wanted: version, environment: process.env, say: console.log }).catch((error: Error) =>
-      console.log(`HAProxy ${version} is unavailable: ${error.message}`),
-    );
+    try {
+      const { path } = await locateHaproxy({ wanted: version, environment: process.env, say: console.log });
+      process.env[haproxyVariable(version)] = path;
+    } catch (error) {
+      console.log(`HAProxy ${version} is unavailable: ${(error as Error).message}`);
+    }
   }
 }
 
 export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promise<void> {
   const options = { compile: tier !== "fast" };
   const providers: Record<Part, () => Promise<unknown>> = {
-    haproxy: () => provideHaproxy(tier === "full" ? installableVersions : ["3.4"]),
+    haproxy: () => provideHaproxy(tier === "full" ? installableVersions : ["3.4", clusterVersion]),
     kubernetes: () => providePrograms(CONTROL_PLANE, options),
     kubectl: () => providePrograms(["kubectl"], options),
     helm: () => providePrograms(["helm"], options),

@@ -1,0 +1,23 @@
+/** In the `ci` tier, a test that was skipped for a missing part is a failure. */
+import type { FileResult } from "./execute.ts";
+
+/** Privileges cannot be installed, so tests that lack them stay skipped. */
+const PRIVILEGES = ["needs root", "needs a network namespace"];
+
+/** Turns skips into failures, except those whose reason mentions one of the `allowed` parts. */
+export function failMissingParts(result: FileResult, allowed: readonly string[]): FileResult {
+  const excuses = [...PRIVILEGES, ...allowed].filter((name) => name !== "").map((name) => name.toLowerCase());
+  const { kept = [], failing = [] } = Object.groupBy(result.skips, ({ reason }) =>
+    excuses.some((name) => reason.toLowerCase().includes(name)) ? "kept" : "failing",
+  );
+  const complaints = [...new Set(failing.map(({ reason }) => reason))].map(
+    (reason) => `${reason}. Install the part, or name it with --allow-missing`,
+  );
+  return {
+    ...result,
+    skips: kept,
+    skipped: result.skipped - failing.length,
+    failed: result.failed + failing.length,
+    complaints: [...result.complaints, ...complaints],
+  };
+}
