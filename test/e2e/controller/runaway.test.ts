@@ -89,7 +89,7 @@ async function applyConfig(change: object): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = new Cluster({ api: apiServers.embedded, version: "3.4", pods: 1, prefix: network.prefix });
+  cluster = new Cluster({ api: apiServers.embedded, version: "3.4", pods: 1, example: true, prefix: network.prefix });
   await cluster.start();
   for (const name of ["app", "other"]) await cluster.apply(...(await hostObjects(cluster, name, `${name}.example`)));
   await served(cluster, HOST, { limitMs: 40_000 });

@@ -1,10 +1,6 @@
 /** The controllers of an election: the cluster's own, and a second one beside it. Each can be asked, frozen, killed and stopped. */
-import { join } from "node:path";
 import type { RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
-import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
-import { testHaproxy } from "../../support/parts.ts";
-import { type Cluster, CONFIG, until } from "../harness/cluster.ts";
-import { favour } from "../harness/isolation.ts";
+import { type Cluster, until } from "../harness/cluster.ts";
 
 /** leaseDuration, renewDeadline, retryPeriod: a hand-over and the end of a Lease can be told apart, and nobody waits for long. */
 export const LEASE_TIMES = "12s,8s,2s";
@@ -49,7 +45,7 @@ export abstract class Candidate {
     return (await this.variable<{ leading: boolean }>("term")).leading;
   }
 
-  async ready(limitMs = 40_000): Promise<void> {
+  async ready(limitMs = 120_000): Promise<void> {
     await until(
       `${this.name} is ready`,
       async () => (await fetch(`http://127.0.0.1:${this.port}/readyz`, { signal: AbortSignal.timeout(3_000) })).ok,
@@ -107,24 +103,8 @@ export class SecondCandidate extends Candidate {
   }
 
   start(): void {
-    const { api, folder, keeper, options, lines } = this.#cluster;
-    const [command, ...args] = hapticCommand([
-      "run",
-      `--crd-name=${CONFIG.name}`,
-      `--kubeconfig=${api.kubeconfig}`,
-      `--agent-tls-dir=${join(folder, "controller-tls")}`,
-      `--haproxy=${testHaproxy(options.version)}`,
-      `--debug-port=${SECOND_PORT}`,
-      "--metrics-port=9091",
-    ]);
-    this.#process = keeper.start({
-      command,
-      args,
-      channel: true,
-      environment: { ...process.env, LEASE_TIMES, POD_NAME: this.name, POD_NAMESPACE: NAMESPACE },
-      onLine: (line) => lines.push(`${Date.now()} second ${line}`),
-    });
-    favour(this.#process.pid);
+    const flags = [`--debug-port=${SECOND_PORT}`, "--metrics-port=9091"];
+    this.#process = this.#cluster.runController(this.name, "second", flags);
   }
 
   async stop(): Promise<void> {

@@ -11,6 +11,7 @@ import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import type { ApiChoice } from "../harness/planes.ts";
+import { ROUTE_KINDS } from "../harness/routes.ts";
 import { type Candidate, deleteLease, FirstCandidate, LEASE_TIMES, leaseOf, SecondCandidate } from "./candidates.ts";
 
 const HOST = "app.example";
@@ -27,7 +28,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
   test.before(async () => {
     cluster = new Cluster({ api, version: "3.4", pods: 2, prefix: network.prefix, environment: { LEASE_TIMES } });
     await cluster.start();
-    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true })));
+    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true, kinds: ROUTE_KINDS })));
     leader = new FirstCandidate(cluster);
     follower = new SecondCandidate(cluster);
     await served(cluster, HOST, { limitMs: 40_000 });

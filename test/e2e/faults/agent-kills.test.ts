@@ -16,19 +16,20 @@ import type { KubeObject } from "../../../src/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { generator } from "../../support/random.ts";
 import { needing } from "../../support/skip.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { ingress, tlsSecret } from "../../unit/examples/objects.ts";
 import { Judge } from "../../unit/agent/cuts/judge.ts";
 import { workerDiffersFromFiles } from "../agent/judge.ts";
-import { Cluster, CONFIG, until } from "../harness/cluster.ts";
+import { Cluster, until } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import { apiServers } from "../harness/planes.ts";
 import { HOST, NAME, OTHER, OTHER_HOST, Site } from "../harness/site.ts";
-import { FULL } from "./extent.ts";
+import { AGENT_FLAGS, FULL } from "./extent.ts";
 
 const network = await isolated(import.meta.filename);
-const test = needing(base, network.missing ?? missingHaproxy("3.4"));
+const test = needing(base, network.missing ?? missingHaproxy(clusterVersion));
 const KILLS = Number(process.env["HAPTIC_KILLS"] ?? (FULL ? 500 : 20));
 const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
 const HEALED_MS = 60_000;
@@ -44,7 +45,13 @@ let cluster: Cluster;
 let site: Site;
 
 test.before(async () => {
-  cluster = new Cluster({ api: apiServers.embedded, version: "3.4", pods: 2, prefix: network.prefix });
+  cluster = new Cluster({
+    api: apiServers.embedded,
+    version: clusterVersion,
+    agentFlags: AGENT_FLAGS,
+    pods: 2,
+    prefix: network.prefix,
+  });
   await cluster.start();
   site = new Site(cluster);
   await site.create();
@@ -102,7 +109,7 @@ async function move(): Promise<Steps> {
   return (before) => {
     let cfg = before["haproxy.cfg"]!;
     return moves.map(({ from, to }) => {
-      cfg = cfg.replace(`server ${from.pod} ${from.address}:`, `server ${to.pod} ${to.address}:`);
+      cfg = cfg.replaceAll(`server ${from.pod} ${from.address}:`, `server ${to.pod} ${to.address}:`);
       return { ...before, "haproxy.cfg": cfg };
     });
   };
@@ -116,12 +123,7 @@ async function renewCertificate(): Promise<Steps> {
 
 /** Needs a reload. */
 async function changeTimeout(turn: number): Promise<Steps> {
-  const { spec } = (await cluster.client.get(CONFIG.target, CONFIG.name)) as unknown as {
-    spec: { haproxyConfig: { template: string } };
-  };
-  const plain = spec.haproxyConfig.template.replace(/^ *timeout tarpit .*\n/m, "");
-  const template = plain.replace(/^defaults.*$/m, `$&\n    timeout tarpit ${turn}s`);
-  await cluster.client.mergePatch(CONFIG.target, CONFIG.name, { spec: { haproxyConfig: { template } } });
+  await cluster.setSnippet("defaults-settings-900-tarpit", `timeout tarpit ${turn}s\n`);
   return oneStep;
 }
 

@@ -8,6 +8,7 @@ import * as assert from "uvu/assert";
 import type { TcpRelay } from "../../cluster/kube/tcp-relay.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { ingress } from "../../unit/examples/objects.ts";
 import { Cluster, CONFIG, until } from "../harness/cluster.ts";
 import { ask, served } from "../harness/hosts.ts";
@@ -15,7 +16,7 @@ import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import type { ApiChoice } from "../harness/planes.ts";
 import { HOST, OTHER, OTHER_HOST, Site } from "../harness/site.ts";
-import { extent, OUTAGE_MS } from "./extent.ts";
+import { AGENT_FLAGS, extent, OUTAGE_MS } from "./extent.ts";
 import { routed } from "./route.ts";
 
 /** What the API server lets through is served within this time. */
@@ -38,7 +39,7 @@ interface EventObject {
 }
 
 export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): void {
-  const missing = network.missing ?? api.missing ?? missingHaproxy("3.4");
+  const missing = network.missing ?? api.missing ?? missingHaproxy(clusterVersion);
   const test = needing(base, missing);
   const part = extent(test);
   let cluster: Cluster;
@@ -48,7 +49,8 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   test.before(async () => {
     cluster = new Cluster({
       api,
-      version: "3.4",
+      version: clusterVersion,
+      agentFlags: AGENT_FLAGS,
       pods: 2,
       prefix: network.prefix,
       controllerKubeconfig: async (server, folder) => {
@@ -193,26 +195,13 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
   part(false)(
     `${api.name}: while somebody's webhook hangs on our status and Events, changes are served; it is named, and heals`,
     async () => {
-      const { spec } = (await cluster.client.get(CONFIG.target, CONFIG.name)) as unknown as {
-        spec: { haproxyConfig: { template: string } };
-      };
-      const good = spec.haproxyConfig.template;
-      const edit = (template: string): Promise<string> =>
-        cluster.kubectl([
-          "patch",
-          "haproxytemplateconfig",
-          CONFIG.name,
-          "--type=merge",
-          "-p",
-          JSON.stringify({ spec: { haproxyConfig: { template } } }),
-        ]);
       site.unharmed(
         await underLoad(cluster, { host: HOST }, async () => {
           await cluster.api.failWrites(true);
           try {
             // A webhook acts after up to a second: what is written before is not held up.
             await sleep(1_500);
-            await edit(`${good}\n{% if %}\n`);
+            await cluster.setSnippet("global-top-900-edit", "{% if %}");
             await named(/HAProxyTemplateConfig/, "ConfigInvalid");
             await named(/HAProxyTemplateConfig/, "StatusWriteFailed", HEALED_MS);
             await served(cluster, OTHER_HOST, { by: await site.moveOther(), limitMs: OTHERS_MS });
@@ -225,7 +214,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
             async () => (await condition())?.reason === "ConfigInvalid",
             HEALED_MS,
           );
-          await edit(good);
+          await cluster.setSnippet("global-top-900-edit", undefined);
           await until("and mended", async () => (await condition())?.status === "True", HEALED_MS);
           await healed(await site.moveOther());
         }),

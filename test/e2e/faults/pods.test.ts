@@ -9,6 +9,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { Cluster, until } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
@@ -16,10 +17,10 @@ import { underLoad } from "../harness/load.ts";
 import { apiServers } from "../harness/planes.ts";
 import { HOST, OTHER_HOST, Site } from "../harness/site.ts";
 import { makeClocks } from "./clocks.ts";
-import { extent } from "./extent.ts";
+import { AGENT_FLAGS, extent } from "./extent.ts";
 
 const network = await isolated(import.meta.filename);
-const missing = network.missing ?? missingHaproxy("3.4");
+const missing = network.missing ?? missingHaproxy(clusterVersion);
 const test = needing(base, missing);
 const folder = mkdtempSync(join(tmpdir(), "haptic-faults-"));
 const clocks = missing === undefined ? makeClocks(join(folder, "clocks")) : undefined;
@@ -44,7 +45,8 @@ function run(command: string, ...args: string[]): void {
 test.before(async () => {
   cluster = new Cluster({
     api: apiServers.embedded,
-    version: "3.4",
+    version: clusterVersion,
+    agentFlags: AGENT_FLAGS,
     pods: 2,
     prefix: network.prefix,
     dataplane: { driftPreventionInterval: "5s" },
@@ -130,7 +132,7 @@ part(true)(
         await healed(by, host);
       }),
     );
-    assert.equal(await cluster.workerPids(), pids, "without a reload");
+    await site.notReloaded(pids);
   },
 );
 
@@ -167,7 +169,7 @@ part(false)(
         await healed(by, host);
       }),
     );
-    assert.equal(await cluster.workerPids(), pids, "without a reload");
+    await site.notReloaded(pids);
   },
 );
 
@@ -274,7 +276,7 @@ for (const seconds of [HOUR, -HOUR]) {
           await healed(await site.moveOther(), await site.newHost());
         }),
       );
-      assert.equal(await cluster.workerPids(), pids, "without a reload");
+      await site.notReloaded(pids);
     },
   );
 }

@@ -1,13 +1,12 @@
 /**
  * A whole cluster for a traffic proof: an API server, HAProxy pods (agent and HAProxy by the start wrapper), backends in
- * a process of their own, and the controller as `haptic run`, configured with the ingress example.
+ * a process of their own, and the controller as `haptic run`, configured with the bundled libraries and their webhook.
  */
 import { execFile } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync } from "node:fs";
 import { connect } from "node:net";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
-import { parse } from "yaml";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import type { Authority } from "../../../src/devcluster/host/certificates.ts";
 import { ProcessSupervisor, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
@@ -19,19 +18,31 @@ import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
 import { slice } from "../../unit/examples/objects.ts";
 import { Backends } from "./backends.ts";
 import { BACKEND_PORT } from "./backends-process.ts";
+import {
+  CONFIG,
+  emptyConfig,
+  exampleConfig,
+  GATEWAY,
+  gatewayObjects,
+  NAMESPACE,
+  ROOT,
+  type TestConfig,
+  webhookRegistration,
+  withLibraries,
+} from "./configuration.ts";
 import { favour } from "./isolation.ts";
 import type { ApiChoice, ApiServer } from "./planes.ts";
 import { PodKeeper } from "./pods.ts";
+import { INGRESS_PORTS, type Ports, type Route } from "./routes.ts";
 
-const root = resolve(import.meta.dirname, "../../..");
+export { CONFIG } from "./configuration.ts";
+
 const run = promisify(execFile);
 const DEBUG_PORT = 6060;
 const GRACE_MS = 5_000;
-const NAMESPACE = "default";
-export const CONFIG = {
-  target: { apiVersion: "haproxy-haptic.org/v1alpha1", resource: "haproxytemplateconfigs", namespace: NAMESPACE },
-  name: "ingress",
-} as const;
+const WEBHOOK_PORT = 9443;
+/** A controller compiles the libraries and runs their tests before it is ready. */
+const READY_MS = 120_000;
 const SLICES = { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: NAMESPACE } as const;
 
 export interface ClusterOptions {
@@ -40,10 +51,18 @@ export interface ClusterOptions {
   readonly pods: number;
   /** First two numbers of all addresses. */
   readonly prefix: string;
-  /** Merged into `spec.dataplane` of the example. */
+  /** Loads examples/ingress instead of the bundled libraries. It has no Gateway, annotations or webhook. */
+  readonly example?: boolean;
+  /** Bundled libraries in addition to the default set. */
+  readonly libraries?: readonly string[];
+  /** False lets a test store objects that admission would reject. */
+  readonly webhook?: boolean;
+  /** Also runs a second controller, which starts once the first one leads. */
+  readonly standby?: boolean;
+  /** Merged into `spec.dataplane`. */
   readonly dataplane?: object;
-  /** Changes the example's configuration before it is created. */
-  readonly configure?: (config: ExampleConfig, folder: string) => void;
+  /** Changes the configuration before the libraries are put underneath it. */
+  readonly configure?: (config: TestConfig, folder: string) => void;
   /** Further flags of the agents. */
   readonly agentFlags?: readonly string[];
   /** The kubeconfig of the controller; default the API server's own. */
@@ -52,16 +71,6 @@ export interface ClusterOptions {
   readonly makeTree?: (baseDir: string) => void;
   /** Further environment of controller and pods. */
   readonly environment?: Readonly<Record<string, string>>;
-}
-
-/** What of the example's configuration tests change. */
-export interface ExampleConfig {
-  readonly spec: {
-    dataplane?: object;
-    readonly templatingSettings: { readonly extraContext: Record<string, unknown> };
-    readonly haproxyConfig: { template: string };
-    readonly templateSnippets: Record<string, { readonly template: string }>;
-  };
 }
 
 export interface Counters {
@@ -84,6 +93,7 @@ export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,
   limitMs = 20_000,
+  pauseMs = 15,
 ): Promise<Exclude<T, false | undefined | null>> {
   const began = performance.now();
   let last = "";
@@ -97,7 +107,7 @@ export async function until<T>(
       last = ` (${error instanceof Error ? error.message : String(error)})`;
     }
     if (performance.now() - began > limitMs) throw new Error(`not within ${limitMs} ms: ${what}${last}`);
-    await new Promise((wake) => setTimeout(wake, 15));
+    await new Promise((wake) => setTimeout(wake, pauseMs));
   }
 }
 
@@ -113,6 +123,9 @@ export class Cluster {
   #client: KubeClient | undefined;
   #authority: Authority | undefined;
   #controller: RunningProcess | undefined;
+  #standby: RunningProcess | undefined;
+  #gatewayPorts: Ports | undefined;
+  readonly #routes = new Map<string, readonly Route[]>();
   #controllerKubeconfig = "";
   #nextAddress = 1;
   /** Addresses of each Service's endpoints, in order. */
@@ -133,6 +146,29 @@ export class Cluster {
   }
   get authority(): Authority {
     return this.#authority!;
+  }
+
+  /** The pod ports of the Gateway's listeners; undefined with the example. */
+  get gatewayPorts(): Ports | undefined {
+    return this.#gatewayPorts;
+  }
+  /** Before HAProxy 3.4, a new backend needs a reload. */
+  get addsBackendsAtRuntime(): boolean {
+    return this.options.version === "3.4";
+  }
+
+  /** The routes that `served` and `underLoad` request for a host. */
+  routesOf(host: string): readonly Route[] {
+    return this.#routes.get(host) ?? [{ kind: "plain", host, ports: INGRESS_PORTS }];
+  }
+  noteRoutes(host: string, routes: readonly Route[]): void {
+    this.#routes.set(host, routes);
+  }
+
+  /** Sets a snippet of the configuration, or removes it. Its name selects an extension point of the libraries. */
+  async setSnippet(name: string, template: string | undefined): Promise<void> {
+    const patch = { spec: { templateSnippets: { [name]: template === undefined ? null : { template } } } };
+    await this.client.mergePatch(CONFIG.target, CONFIG.name, patch, { fieldManager: "e2e" });
   }
 
   /** Runs kubectl; rejects with what it printed. */
@@ -156,14 +192,37 @@ export class Cluster {
     const connection = await findConnection({ kubeconfig: this.api.kubeconfig });
     this.#client = createKubeClient(connection, { userAgent: "haptic-e2e" });
     this.#authority = await createAuthority("haptic-e2e", new Date());
-    await this.#createConfiguration();
+    const config = await this.#createConfiguration();
     await this.#startPods();
     this.#controllerKubeconfig =
       (await this.options.controllerKubeconfig?.(this.api, this.folder)) ?? this.api.kubeconfig;
     this.startController();
+    if (this.options.example) return;
+    this.#gatewayPorts = await this.#awaitGateway();
+    if (this.options.webhook ?? true)
+      await this.apply(webhookRegistration(config, `https://127.0.0.1:${WEBHOOK_PORT}/validate`, this.authority));
+    if (this.options.standby) await this.#startStandby();
   }
 
-  async #createConfiguration(): Promise<void> {
+  async #awaitGateway(): Promise<Ports> {
+    const readPorts = async (): Promise<Ports | undefined> => {
+      const { items } = await this.client.list({ apiVersion: "v1", resource: "services", namespace: NAMESPACE });
+      const service = items.find(({ metadata }) => metadata.name.startsWith(`gateway-${GATEWAY.name}-`));
+      const [http, https] = service?.spec.ports.toSorted((a, b) => a.port - b.port) ?? [];
+      return https && { http: http.targetPort, https: https.targetPort };
+    };
+    return until("the Gateway has its Service", readPorts, READY_MS, 200).catch((error: unknown) => {
+      throw new Error(`${String(error)}\n${this.tail()}`, { cause: error });
+    });
+  }
+
+  async #startStandby(): Promise<void> {
+    const port = DEBUG_PORT + 20;
+    this.#standby = this.runController("haptic-standby", "standby", [`--debug-port=${port}`, "--metrics-port=9092"]);
+    await until("the standby is ready", async () => (await fetch(`http://127.0.0.1:${port}/readyz`)).ok, READY_MS, 200);
+  }
+
+  async #createConfiguration(): Promise<TestConfig> {
     // Where no controller makes it, nobody else would: a real API server admits no pod without it.
     await this.client
       .create(
@@ -171,20 +230,26 @@ export class Cluster {
         { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default", namespace: NAMESPACE } },
       )
       .catch(() => undefined);
-    await this.kubectl(["apply", "--server-side", "-f", join(root, "crds")]);
+    const { example = false, libraries: names = [] } = this.options;
+    const crds = ["crds", ...(example ? [] : ["examples/gateway/crds.yaml"])];
+    await this.kubectl(["apply", "--server-side", ...crds.flatMap((path) => ["-f", join(ROOT, path)])]);
     await this.kubectl(["wait", "--for=condition=Established", "crd", "--all", "--timeout=20s"]);
-    const config = parse(readFileSync(join(root, "examples/ingress/config.yaml"), "utf8")) as ExampleConfig;
-    config.spec.dataplane = { ...config.spec.dataplane, ...this.options.dataplane };
-    this.options.configure?.(config, this.folder);
-    const file = join(this.folder, "config.json");
-    writeFileSync(file, JSON.stringify(config));
-    await until("the configuration's kind is served", async () => (await this.kubectl(["apply", "-f", file])) !== "");
+    const own = example ? exampleConfig() : emptyConfig();
+    own.spec.dataplane = { ...own.spec.dataplane, ...this.options.dataplane };
+    this.options.configure?.(own, this.folder);
+    const { libraries, config } = example ? { libraries: [], config: own } : withLibraries(names, own);
+    const objects = [...libraries, config, ...(example ? [] : await gatewayObjects(this.authority))];
+    // A library is too large for the annotation of a client-side apply.
+    const manifest = objects.map((object) => JSON.stringify(object)).join("\n---\n");
+    const apply = ["apply", ...(example ? [] : ["--server-side"]), "-f", "-"];
+    await until("the configuration's kinds are served", async () => (await this.kubectl(apply, manifest)) !== "");
     await this.apply({
       apiVersion: "networking.k8s.io/v1",
       kind: "IngressClass",
       metadata: { name: "haptic" },
       spec: { controller: "haproxy-haptic.org/ingress" },
     });
+    return config;
   }
 
   async #startPods(): Promise<void> {
@@ -194,6 +259,7 @@ export class Cluster {
     const identities = [
       ["agent-tls", `haptic-agent.${NAMESPACE}.svc`, "server"],
       ["controller-tls", `haptic-controller-tls.${NAMESPACE}.svc`, "client"],
+      ["webhook-tls", "127.0.0.1", "server"],
     ] as const;
     for (const [folder, name, usage] of identities) {
       writeIdentity(join(this.folder, folder), await this.authority.issue([name], usage), this.authority);
@@ -230,27 +296,37 @@ export class Cluster {
 
   /** `haptic run`, in a process of its own. */
   startController(): void {
+    const { example = false, webhook = !example } = this.options;
+    this.#controller = this.runController("haptic-controller", "controller", [
+      `--debug-port=${DEBUG_PORT}`,
+      ...(webhook ? [`--webhook-cert-dir=${join(this.folder, "webhook-tls")}`, `--webhook-port=${WEBHOOK_PORT}`] : []),
+    ]);
+  }
+
+  /** Starts a controller replica. `source` marks its lines in `lines`. The caller ends it. */
+  runController(podName: string, source: string, flags: readonly string[]): RunningProcess {
     const [command, ...args] = hapticCommand([
       "run",
       `--crd-name=${CONFIG.name}`,
       `--kubeconfig=${this.#controllerKubeconfig}`,
       `--agent-tls-dir=${join(this.folder, "controller-tls")}`,
       `--haproxy=${testHaproxy(this.options.version)}`,
-      `--debug-port=${DEBUG_PORT}`,
+      ...flags,
     ]);
-    this.#controller = this.keeper.start({
+    const running = this.keeper.start({
       command,
       args,
       channel: true,
       environment: {
         ...process.env,
         ...this.options.environment,
-        POD_NAME: "haptic-controller",
+        POD_NAME: podName,
         POD_NAMESPACE: NAMESPACE,
       },
-      onLine: (line) => this.#heard("controller", line),
+      onLine: (line) => this.#heard(source, line),
     });
-    favour(this.#controller.pid);
+    favour(running.pid);
+    return running;
   }
 
   get controllerPid(): number {
@@ -373,6 +449,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
+    await this.#standby?.end(GRACE_MS).catch(() => undefined);
     await this.stopController().catch(() => undefined);
     await Promise.all(this.pods.map((pod) => pod.close().catch(() => undefined)));
     await this.backends.close();

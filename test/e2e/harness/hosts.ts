@@ -3,11 +3,14 @@ import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { BACKEND_PORT } from "./backends-process.ts";
 import { type Cluster, until } from "./cluster.ts";
-import { ingress, service, tlsSecret } from "../../unit/examples/objects.ts";
+import { INGRESS_PORTS, type Ports, type RouteKind, routeObject, routeOf } from "./routes.ts";
+import { service, tlsSecret } from "../../unit/examples/objects.ts";
 
 export interface HostOptions {
   /** Also served over HTTPS, by a certificate of its own in a Secret. */
   readonly tls?: boolean;
+  /** The routes to the Service; default a plain Ingress. `served` and `underLoad` request all of them. */
+  readonly kinds?: readonly RouteKind[];
   /** Backends to begin with; default 1. */
   readonly endpoints?: number;
   /** These are its backends, and answer already, on the port of all. */
@@ -28,20 +31,21 @@ export async function hostObjects(
   host: string,
   options: HostOptions = {},
 ): Promise<object[]> {
-  const { tls = false, endpoints = 1, at } = options;
+  const { tls = false, endpoints = 1, at, kinds = ["plain"] } = options;
   const made = at ?? (await cluster.newEndpoints(name, endpoints));
   cluster.noteEndpoints(name, made);
   const objects = [
     service(name, [{ name: "http", port: 80, targetPort: BACKEND_PORT, protocol: "TCP" }]),
     cluster.sliceOf(name, made),
-    ingress(name, host, [{ service: name }], {
-      ingressClassName: "haptic",
-      ...(tls && { tls: [{ hosts: [host], secretName: `${name}-tls` }] }),
-    }),
   ];
-  if (tls) {
-    const { certificate, key } = await cluster.authority.issue([host], "server");
-    objects.unshift(tlsSecret(`${name}-tls`, certificate, key));
+  const routes = kinds.map((kind) => routeOf(kind, name, host, cluster.gatewayPorts));
+  cluster.noteRoutes(host, routes);
+  for (const route of routes) {
+    const secretName = route.kind === "plain" ? `${name}-tls` : `${name}-${route.kind}-tls`;
+    objects.push(routeObject(route, name, tls ? secretName : undefined));
+    if (!tls || route.kind === "httproute") continue;
+    const { certificate, key } = await cluster.authority.issue([route.host], "server");
+    objects.unshift(tlsSecret(secretName, certificate, key));
   }
   return objects.map((object) => asUserWrites(object));
 }
@@ -50,19 +54,31 @@ export interface HostAnswer {
   readonly status: number;
   /** Name of the backend's pod; "" of an answer that is HAProxy's own. */
   readonly pod: string;
+  /** The header that an annotated Ingress or an HTTPRoute sets; "plain" without it. */
+  readonly kind: string;
 }
 
 /** One request through a pod; over TLS the certificate must be good for the host. */
-export function ask(cluster: Cluster, pod: number, host: string, tls = false): Promise<HostAnswer> {
+export function ask(
+  cluster: Cluster,
+  pod: number,
+  host: string,
+  tls = false,
+  ports: Ports = INGRESS_PORTS,
+): Promise<HostAnswer> {
   return new Promise((done, failed) => {
     const common = { host: cluster.address(pod), path: "/", headers: { host }, agent: false, timeout: 3_000 } as const;
     const outgoing = tls
-      ? requestTls({ ...common, port: 8443, servername: host, ca: cluster.authority.certificate })
-      : request({ ...common, port: 8080 });
+      ? requestTls({ ...common, port: ports.https, servername: host, ca: cluster.authority.certificate })
+      : request({ ...common, port: ports.http });
     outgoing.on("response", (response) => {
       response.resume();
       response.on("end", () =>
-        done({ status: response.statusCode ?? 0, pod: String(response.headers["x-served-by"] ?? "") }),
+        done({
+          status: response.statusCode ?? 0,
+          pod: String(response.headers["x-served-by"] ?? ""),
+          kind: String(response.headers["x-route"] ?? "plain"),
+        }),
       );
     });
     outgoing.on("timeout", () => outgoing.destroy(new Error("no answer within 3 s")));
@@ -71,7 +87,7 @@ export function ask(cluster: Cluster, pod: number, host: string, tls = false): P
   });
 }
 
-/** Waits until every pod (or each of `pods`) answers the host with 200; milliseconds that it took. */
+/** Waits until every pod (or each of `pods`) answers every route of the host with 200; milliseconds that it took. */
 export async function served(
   cluster: Cluster,
   host: string,
@@ -80,17 +96,19 @@ export async function served(
   const { tls = false, limitMs = 20_000, by, pods = [...cluster.pods.keys()] } = options;
   const began = performance.now();
   await Promise.all(
-    pods.map((pod) =>
-      until(
-        `${tls ? "https" : "http"}://${host} is served by ${by ?? "anybody"} through pod ${pod}`,
-        async () => {
-          const answer = await ask(cluster, pod, host, tls);
-          return answer.status === 200 && (by === undefined || answer.pod === by);
-        },
-        limitMs,
-      ).catch((error: unknown) => {
-        throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
-      }),
+    pods.flatMap((pod) =>
+      cluster.routesOf(host).map((route) =>
+        until(
+          `${tls ? "https" : "http"}://${route.host} is served by ${by ?? "anybody"} through pod ${pod}`,
+          async () => {
+            const answer = await ask(cluster, pod, route.host, tls, route.ports);
+            return answer.status === 200 && answer.kind === route.kind && (by === undefined || answer.pod === by);
+          },
+          limitMs,
+        ).catch((error: unknown) => {
+          throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
+        }),
+      ),
     ),
   );
   return performance.now() - began;

@@ -5,12 +5,12 @@ import type { BulkPlan, BulkReport } from "./bulk.ts";
 import type { ClientsPlan } from "./clients-process.ts";
 import { type Clients, startClients } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
+import type { Route } from "./routes.ts";
 
-const HTTP_PORT = 8080;
-const HTTPS_PORT = 8443;
 const BODY = Buffer.alloc(300, "b");
 
 export interface LoadPlan {
+  /** The load is spread over all routes of this host. */
   readonly host: string;
   /** Through which pods; default all. */
   readonly pods?: readonly number[];
@@ -76,7 +76,10 @@ export async function underLoad(
   happens: (load: Omit<Clients, "end">) => Promise<void>,
 ): Promise<LoadReport> {
   const pods = cluster.pods.filter((_, index) => plan.pods?.includes(index) ?? true).map(({ pod }) => pod.spec);
-  const clients = await startClients(clientsPlan(plan, pods, cluster.authority.certificate), plan.giveWay ?? false);
+  const clients = await startClients(
+    clientsPlan(plan, cluster.routesOf(plan.host), pods, cluster.authority.certificate),
+    plan.giveWay ?? false,
+  );
   const others = pods.flatMap(({ name, address }) => plan.more?.(name, address) ?? []);
   const end = async (): Promise<LoadReport> =>
     summary([...(await clients.end()), ...(await Promise.all(others.map((other) => other.stop())))]);
@@ -91,32 +94,39 @@ export async function underLoad(
   return end();
 }
 
-function clientsPlan({ host, pauseMs = 10, bulk }: LoadPlan, pods: readonly PodSpec[], ca: string): ClientsPlan {
+function clientsPlan(
+  { pauseMs = 10, bulk }: LoadPlan,
+  routes: readonly Route[],
+  pods: readonly PodSpec[],
+  ca: string,
+): ClientsPlan {
   const lanes: LanePlan[] = [];
   const bulks: BulkPlan[] = [];
-  for (const { name, address } of pods) {
-    for (const { tls, ...kind } of KINDS) {
-      lanes.push({
-        ...kind,
-        name: `${name} ${kind.protocol} ${tls ? "tls " : ""}${kind.connection} ${kind.method}`,
-        target: {
-          address,
-          port: tls ? HTTPS_PORT : HTTP_PORT,
-          ...(tls && { tls: { servername: host, ca } }),
-        },
-        host,
-        path: "/lane",
-        ...(kind.method === "POST" && { body: BODY }),
-        pauseMs,
-      });
-    }
+  for (const [podIndex, { name, address }] of pods.entries()) {
+    for (const { tls, ...kind } of KINDS)
+      for (const { host, ports, kind: route } of routes) {
+        lanes.push({
+          ...kind,
+          name: `${name} ${route} ${kind.protocol} ${tls ? "tls " : ""}${kind.connection} ${kind.method}`,
+          target: {
+            address,
+            port: tls ? ports.https : ports.http,
+            ...(tls && { tls: { servername: host, ca } }),
+          },
+          host,
+          path: "/lane",
+          ...(kind.method === "POST" && { body: BODY }),
+          pauseMs: pauseMs * routes.length,
+        });
+      }
     if (bulk === undefined) continue;
-    for (const { share, protocol, method, clients } of BULK) {
+    for (const [index, { share, protocol, method, clients }] of BULK.entries()) {
+      const { host, ports, kind: route } = routes[(index + podIndex) % routes.length]!;
       bulks.push({
-        name: `bulk-${name}-${protocol}-${method}`,
+        name: `bulk-${name}-${route}-${protocol}-${method}`,
         host,
         address,
-        port: protocol === "h2" ? HTTPS_PORT : HTTP_PORT,
+        port: protocol === "h2" ? ports.https : ports.http,
         protocol,
         method,
         clients,

@@ -3,6 +3,7 @@ import * as assert from "uvu/assert";
 import type { Cluster } from "./cluster.ts";
 import { hostObjects, served } from "./hosts.ts";
 import type { LoadReport } from "./load.ts";
+import { ROUTE_KINDS, type RouteKind } from "./routes.ts";
 
 /** The host under load and its Service. */
 export const HOST = "app.example";
@@ -20,22 +21,27 @@ export class Site {
     this.#cluster = cluster;
   }
 
-  /** Both hosts, served by every pod; `endpoints` of the one under load, default 2. */
+  get #kinds(): readonly RouteKind[] {
+    return this.#cluster.options.example ? ["plain"] : ROUTE_KINDS;
+  }
+
+  /** Both hosts, with every kind of route, served by every pod; `endpoints` of the one under load, default 2. */
   async create(options: { readonly endpoints?: number; readonly otherTls?: boolean } = {}): Promise<void> {
     const { endpoints = 2, otherTls = false } = options;
     const cluster = this.#cluster;
-    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true, endpoints })));
-    await cluster.apply(...(await hostObjects(cluster, OTHER, OTHER_HOST, { tls: otherTls })));
+    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true, endpoints, kinds: this.#kinds })));
+    await cluster.apply(...(await hostObjects(cluster, OTHER, OTHER_HOST, { tls: otherTls, kinds: this.#kinds })));
     await served(cluster, HOST, { tls: true, limitMs: FIRST_MS });
     await served(cluster, OTHER_HOST, { tls: otherTls });
     await cluster.settled();
   }
 
-  /** One more host, also over HTTPS, with a backend of its own; created, perhaps not served yet. */
+  /** One more host, also over HTTPS, with a backend of its own; created, perhaps not served yet. The kinds of route take turns. */
   async newHost(): Promise<string> {
     this.#hosts += 1;
     const host = `host-${this.#hosts}.example`;
-    await this.#cluster.apply(...(await hostObjects(this.#cluster, `host-${this.#hosts}`, host, { tls: true })));
+    const kinds = [this.#kinds[(this.#hosts - 1) % this.#kinds.length]!];
+    await this.#cluster.apply(...(await hostObjects(this.#cluster, `host-${this.#hosts}`, host, { tls: true, kinds })));
     return host;
   }
 
@@ -44,6 +50,11 @@ export class Site {
     const [moved] = await this.#cluster.newEndpoints(OTHER, 1);
     await this.#cluster.setEndpoints(OTHER, [moved!]);
     return moved!.pod;
+  }
+
+  /** Asserts that new hosts and endpoints caused no reload, on the versions that can do without. */
+  async notReloaded(workerPids: readonly number[]): Promise<void> {
+    if (this.#cluster.addsBackendsAtRuntime) assert.equal(await this.#cluster.workerPids(), workerPids);
   }
 
   /** No request of the load has failed, and there was load. */

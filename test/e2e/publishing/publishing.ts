@@ -28,6 +28,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
       api,
       version: "3.4",
       pods: 2,
+      example: true,
       prefix: network.prefix,
       dataplane: { configPublishInterval: "1s", driftPreventionInterval: "5s" },
     });

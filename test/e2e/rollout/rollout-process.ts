@@ -4,7 +4,9 @@
  */
 import { parseArgs } from "node:util";
 import { missingAioquic, provideAioquic } from "../../parts/aioquic.ts";
-import { testHaproxy } from "../../support/parts.ts";
+import { provideHaproxy } from "../../support/runner/provide.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
 import { type Extent, PARTS } from "./parts.ts";
@@ -33,14 +35,15 @@ function settings(): Settings {
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`);
 const wanted = settings();
-if (process.env["HAPTIC_TEST_ISOLATED"] !== "1") await provideAioquic(say);
+if (process.env["HAPTIC_TEST_ISOLATED"] !== "1")
+  await Promise.all([provideAioquic(say), provideHaproxy([clusterVersion])]);
 const network = await isolated(import.meta.filename);
 if (network.missing !== undefined) throw new Error(network.missing);
-if (testHaproxy("3.4") === undefined) throw new Error("needs HAProxy 3.4: run the tests once, they bring it");
+if (missingHaproxy(clusterVersion) !== undefined) throw new Error(missingHaproxy(clusterVersion));
 const withoutH3 = missingAioquic();
 if (withoutH3 !== undefined) say(`HTTP/3 is left out: ${withoutH3}`);
 
-const stages = new Stages(apiServers.embedded, network);
+const stages = new Stages(apiServers.embedded, network, wanted.extent === "whole");
 let failed = 0;
 for (const { name, title, stage, prove } of PARTS) {
   if (!wanted.parts.includes(name)) continue;

@@ -1,17 +1,18 @@
-// runner: limit 240 s
+// runner: limit 420 s
 /** A bounded part of `npm run rollout`: fewer pods, requests, reloads and backends, for CI. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingAioquic } from "../../parts/aioquic.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { clusterVersion } from "../../support/tier.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
 import { PARTS } from "./parts.ts";
 import { Stages } from "./stage.ts";
 
 const network = await isolated(import.meta.filename);
-const missing = network.missing ?? missingHaproxy("3.4");
+const missing = network.missing ?? missingHaproxy(clusterVersion);
 const test = needing(base, missing);
 const stages = new Stages(apiServers.embedded, network);
 const figures: string[] = [];

@@ -1,10 +1,12 @@
 /**
- * What the proofs of this folder run on: the ingress example with two pods, HTTP/3 beside HTTP/1.1 and HTTP/2, a mark that
+ * What the proofs of this folder run on: the bundled libraries with two pods, HTTP/3 beside HTTP/1.1 and HTTP/2, a mark that
  * only a reload changes, and a worker whose start can be held.
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { Cluster, CONFIG, type ExampleConfig, until } from "../harness/cluster.ts";
+import { clusterVersion } from "../../support/tier.ts";
+import { Cluster, CONFIG, until } from "../harness/cluster.ts";
+import type { TestConfig } from "../harness/configuration.ts";
 import type { Network } from "../harness/isolation.ts";
 import type { ApiChoice } from "../harness/planes.ts";
 import { NAME, Site } from "../harness/site.ts";
@@ -17,9 +19,6 @@ const LOADED_MS = 60_000;
 /** Endpoints of a host where one of them is asked for. */
 const FEW_ENDPOINTS = 2;
 
-const TCP_BIND = `bind "\${HAPTIC_BIND_ADDRESS-*}:8443" ssl {{ render "certificates" }} alpn h2,http/1.1\n`;
-const QUIC_BIND = `    bind "quic4@\${HAPTIC_BIND_ADDRESS-*}:8443" ssl {{ render "certificates" }} alpn h3\n`;
-const STATUS = "frontend status from base\n";
 const MARK = `    http-request return status 200 content-type text/plain string "{{ extraContext | dig_string("", "mark") }}" if { path /mark }\n`;
 
 /** Told apart by the environment: `haproxy -c` of the controller is not held. */
@@ -31,14 +30,10 @@ if os.getenv("HAPTIC_BIND_ADDRESS") == "${address}" and there() then
 end
 `;
 
-/** Puts one text in the place of another that must be there. */
-function replaced(text: string, what: string, by: string): string {
-  if (!text.includes(what)) throw new Error(`the example has no ${JSON.stringify(what)} any more`);
-  return text.replace(what, () => by);
-}
-
 export interface StageOptions {
   readonly pods: number;
+  /** Also runs a second controller. */
+  readonly standby?: boolean;
   /** Further flags of the agents. */
   readonly agentFlags: readonly string[];
 }
@@ -54,7 +49,7 @@ export class Stage {
   constructor(api: ApiChoice, network: Network, options: StageOptions) {
     this.cluster = new Cluster({
       api,
-      version: "3.4",
+      version: clusterVersion,
       prefix: network.prefix,
       ...options,
       configure: (config, folder) => this.#configure(config, `${network.prefix}.1.${11 + SLOW}`, folder),
@@ -62,22 +57,14 @@ export class Stage {
     this.site = new Site(this.cluster);
   }
 
-  #configure(config: ExampleConfig, slowAddress: string, folder: string): void {
+  #configure(config: TestConfig, slowAddress: string, folder: string): void {
     const { spec } = config;
     spec.templatingSettings.extraContext["mark"] = "0";
-    let { template } = spec.haproxyConfig;
-    template = replaced(template, STATUS, STATUS + MARK);
-    template = replaced(template, TCP_BIND, TCP_BIND + QUIC_BIND);
+    spec.templatingSettings.extraContext["http3"] = { enabled: true };
+    spec.templateSnippets["status-extra-900-mark"] = { template: MARK };
     const script = join(folder, "hold.lua");
     writeFileSync(script, holdScript(slowAddress, join(folder, "hold"), join(folder, "held")));
-    const load = `    tune.lua.bool-sample-conversion normal\n    lua-load ${script}\n`;
-    spec.haproxyConfig.template = replaced(template, "global\n", `global\n${load}`);
-    // A certificate's own list of protocols is for both binds.
-    const { certificates } = spec.templateSnippets;
-    spec.templateSnippets["certificates"] = {
-      ...certificates,
-      template: replaced(certificates!.template, "[alpn h2,http/1.1]", "[alpn h3,h2,http/1.1]"),
-    };
+    spec.templateSnippets["global-settings-990-hold"] = { template: `lua-load ${script}\n` };
   }
 
   async start(): Promise<void> {
@@ -152,8 +139,8 @@ export class Stages {
   readonly #make: (options: StageOptions) => Stage;
   #current: { readonly stage: Stage; readonly options: StageOptions } | undefined;
 
-  constructor(api: ApiChoice, network: Network) {
-    this.#make = (options) => new Stage(api, network, options);
+  constructor(api: ApiChoice, network: Network, standby = false) {
+    this.#make = (options) => new Stage(api, network, { ...options, standby });
   }
 
   async of(options: StageOptions): Promise<Stage> {

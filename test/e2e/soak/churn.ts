@@ -3,6 +3,7 @@ import type { KubeObject } from "../../../src/stores/types.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { hostObjects } from "../harness/hosts.ts";
+import { ROUTE_KINDS } from "../harness/routes.ts";
 
 /** Milliseconds between two changes of a kind. */
 export const PACE = {
@@ -26,6 +27,7 @@ const TARGETS: Readonly<Record<string, { apiVersion: string; resource: string }>
   Secret: { apiVersion: "v1", resource: "secrets" },
   EndpointSlice: { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices" },
   Ingress: { apiVersion: "networking.k8s.io/v1", resource: "ingresses" },
+  HTTPRoute: { apiVersion: "gateway.networking.k8s.io/v1", resource: "httproutes" },
 };
 
 export interface Tally {
@@ -39,6 +41,9 @@ export interface Tally {
 }
 
 export const hostOf = (name: string): string => `${name}.example`;
+
+/** The certificates that rotate and break belong to plain Ingresses. */
+const kindOf = (index: number) => (index % TLS_EVERY === 0 ? "plain" : ROUTE_KINDS[index % ROUTE_KINDS.length]!);
 
 export class Churn {
   readonly tally: Tally = {
@@ -69,7 +74,11 @@ export class Churn {
   async populate(): Promise<void> {
     for (const [index, name] of this.#services.entries())
       await this.#write(
-        await hostObjects(this.#cluster, name, hostOf(name), { tls: index % TLS_EVERY === 0, endpoints: 2 }),
+        await hostObjects(this.#cluster, name, hostOf(name), {
+          tls: index % TLS_EVERY === 0,
+          endpoints: 2,
+          kinds: index === 0 ? ROUTE_KINDS : [kindOf(index)],
+        }),
       );
   }
 
@@ -142,16 +151,24 @@ export class Churn {
   async #changeHosts(): Promise<void> {
     this.#number += 1;
     const name = `new-${this.#number}`;
-    await this.#write(await hostObjects(this.#cluster, name, hostOf(name), { tls: this.#number % 2 === 0 }));
+    await this.#write(
+      await hostObjects(this.#cluster, name, hostOf(name), {
+        tls: this.#number % 2 === 0,
+        kinds: [ROUTE_KINDS[this.#number % ROUTE_KINDS.length]!],
+      }),
+    );
     this.#extra.push(name);
     this.tally.hostsAdded += 1;
     if (this.#extra.length <= EXTRA_HOSTS) return;
     const gone = this.#extra.shift()!;
     for (const [kind, object] of [
       ["Ingress", gone],
+      ["Ingress", `${gone}-annotated`],
+      ["HTTPRoute", gone],
       ["Service", gone],
       ["EndpointSlice", `${gone}-1`],
       ["Secret", `${gone}-tls`],
+      ["Secret", `${gone}-annotated-tls`],
     ] as const)
       await this.#cluster.client.delete({ ...TARGETS[kind]!, namespace: "default" }, object).catch(() => undefined);
     await this.#cluster.backends.remove(this.#cluster.endpointsOf(gone).map(({ address }) => address));

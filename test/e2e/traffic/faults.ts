@@ -12,12 +12,12 @@ import { tlsSecret } from "../../unit/examples/objects.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 
+const SNIPPET = "global-top-900-edit";
 const DEFAULT_NAME = "default.example";
 /** Other objects' changes are served within this time, whatever is broken. */
 const OTHERS_MS = 5_000;
 
 interface ConfigObject {
-  readonly spec: { readonly haproxyConfig: { readonly template: string } };
   readonly status?: {
     readonly conditions?: readonly {
       readonly type: string;
@@ -61,7 +61,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   test.before(async () => {
     cluster = new Cluster({ api, version: "3.4", pods: 2, prefix: network.prefix });
     await cluster.start();
-    // Served to those whose own certificate is broken, as docs/guides/writing-templates.md tells the user to do.
+    // Served to those whose own certificate is broken.
     const standard = await cluster.authority.issue([DEFAULT_NAME], "server");
     await cluster.apply(secretOf("default-certificate", standard.certificate, standard.key));
     site = new Site(cluster);
@@ -78,16 +78,6 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     return (items as unknown as EventObject[]).filter(
       ({ involvedObject }) => involvedObject.kind === kind && involvedObject.name === name,
     );
-  };
-  const editTemplate = async (template: string): Promise<void> => {
-    await cluster.kubectl([
-      "patch",
-      "haproxytemplateconfig",
-      CONFIG.name,
-      "--type=merge",
-      "-p",
-      JSON.stringify({ spec: { haproxyConfig: { template } } }),
-    ]);
   };
 
   /** Another object's endpoint moves and a new host comes, under load that notices nothing; each is served in time. */
@@ -123,25 +113,25 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   const edits = [
     {
       what: "does not compile",
-      edit: (good: string) => `${good}\n{% if %}\n`,
+      edit: `{% if %}\n`,
       reason: "ConfigInvalid",
-      text: /haproxyConfig/,
+      text: /global-top-900-edit/,
     },
     {
       what: "does not render",
-      edit: (good: string) => `${good}\n{% fail("nobody may serve this") %}\n`,
+      edit: `{% fail("nobody may serve this") %}\n`,
       reason: "ConfigInvalid",
       text: /nobody may serve this/,
     },
     {
       what: "names a field that the API server's schema does not have",
-      edit: (good: string) => `${good}\n{% for _, i := range ingresses %}{{ i.spec.ingressClassNam }}{% end %}\n`,
+      edit: `{% for _, i := range resources.ingresses.List() %}{{ i.spec.ingressClassNam }}{% end %}\n`,
       reason: "ConfigInvalid",
       text: /has no field ingressClassNam[^]*did you mean \\?"ingressClassName/,
     },
     {
       what: "HAProxy refuses",
-      edit: (good: string) => `${good}\nbackend broken\n    no-such-keyword\n`,
+      edit: `backend broken\n    no-such-keyword\n`,
       reason: "HAProxyValidationFailed",
       text: /no-such-keyword/,
     },
@@ -150,9 +140,8 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
 
   for (const { what, edit, reason, text } of edits) {
     test(`${api.name}: while a configuration edit that ${what} persists, others' changes are served; it is named, and clears when mended`, async () => {
-      const good = (await config()).spec.haproxyConfig.template;
       const pids = await cluster.workerPids();
-      await editTemplate(edit(good));
+      await cluster.setSnippet(SNIPPET, edit);
       try {
         await named(CONFIG_OBJECT, reason, text);
         await until("the condition names it", async () => {
@@ -168,7 +157,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
         await named(CONFIG_OBJECT, reason, text);
         assert.equal(await cluster.workerPids(), pids);
       } finally {
-        await editTemplate(good);
+        await cluster.setSnippet(SNIPPET, undefined);
       }
       await cleared();
       await othersFlow();

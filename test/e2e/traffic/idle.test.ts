@@ -10,6 +10,7 @@ import { Cluster, CONFIG, type Counters, until } from "../harness/cluster.ts";
 import { hostObjects, served } from "../harness/hosts.ts";
 import { isolated } from "../harness/isolation.ts";
 import { apiServers } from "../harness/planes.ts";
+import { ROUTE_KINDS } from "../harness/routes.ts";
 
 const network = await isolated(import.meta.filename);
 const test = needing(base, network.missing ?? missingHaproxy("3.4"));
@@ -30,7 +31,7 @@ test.before(async () => {
     dataplane: { driftPreventionInterval: `${DRIFT_MS / 1_000}s` },
   });
   await cluster.start();
-  await cluster.apply(...(await hostObjects(cluster, "app", "app.example", { tls: true })));
+  await cluster.apply(...(await hostObjects(cluster, "app", "app.example", { tls: true, kinds: ROUTE_KINDS })));
   const endpoints = cluster.endpointsOf("app");
   for (let at = 1; at <= OBJECTS; at++) {
     const { metadata: _, ...rest } = ingress(`idle-${at}`, `idle-${at}.example`, [{ service: `idle-${at}` }], {

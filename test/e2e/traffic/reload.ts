@@ -7,6 +7,7 @@ import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import { apiServers } from "../harness/planes.ts";
+import { ROUTE_KINDS } from "../harness/routes.ts";
 import { Site } from "../harness/site.ts";
 import { needing } from "../../support/skip.ts";
 import { type HaproxyVersion, testHaproxy } from "../../support/parts.ts";
@@ -27,7 +28,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
   test.before(async () => {
     cluster = new Cluster({ api: apiServers.embedded, version, pods: 2, prefix: network.prefix });
     await cluster.start();
-    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true })));
+    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true, kinds: ROUTE_KINDS })));
     await served(cluster, HOST, { limitMs: 40_000 });
     await served(cluster, HOST, { tls: true });
     await cluster.settled();
@@ -43,7 +44,8 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
       await sleep(1_000);
       for (let number = 1; number <= HOSTS; number++) {
         const host = `host-${number}.example`;
-        await cluster.apply(...(await hostObjects(cluster, `host-${number}`, host, { tls: true })));
+        const kinds = [ROUTE_KINDS[number % ROUTE_KINDS.length]!];
+        await cluster.apply(...(await hostObjects(cluster, `host-${number}`, host, { tls: true, kinds })));
         await served(cluster, host, { limitMs: 15_000 });
         await served(cluster, host, { tls: true });
         await cluster.settled();

@@ -7,6 +7,7 @@ import { hostObjects, served } from "../harness/hosts.ts";
 import type { Network } from "../harness/isolation.ts";
 import { underLoad } from "../harness/load.ts";
 import type { ApiChoice } from "../harness/planes.ts";
+import { ROUTE_KINDS } from "../harness/routes.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 
@@ -34,7 +35,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
   test.after(() => cluster.close());
 
   test(`${api.name}: an Ingress, a Secret, a Service and an EndpointSlice made with kubectl are served over HTTP and HTTPS`, async () => {
-    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true })));
+    await cluster.apply(...(await hostObjects(cluster, NAME, HOST, { tls: true, kinds: ROUTE_KINDS })));
     await served(cluster, HOST, { limitMs: 40_000 });
     await served(cluster, HOST, { tls: true });
     await cluster.settled();
@@ -73,7 +74,8 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
         await sleep(1_000);
         hosts += 1;
         const host = `host-${hosts}.example`;
-        await cluster.apply(...(await hostObjects(cluster, `host-${hosts}`, host, { tls: true })));
+        const kinds = [ROUTE_KINDS[hosts % ROUTE_KINDS.length]!];
+        await cluster.apply(...(await hostObjects(cluster, `host-${hosts}`, host, { tls: true, kinds })));
         await served(cluster, host, { limitMs: 5_000 });
         await served(cluster, host, { tls: true, limitMs: 5_000 });
         noted(`${host} is served`);

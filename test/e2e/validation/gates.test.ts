@@ -49,6 +49,7 @@ test.before(async () => {
     api: apiServers.real,
     version: "3.4",
     pods: 1,
+    example: true,
     prefix: network.prefix,
     configure({ spec }) {
       ({ template } = spec.haproxyConfig);
