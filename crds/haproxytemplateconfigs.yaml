@@ -153,6 +153,11 @@ spec:
                         description: Whether the admission webhook validates creates and updates of this resource.
                         type: boolean
                         default: false
+                      failClosed:
+                        description: >-
+                          Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted
+                          revision, and a deletion is never held back. On-demand stores always behave this way.
+                        type: boolean
                       debounceInterval:
                         description: >-
                           How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0
@@ -283,6 +288,11 @@ spec:
                             enum:
                               - ""
                               - resourceProjection
+                          runsWhenRejected:
+                            description: >-
+                              Whether the snippet also runs for a quarantined object that has no accepted revision, with
+                              renderSubject.rejected set. It should then publish only what the object claims, such as its paths.
+                            type: boolean
                           whenAnyPathExists:
                             description: Field paths; the snippet is active for an object only when at least one of them exists in it.
                             type: array

@@ -139,6 +139,11 @@ spec:
                             enum:
                               - ""
                               - resourceProjection
+                          runsWhenRejected:
+                            description: >-
+                              Whether the snippet also runs for a quarantined object that has no accepted revision, with
+                              renderSubject.rejected set. It should then publish only what the object claims, such as its paths.
+                            type: boolean
                           whenAnyPathExists:
                             description: Field paths; the snippet is active for an object only when at least one of them exists in it.
                             type: array

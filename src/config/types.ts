@@ -91,6 +91,11 @@ export interface WatchedResource {
   /** Whether the admission webhook validates creates and updates of this resource. (default false) */
   readonly enableValidationWebhook?: boolean;
   /**
+   * Set it for credentials and grants. A quarantined object is left out instead of keeping its last accepted revision,
+   * and a deletion is never held back. On-demand stores always behave this way.
+   */
+  readonly failClosed?: boolean;
+  /**
    * How long to batch further changes after one, such as 250ms. Empty or invalid means 100ms; 0 disables debouncing.
    * (at most 64 characters)
    */
@@ -148,6 +153,11 @@ export interface IncrementalSnippet {
    * the template runs.
    */
   readonly mode?: "" | "resourceProjection";
+  /**
+   * Whether the snippet also runs for a quarantined object that has no accepted revision, with renderSubject.rejected
+   * set. It should then publish only what the object claims, such as its paths.
+   */
+  readonly runsWhenRejected?: boolean;
   /**
    * Field paths; the snippet is active for an object only when at least one of them exists in it. (at most 256 entries)
    */

@@ -11,6 +11,7 @@ export {
   type PathSegment,
 } from "./json-path.ts";
 export { parseFieldSelector, type FieldSelector } from "./field-selector.ts";
+export { closedFormOf, isClosedForm, originalOf } from "./closed-form.ts";
 export { deepFreeze, sameContent, sameJson } from "./content.ts";
 export { encodePart, ObjectStore, objectId } from "./object-store.ts";
 export { changesBetween, createStoreSet, type StoreSet } from "./store-set.ts";

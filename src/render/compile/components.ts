@@ -16,6 +16,8 @@ export interface Component {
   readonly consumes: ReadonlySet<string>;
   /** `whenAnyPathExists`; empty = always active. */
   readonly triggers: readonly JsonPath[];
+  /** It also has instances for the closed forms of rejected objects. */
+  readonly runsWhenRejected: boolean;
 }
 
 /** Members by group. Producers come before their consumers, and members are in name order. */
@@ -88,7 +90,7 @@ export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlyS
 
 function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Component {
   const effects = new Set(spec.effects);
-  const forbid = (fields: readonly (keyof IncrementalSpec)[], other: string): void => {
+  const forbid = (fields: readonly Exclude<keyof IncrementalSpec, "runsWhenRejected">[], other: string): void => {
     for (const field of fields)
       if ((spec[field]?.length ?? 0) > 0) reject(name, field, `cannot be combined with ${other}`, `remove ${field}`);
   };
@@ -101,6 +103,9 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
   // Predicates and publishers see derived objects, so derivation cannot depend on them.
   if (effects.has("deriveResource"))
     forbid(["whenAnyPathExists", "consumes", "optionalConsumes"], "the deriveResource effect");
+  // A derived copy of a closed form would be visible to every reader.
+  if (effects.has("deriveResource") && spec.runsWhenRejected === true)
+    reject(name, "runsWhenRejected", "cannot be combined with the deriveResource effect", "remove runsWhenRejected");
   const triggers = (spec.whenAnyPathExists ?? []).flatMap((path, index) => {
     try {
       return [parseJsonPath(path)];
@@ -123,6 +128,7 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
     effects,
     consumes: new Set([...(spec.consumes ?? []), ...(spec.optionalConsumes ?? [])]),
     triggers,
+    runsWhenRejected: spec.runsWhenRejected === true,
   };
 }
 

@@ -28,6 +28,7 @@ export interface IncrementalSpec {
   readonly consumes?: readonly string[];
   readonly optionalConsumes?: readonly string[];
   readonly whenAnyPathExists?: readonly string[];
+  readonly runsWhenRejected?: boolean;
 }
 
 /** The parts of a merged HAProxyTemplateConfig spec that rendering needs. */

@@ -1,5 +1,5 @@
 /** The globals of templates. Host objects are created once and act on the run that is executing. */
-import { deepFreeze } from "../../stores/index.ts";
+import { deepFreeze, isClosedForm, originalOf } from "../../stores/index.ts";
 import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
@@ -63,8 +63,9 @@ export class Host {
       const source = id.source.alias;
       const { namespace = "", name } = item!.metadata;
       const mode = inputs.modeOf(source, id.source.id);
-      const renderSubject = Object.freeze({ mode, source, namespace, name });
-      return { ...this.#forComponents, capabilities, source, item, props, renderSubject, renderMode: mode };
+      const renderSubject = Object.freeze({ mode, source, namespace, name, rejected: isClosedForm(item) });
+      const subject = { source, item: originalOf(item!), props, renderSubject, renderMode: mode };
+      return { ...this.#forComponents, capabilities, ...subject };
     }
     const { extraContext } = this.#forRoots;
     let ownExtraContext: unknown;

@@ -90,7 +90,7 @@ const OBJECTS: readonly Provided[] = [
   {
     name: "renderSubject",
     where: "component",
-    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace and name.",
+    doc: "Identifies the current instance: mode (reconcile or admission), source, namespace, name, and rejected (see runsWhenRejected).",
     examples: [["{{ renderSubject.namespace }}/{{ renderSubject.name }}\n", "default/api\ndefault/web\n"]],
   },
 ];

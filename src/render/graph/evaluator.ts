@@ -7,6 +7,7 @@ import {
   allValues,
   changesBetween,
   type EntryChange,
+  isClosedForm,
   objectId,
   sameJson,
   type StoreChange,
@@ -184,7 +185,7 @@ export class Evaluator {
   /** Returns the jobs of the active instances, and removes the others from the graph. */
   async #prepare(component: Component, pending: Iterable<NodeId>, views: Views): Promise<Job[]> {
     const { graph, inputs } = this.#scope;
-    const { triggers } = component;
+    const { triggers, runsWhenRejected } = component;
     const bindings = activeBindings(graph, component);
     const jobs: Job[] = [];
     const unloaded: NodeId[] = [];
@@ -192,7 +193,8 @@ export class Evaluator {
       const view = views.get(id.source!.alias);
       const props = bindings.get(id.source!.alias);
       const stub = props && view?.get(id.source!.id);
-      const item = stub === undefined ? null : inputs.object(view!, stub);
+      const isHidden = stub === undefined || (!runsWhenRejected && isClosedForm(stub));
+      const item = isHidden ? null : inputs.object(view!, stub);
       if (item === undefined) unloaded.push(id);
       else if (item !== null && (triggers.length === 0 || triggers.some((path) => allValues(path, item).length > 0)))
         jobs.push({ id, component, views, item, props: props! });

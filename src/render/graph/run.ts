@@ -1,5 +1,5 @@
 /** One execution of a node: its view of the inputs, and the dependencies it records. */
-import { type AliasView, type KubeObject, objectId } from "../../stores/index.ts";
+import { type AliasView, isClosedForm, type KubeObject, objectId } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import { type Segment, Tokens } from "../assembly/segments.ts";
 import type { Component } from "../compile/components.ts";
@@ -96,7 +96,7 @@ export class Run {
     const view = this.view(alias);
     if (view === undefined) return [];
     // The view caches its list, and a template may sort its result in place.
-    const found = keys.length === 0 ? view.list().slice() : view.fetch(keys);
+    const found = (keys.length === 0 ? view.list() : view.fetch(keys)).filter((object) => !isClosedForm(object));
     if (view.loader === undefined) return found;
     return found.flatMap((stub) => {
       const object = this.scope.inputs.object(view, stub);

@@ -72,6 +72,7 @@ watchedResources:
   referenceGrants:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]
     resources: referencegrants
+    failClosed: true
     optional: true
     indexBy: [metadata.namespace, metadata.name]
     ignoreFields: [status, metadata.annotations]
@@ -85,6 +86,8 @@ watchedResources:
   namespaces:
     apiVersion: v1
     resources: namespaces
+    # Their labels decide which routes may attach.
+    failClosed: true
     indexBy: [metadata.name]
     ignoreFields: [spec, status, metadata.annotations]
   configMaps:

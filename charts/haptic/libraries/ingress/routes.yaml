@@ -6,6 +6,8 @@ templateSnippets:
       group: routes
       consumes: [route-inputs]
       effects: [publishValue, recordEvent, registerFile]
+      # A rejected Ingress keeps its hosts, paths and certificates, and answers 503.
+      runsWhenRejected: true
     template: |
       {%- import "ingress-paths" for PublishPaths -%}
       {%- import "ingress-certificates" for PublishCertificates -%}
@@ -16,7 +18,9 @@ templateSnippets:
         if IsOurs(ingress) {
           rank := AgeRank(ingress)
           options := map[string]any{}
-          _ = render_glob "ingress-options-*" inherit_context
+          if not renderSubject.rejected {
+            _ = render_glob "ingress-options-*" inherit_context
+          }
 
           // status-patches-500-ingress reports the claims that an older Ingress has won.
           claims := append(PublishPaths(ingress, options, rank), PublishCertificates(ingress, options, rank)...)
@@ -32,6 +36,9 @@ templateSnippets:
       {%%
         // The name of the backend for a path. A broken reference returns 503 instead of falling through to another route.
         var BackendFor = func(ingress any, options map[string]any, path any) string {
+          if renderSubject.rejected {
+            return "service_unavailable"
+          }
           svcName := tostring(path.backend.service.name)
           port := toint(path.backend.service.port.number)
           portName := tostring(path.backend.service.port.name)
@@ -84,7 +91,9 @@ templateSnippets:
             if extraContext.sslRedirect.enabled and HasTLS(ingress, host) {
               route["flags"] = []string{"https-redirect"}
             }
-            _ = render_glob "ingress-route-*" inherit_context
+            if not renderSubject.rejected {
+              _ = render_glob "ingress-route-*" inherit_context
+            }
             if not route.skip {
               claims = append(claims, PublishRoute(ingress, route, rank)...)
             }

@@ -32,7 +32,9 @@ templateSnippets:
           for _, attachment := range attachments {
             for _, match := range matches {
               target := ErrorBackend(route) + ":" + id
-              if invalid == "" {
+              if renderSubject.rejected {
+                target = "service_unavailable:" + id
+              } else if invalid == "" {
                 if backend, chain := RuleAction(attachment, rule, match.Path); len(chain) + len(match.Conditions) > MaxChainLength {
                   invalid = tooLarge
                 } else {
@@ -100,7 +102,9 @@ templateSnippets:
           } else if renderSubject.mode == "admission" and unresolved {
             recordEvent(route, unresolved.reason, unresolved.message)
           }
-          if errors and len(errors) == len(rules) {
+          if renderSubject.rejected {
+            rejected = Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
+          } else if errors and len(errors) == len(rules) {
             rejected = Problem("UnsupportedValue", join(errors, "; "))
           } else {
             for _, attachment := range attachments {
@@ -119,6 +123,7 @@ templateSnippets:
       consumes: [gateway-parents]
       optionalConsumes: [gateway-backend-tls]
       effects: [publishValue, recordEvent, statusPatch]
+      runsWhenRejected: true
     template: &publish |
       {%- import "util-gateway-routes" for PublishRoute -%}
       {%- PublishRoute(item) -%}
@@ -131,6 +136,7 @@ templateSnippets:
       consumes: [gateway-parents]
       optionalConsumes: [gateway-backend-tls]
       effects: [publishValue, recordEvent, statusPatch]
+      runsWhenRejected: true
     template: *publish
 
   routes-522-gateway-tls:
@@ -141,6 +147,7 @@ templateSnippets:
       consumes: [gateway-parents]
       optionalConsumes: [gateway-backend-tls]
       effects: [publishValue, recordEvent, statusPatch]
+      runsWhenRejected: true
     template: *publish
 
   routes-523-gateway-tcp:
@@ -151,4 +158,5 @@ templateSnippets:
       consumes: [gateway-parents]
       optionalConsumes: [gateway-backend-tls]
       effects: [publishValue, recordEvent, statusPatch]
+      runsWhenRejected: true
     template: *publish

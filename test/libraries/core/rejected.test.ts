@@ -1,0 +1,40 @@
+/** The closed forms of quarantined routes keep their claims and answer 503. */
+import * as assert from "uvu/assert";
+import { closedFormOf } from "../../../src/stores/index.ts";
+import { native } from "../annotations/fixtures.ts";
+import { gateway, listener, podPort, route, routeProblems, rule, withGatewayClass } from "../gateway/objects.ts";
+import { assertRoutes, ingress, issue, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+
+const badCiphers = native({ "backend-protocol": "https", "backend-ciphers": "NOSUCH", "ssl-ciphers": "NOSUCH" });
+const objects = [
+  workload(await startBackend("web")),
+  secret("vault", await issue(["vault.test"])),
+  ingress("shop", { "shop.test/": "web" }),
+  gateway("edge", [listener("http", "HTTP", 80)]),
+  route("shop", [rule("/", "web")]),
+  ...[
+    ingress("admin", { "shop.test/admin": "web", "=shop.test/exact": "web", "shop.test/": "web" }, {}, badCiphers),
+    ingress("vault", { "vault.test/": "web" }, { tls: [{ secretName: "vault" }] }, badCiphers),
+    route("admin", [rule("/admin", "web")]),
+  ].map((object) => closedFormOf(object)),
+];
+
+trafficSuite(
+  "rejected routes",
+  (version) => withGatewayClass({ version }).put(objects),
+  (test) => {
+    test("a rejected Ingress answers 503 on its paths, and takes none from an older Ingress", ({ proxy }) =>
+      assertRoutes(proxy, { "shop.test/": "web", "shop.test/admin/users": 503, "shop.test/exact": 503 }));
+
+    test("a rejected Ingress keeps its certificate", async ({ proxy }) => {
+      const { status, certificate } = await proxy.request({ host: "vault.test", tls: true });
+      assert.equal([status, certificate], [503, "vault.test"]);
+    });
+
+    test("a rejected HTTPRoute answers 503 and is not reported as accepted", async ({ proxy, rendered }) => {
+      const outcome = async (path) => (await proxy.request({ port: podPort(rendered), path })).outcome;
+      assert.equal([await outcome("/"), await outcome("/admin/users")], ["web", 503]);
+      assert.is(routeProblems(rendered, "admin"), "Accepted=False/UnsupportedValue");
+    });
+  },
+);
