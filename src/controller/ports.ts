@@ -7,7 +7,7 @@ import type { KubeClient } from "../kube/types.ts";
 import type { LogLevel } from "../observe/index.ts";
 import type { AgentConnect } from "./agents/port.ts";
 import type { CompileConfig } from "./config/iteration.ts";
-import type { CheckFiles } from "./gate/plan-checker.ts";
+import type { CheckFiles } from "./gate/change-checker.ts";
 
 /** The part of pino's interface that is used: constant messages, variables as keys. */
 export interface Log {
@@ -35,6 +35,8 @@ export interface ControllerPorts {
   readonly connect: AgentConnect;
   readonly compile: CompileConfig;
   readonly check: CheckFiles;
+  /** A separate HAProxy slot for the reduced checks of trials. Default: `check`. */
+  readonly checkChange?: CheckFiles;
   /** Absent when the admission webhook is off. */
   readonly webhook?: { readonly server: WebhookServer; readonly check: CheckFiles };
   /** Version of the HAProxy that judges, e.g. `3.4.7`; counts while no pod is known. */

@@ -99,7 +99,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const notes = new ConfigWarnings(log);
   const http = new HttpSources(() => clock.now(), ports.httpAllowList);
   const plans = new PlanCache();
-  const verdicts = new PlanChecker(ports.check, plans, (planId, { passed, tookMs }) => {
+  const verdicts = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
     records.noteCheck(passed);
     observation.checked(tookMs);
     log.info(

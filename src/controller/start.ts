@@ -104,10 +104,12 @@ export async function startController(options: ControllerOptions): Promise<Contr
       ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
     };
     const checker = createChecker(checkerOptions);
-    // A client waits for admission, so its checks run at normal priority.
+    // A client or a deployment waits for these, so they run at normal priority.
+    const changeChecker = createChecker({ ...checkerOptions, nice: 0 });
     const admissionChecker = createChecker({ ...checkerOptions, nice: 0 });
     closers.push(
       () => checker.close(),
+      () => changeChecker.close(),
       () => admissionChecker.close(),
     );
     const webhook = createWebhook(options);
@@ -126,6 +128,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       connect,
       compile: createCompiler(options, { path: options.haproxyBinary, version }),
       check: (files, signal) => checker.check(files, signal),
+      checkChange: (files, signal) => changeChecker.check(files, signal),
       ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
       haproxyVersion: version,
       ...(options.version !== undefined && { version: options.version }),

@@ -4,7 +4,7 @@ import type { ReviewScope } from "../../admission/index.ts";
 import { toTemplateSources, watchSpecs } from "../../config/index.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { Iteration } from "../config/iteration.ts";
-import type { CheckFiles } from "../gate/plan-checker.ts";
+import type { CheckFiles } from "../gate/change-checker.ts";
 import type { ControllerServices } from "../services.ts";
 
 /** `checkFiles` is admission's own HAProxy slot, so that neither it nor the render gate waits for the other. */

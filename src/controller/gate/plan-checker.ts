@@ -1,36 +1,45 @@
-/** HAProxy's verdicts by plan: asked once for each content, remembered. */
+/** Runs HAProxy's check at most once for each plan, and remembers the verdicts. */
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
 import { ControllerError } from "../../errors.ts";
-import type { PlanFile, RenderPlan } from "../../plan/types.ts";
+import type { RenderPlan } from "../../plan/types.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
+import { ChangeChecker, type CheckFiles } from "./change-checker.ts";
 
-/** Judges files with `haproxy -c -dr`; rejects when HAProxy could not be asked. */
-export type CheckFiles = (
-  files: Iterable<PlanFile>,
-  signal: AbortSignal,
-) => Promise<{
-  readonly accepted: boolean;
-  readonly message: string;
-  readonly tookMs: number;
-  readonly costMs?: number;
-}>;
+interface CheckPorts {
+  readonly check: CheckFiles;
+  readonly checkChange?: CheckFiles;
+  readonly pause: () => Promise<void>;
+}
 
 export class PlanChecker {
+  readonly changes: ChangeChecker;
   readonly #verdicts = new Map<string, CheckVerdict>();
   readonly #check: CheckFiles;
+  readonly #checkChange: CheckFiles;
   readonly #plans: PlanCache;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
   #running: Promise<void> | undefined;
   #asked = 0;
 
-  constructor(check: CheckFiles, plans: PlanCache, onCheck: (planId: string, verdict: CheckVerdict) => void) {
+  constructor(
+    { check, checkChange, pause }: CheckPorts,
+    plans: PlanCache,
+    onCheck: (planId: string, verdict: CheckVerdict) => void,
+  ) {
+    this.changes = new ChangeChecker(pause);
     this.#check = check;
+    this.#checkChange = checkChange ?? check;
     this.#plans = plans;
     this.#onCheck = onCheck;
   }
 
   of(planId: string): CheckVerdict | undefined {
     return this.#verdicts.get(planId);
+  }
+
+  /** The verdict of a full check, at the cost of what changed since the newest valid plan. It never waits for a full check. */
+  async checkChange(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+    return this.#verdicts.get(plan.id) ?? this.changes.check(plan, this.#checkChange, signal);
   }
 
   async judge(planId: string, signal: AbortSignal): Promise<CheckVerdict> {
@@ -41,8 +50,8 @@ export class PlanChecker {
   }
 
   /**
-   * One check at a time; whoever waited for its turn looks first whether the verdict has come meanwhile. The plan must be on the plans, and
-   * stays there: a check may outlast many renders, and who hears that the plan has passed wants to have it.
+   * Checks the whole plan, one plan at a time. The plan must be in the cache and is held there: a check may outlast many renders, and
+   * the receivers of its verdict need the plan.
    */
   async judgePlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     this.#asked += 1;
@@ -86,6 +95,7 @@ export class PlanChecker {
       if (this.#verdicts.size <= 256) break;
       this.#verdicts.delete(id);
     }
+    this.changes.noteFullCheck(plan, accepted);
     this.#onCheck(plan.id, verdict);
     return verdict;
   }

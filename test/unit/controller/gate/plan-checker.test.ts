@@ -16,7 +16,7 @@ function rig() {
   const ends: (() => void)[] = [];
   const told: string[] = [];
   const verdicts = new PlanChecker(
-    () => new Promise((done) => ends.push(() => done({ accepted: true, message: "", tookMs: 1 }))),
+    { check: () => new Promise((done) => ends.push(() => done({ accepted: true, message: "", tookMs: 1 }))) },
     plans,
     (planId) => told.push(planId),
   );

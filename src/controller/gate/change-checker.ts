@@ -1,0 +1,105 @@
+/** Validates plans at the cost of what changed. See docs/adr/0024-check-changes-on-a-reduced-configuration.md. */
+import { LRUCache } from "lru-cache";
+import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
+import { reducePlan } from "../../haproxy/index.ts";
+import { sha256 } from "../../plan/index.ts";
+import type { PlanFile, RenderPlan } from "../../plan/types.ts";
+
+/** Validates files with `haproxy -c -dr`; rejects when HAProxy could not be run. */
+export type CheckFiles = (
+  files: Iterable<PlanFile>,
+  signal: AbortSignal,
+) => Promise<{
+  readonly accepted: boolean;
+  readonly message: string;
+  readonly tookMs: number;
+  readonly costMs?: number;
+}>;
+
+export interface Comparison {
+  /** Only the difference from this plan is validated. Without one, everything is. */
+  readonly baseline: RenderPlan | undefined;
+  /** Files to validate even if they are unchanged. */
+  readonly suspects?: readonly PlanFile[];
+}
+
+/** More than the agent's limit of files. */
+const MAX_CERTIFICATES = 40_000;
+
+const configurationOf = (plan: RenderPlan): string => plan.origins?.configuration.id ?? "";
+
+export class ChangeChecker {
+  readonly #pause: () => Promise<void>;
+  readonly #verdicts = new LRUCache<string, CheckVerdict>({ max: 256 });
+  readonly #certificates = new LRUCache<string, true>({ maxSize: MAX_CERTIFICATES, sizeCalculation: () => 1 });
+  /** The newest valid plan of the serving configuration and of its successor. */
+  readonly #valid = new LRUCache<string, RenderPlan>({ max: 2 });
+  /** A plan that failed a full check, until a reduced check has confirmed that. */
+  #rejected: RenderPlan | undefined;
+  #isReliable = true;
+
+  constructor(pause: () => Promise<void>) {
+    this.#pause = pause;
+  }
+
+  noteFullCheck(plan: RenderPlan, passed: boolean): void {
+    this.#rejected = passed ? undefined : plan;
+    if (!passed) return;
+    this.#valid.set(configurationOf(plan), plan);
+    this.#isReliable = true;
+  }
+
+  /** Gives the verdict of a full check, by validating the difference from the newest valid plan. */
+  async check(plan: RenderPlan, run: CheckFiles, signal: AbortSignal): Promise<CheckVerdict> {
+    await this.#confirmRejection(run, signal);
+    const baseline = this.#isReliable ? this.#valid.get(configurationOf(plan)) : undefined;
+    if (baseline?.id === plan.id) return { passed: true, message: "", tookMs: 0 };
+    const verdict = await this.checkDifference(plan, { baseline }, run, signal);
+    if (verdict.passed) this.#valid.set(configurationOf(plan), plan);
+    return verdict;
+  }
+
+  /** A fault that the plan shares with the baseline goes unnoticed, unless it is in a shared section. */
+  async checkDifference(
+    plan: RenderPlan,
+    { baseline, suspects }: Comparison,
+    run: CheckFiles,
+    signal: AbortSignal,
+  ): Promise<CheckVerdict> {
+    const hasPassed = (digest: string): boolean => this.#certificates.get(digest) === true;
+    const reduction = baseline && (await reducePlan(plan, baseline, { suspects, hasPassed, pause: this.#pause }));
+    const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
+    if (reduction === undefined) return checkAll();
+    const verdict = await this.#run(reduction.files(false), run, signal);
+    if (verdict.passed) {
+      for (const digest of reduction.certificates) this.#certificates.set(digest, true);
+      return verdict;
+    }
+    return reduction.namesOmitted(verdict.message) ? checkAll() : this.#run(reduction.files(true), run, signal);
+  }
+
+  /** A search that cannot reproduce the render gate's failure would never find its cause. */
+  async #confirmRejection(run: CheckFiles, signal: AbortSignal): Promise<void> {
+    const plan = this.#rejected;
+    const baseline = plan && this.#valid.get(configurationOf(plan));
+    if (plan === undefined || baseline === undefined) return;
+    const { passed } = await this.checkDifference(plan, { baseline }, run, signal);
+    if (this.#rejected !== plan) return;
+    this.#rejected = undefined;
+    if (passed) this.#isReliable = false;
+  }
+
+  async #run(
+    files: readonly PlanFile[],
+    run: CheckFiles,
+    signal: AbortSignal,
+    key = sha256(files.map(({ path, digest }) => `${path} ${digest}`).join("\n")),
+  ): Promise<CheckVerdict> {
+    const known = this.#verdicts.get(key);
+    if (known !== undefined) return known;
+    const { accepted: passed, message, ...times } = await run(files, signal);
+    const verdict = { passed, message: passed ? "" : message, ...times };
+    this.#verdicts.set(key, verdict);
+    return verdict;
+  }
+}

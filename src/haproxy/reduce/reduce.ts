@@ -1,0 +1,136 @@
+/**
+ * Reduces a plan to what HAProxy must read to validate its difference from another plan: the shared sections, and the backends, profiles,
+ * map entries and certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
+ */
+import { fileDigest, treeDifferences } from "../../plan/index.ts";
+import type { PlanFile, RenderPlan } from "../../plan/types.ts";
+import { selectCertificates, tlsSettings } from "./crt-lists.ts";
+import { type Excerpt, newEntries, type Piece, toFile } from "./excerpt.ts";
+import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
+import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
+import { selectSections } from "./select-sections.ts";
+import { baseName, countLines, wordsOf, wordsOfBlock } from "./words.ts";
+
+export interface ReduceOptions {
+  /** Files to validate even if they are unchanged. */
+  readonly suspects?: readonly PlanFile[] | undefined;
+  /** Whether one of an earlier reduction's `certificates` has passed. */
+  readonly hasPassed: (digest: string) => boolean;
+  /** Yields to the event loop. */
+  readonly pause: () => Promise<void>;
+}
+
+export interface Reduction {
+  /** `keepLineNumbers` pads the files with empty lines, so that HAProxy's alerts name the lines of the real files. */
+  files(keepLineNumbers: boolean): PlanFile[];
+  /** Digests of the crt-list entries that these files validate. */
+  readonly certificates: readonly string[];
+  /** An alert names something that was left out, so it may be an effect of the reduction. */
+  namesOmitted(message: string): boolean;
+}
+
+/** Undefined when the whole plan has to be checked. */
+export async function reducePlan(
+  plan: RenderPlan,
+  baseline: RenderPlan,
+  { suspects = [], hasPassed, pause }: ReduceOptions,
+): Promise<Reduction | undefined> {
+  const config = plan.files.get("haproxy.cfg");
+  if (config === undefined || plan.backends.size + plan.profiles.size === 0) return undefined;
+  if (plan.origins === undefined || plan.origins.configuration.id !== baseline.origins?.configuration.id)
+    return undefined;
+  const differences = [...treeDifferences(baseline.files, plan.files, fileDigest)].filter(
+    ({ key }) => key !== config.path,
+  );
+  const changed = [...differences.map(({ before, after }) => (after ?? before)!), ...suspects];
+  if (changed.some((file) => isCompanion(file) || !isNameable(file))) return undefined;
+  const isEditedMap = ({ kind, path }: PlanFile): boolean => kind === "map" && plan.files.get(path) !== undefined;
+  const changedFiles = baseNames(changed.filter((file) => !isEditedMap(file)));
+
+  const [before, after] = [await indexSections(baseline, pause), await indexSections(plan, pause)];
+  const [added, removed] = [sectionsNotIn(after, before), sectionsNotIn(before, after)];
+  const index = new FileIndex(plan);
+  const sections = selectSections(
+    after,
+    { added, removed, files: changedFiles, maps: baseNames(changed.filter(isEditedMap)) },
+    (words) => wordsInFiles(index.named(words)),
+  );
+
+  const words = new Set([...sections].flatMap((section) => [...referencesOf(section)]));
+  for (const word of wordsInFiles(index.named(words))) words.add(word);
+  const newlyNamed = new Set([...wordsOfNewLines(added, [...removed, ...sections]), ...wordsInFiles(changed)]);
+  const [sharedBefore, sharedAfter] = [sharedSections(before), sharedSections(after)];
+  const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections) }];
+  const certificates: string[] = [];
+  for (const file of index.others) {
+    const previous = baseline.files.get(file.path);
+    if (file.kind === "map" && isNameable(file) && !newlyNamed.has(baseName(file.path)))
+      excerpts.push({ file, pieces: newEntries(file, previous) });
+    if (file.kind !== "crtlist") continue;
+    if (!isNameable(file)) return undefined;
+    const settings = tlsSettings(file, sharedAfter);
+    const hasSameSettings = settings === tlsSettings(file, sharedBefore);
+    const change = { list: file, before: hasSameSettings ? previous : undefined, settings, changedFiles };
+    const { pieces, digests } = selectCertificates(change, index, hasPassed);
+    excerpts.push({ file, pieces });
+    for (const digest of digests) certificates.push(digest);
+    for (const { text } of pieces) for (const word of wordsOf(text)) words.add(word);
+  }
+
+  const whole = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...index.named(words)];
+  const files = new Map(whole.map((file) => [file.path, file]));
+  return {
+    certificates,
+    files(keepLineNumbers) {
+      const all = new Map(files);
+      for (const excerpt of excerpts) all.set(excerpt.file.path, toFile(excerpt, keepLineNumbers));
+      return [...all.values()];
+    },
+    namesOmitted(message) {
+      const named = wordsOf(message);
+      const kept = new Set([...sections].map(({ name }) => name));
+      const isDeclared = (name: string): boolean => (plan.backends.get(name) ?? plan.profiles.get(name)) !== undefined;
+      return [...named.difference(kept)].some(isDeclared) || index.named(named).some(({ path }) => !files.has(path));
+    },
+  };
+}
+
+const baseNames = (files: readonly PlanFile[]): Set<string> => new Set(files.map(({ path }) => baseName(path)));
+
+const sharedSections = (index: readonly Span[]): Section[] =>
+  index.flatMap(({ required }) => required).filter(({ isDeclared }) => !isDeclared);
+
+const wordsInFiles = (files: readonly PlanFile[]): string[] =>
+  files.flatMap(({ kind, blocks }) => (kind === "general" ? blocks.flatMap((block) => [...wordsOfBlock(block)]) : []));
+
+/** The line that names a map decides how its entries are parsed, so a new line needs all of them. */
+function wordsOfNewLines(added: readonly Section[], others: readonly Section[]): Set<string> {
+  if (added.length === 0) return new Set();
+  const lines = new Set(added.flatMap(linesOf));
+  for (const section of new Set(others).difference(new Set(added)))
+    for (const line of linesOf(section)) lines.delete(line);
+  return wordsOf([...lines].join("\n"));
+}
+
+/** `crt` also takes a directory, whose certificates no text names. */
+function loadsDirectory(sections: ReadonlySet<Section>, index: FileIndex): boolean {
+  return [...sections]
+    .filter((section) => referencesOf(section).has("crt"))
+    .flatMap(({ text }) => [...text.matchAll(/\scrt[ \t]+["']?([^\s"']+)/g)])
+    .some(([, path]) => !path!.startsWith("@") && index.named([baseName(path!)]).length === 0);
+}
+
+function toPieces(index: readonly Span[], selected: ReadonlySet<Section>): Piece[] {
+  const names = new Set([...selected].map(({ name }) => name));
+  const pieces: Piece[] = [];
+  let offset = 0;
+  for (const span of index) {
+    let line = offset;
+    for (const section of span.names.isDisjointFrom(names) ? [] : span.sections) {
+      if (selected.has(section)) pieces.push({ line, text: section.text });
+      line += countLines(section.text);
+    }
+    offset += span.lines;
+  }
+  return pieces;
+}

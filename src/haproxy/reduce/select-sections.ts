@@ -1,0 +1,79 @@
+/** Chooses the sections of haproxy.cfg whose validity a change can affect, and those that they refer to. */
+import { closesConditionals, findClaims, IMPLICIT_DEFAULTS, linesOf, referencesOf } from "./sections.ts";
+import type { Section, Span } from "./sections.ts";
+import { intersects } from "./words.ts";
+
+export interface SectionChanges {
+  readonly added: readonly Section[];
+  readonly removed: readonly Section[];
+  /** Base names of the maps whose entries changed. */
+  readonly maps: ReadonlySet<string>;
+  /** Base names of the other files that changed, appeared or disappeared. */
+  readonly files: ReadonlySet<string>;
+}
+
+const SETS_CONTEXT = new Set(["", "global", "defaults"]);
+
+/** `wordsInFiles` returns the words of the files that some words name, since an SPOE file can refer to a backend. */
+export function selectSections(
+  index: readonly Span[],
+  changes: SectionChanges,
+  wordsInFiles: (words: ReadonlySet<string>) => readonly string[],
+): Set<Section> {
+  const required = index.flatMap((span) => span.required);
+  if (affectsAll(changes, required)) return new Set(index.flatMap(({ sections }) => sections));
+  const selected = new Set([...required, ...changes.added, ...findDependents(index, changedNames(changes))]);
+  // HAProxy loads a map while it parses the line that names it, so a profile needs no backend for that.
+  for (const section of findReferrers(index, changes.maps)) selected.add(section);
+
+  const seen = new Set<string>();
+  for (let pending = [...selected]; pending.length > 0;) {
+    const names = new Set<string>();
+    for (const section of pending) for (const word of referencesOf(section)) if (!seen.has(word)) names.add(word);
+    for (const word of wordsInFiles(names)) names.add(word);
+    for (const name of names) seen.add(name);
+    pending = index
+      .filter((span) => intersects(span.names, names))
+      .flatMap(({ sections }) => sections.filter((section) => names.has(section.name) && !selected.has(section)));
+    for (const section of pending) selected.add(section);
+  }
+  return selected;
+}
+
+/** Backends depend on global settings, Lua files, defaults and enclosing conditionals without naming them. */
+function affectsAll({ added, removed, files }: SectionChanges, required: readonly Section[]): boolean {
+  return (
+    [...added, ...removed].some(
+      ({ keyword, text, isDeclared }) => !isDeclared && (SETS_CONTEXT.has(keyword) || !closesConditionals(text)),
+    ) || required.some((section) => section.keyword === "global" && intersects(referencesOf(section), files))
+  );
+}
+
+function changedNames({ added, removed, files }: SectionChanges): Set<string> {
+  const names = new Set([...files, ...added.flatMap(findClaims)]);
+  // Backends can use only a frontend's existence and its stick table, and names such as "http" are also common words.
+  const interfaceOf = (section: Section): string =>
+    [section.name, ...linesOf(section).filter((line) => line.startsWith("stick-table"))].join("\n");
+  const frontends = new Set(added.filter(({ keyword }) => keyword === "frontend").map(interfaceOf));
+  for (const section of removed)
+    if (section.keyword !== "frontend" || !frontends.has(interfaceOf(section))) names.add(section.name);
+  for (const { keyword } of [...added, ...removed]) if (keyword === "defaults") names.add(IMPLICIT_DEFAULTS);
+  return names;
+}
+
+/** HAProxy resolves a profile's references only for the backends that inherit them. */
+function findDependents(index: readonly Span[], changed: ReadonlySet<string>): Set<Section> {
+  const found = new Set<Section>();
+  for (let names = changed; names.size > 0;) {
+    const sections = findReferrers(index, names).filter((section) => !found.has(section));
+    for (const section of sections) found.add(section);
+    names = new Set(sections.filter(({ keyword }) => keyword === "defaults").map(({ name }) => name));
+  }
+  return found;
+}
+
+function findReferrers(index: readonly Span[], names: ReadonlySet<string>): Section[] {
+  return index
+    .filter(({ references }) => intersects(references, names))
+    .flatMap(({ sections }) => sections.filter((each) => each.isDeclared && intersects(referencesOf(each), names)));
+}

@@ -1,0 +1,183 @@
+// runner: limit 1800 s
+/** The reduced check against the full check, with the bundled libraries and a real HAProxy. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { ChangeChecker } from "../../../src/controller/gate/change-checker.ts";
+import { createChecker, createSpawner } from "../../../src/haproxy/index.ts";
+import { joinBlocks } from "../../../src/plan/index.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { generator } from "../../support/random.ts";
+import { isFullTier, testSeed } from "../../support/tier.ts";
+import { withGatewayClass } from "../gateway/objects.ts";
+import { service } from "../harness/index.ts";
+import { app, endpoints, initialObjects, randomChange, SNIPPETS, tlsSecret, typed } from "./changes.ts";
+
+const CHANGES = Number(process.env.HAPTIC_CHANGES ?? (isFullTier ? 2_000 : 40));
+
+const spawner = createSpawner();
+const [whole, reduced] = [0, 1].map(() => createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0 }));
+test.after(() => Promise.all([whole.close(), reduced.close()]).then(() => spawner.close()));
+const { signal } = new AbortController();
+
+/** A cluster whose first plan has passed a full check. */
+async function setUp(objects) {
+  const libraries = withGatewayClass({ extraContext: { annotations: { allowSnippets: true } }, snippets: SNIPPETS });
+  const stored = new Map();
+  const keyOf = ({ kind, metadata }) => `${kind} ${metadata.name}`;
+  const checker = new ChangeChecker(async () => {});
+  const world = {
+    checker,
+    plan: undefined,
+    /** The files of each HAProxy run of the last reduced check. */
+    runs: [],
+    /** Returns the change that undoes it. */
+    apply(change) {
+      const object = change.put ?? change.remove;
+      const before = stored.get(keyOf(object));
+      if (change.put) libraries.put(object);
+      else libraries.remove(object);
+      stored.set(keyOf(object), change.put);
+      return before ? { put: before } : { remove: object };
+    },
+    async render() {
+      return (world.plan = (await libraries.render()).result.plan);
+    },
+    check(...puts) {
+      for (const put of puts) world.apply({ put });
+      world.runs = [];
+      const run = (files) => {
+        world.runs.push(files);
+        return reduced.check(files, signal);
+      };
+      return world.render().then((plan) => checker.check(plan, run, signal));
+    },
+  };
+  assert.equal((await world.check(...objects)).message, "");
+  return world;
+}
+
+const textOf = (files, path) => joinBlocks(files.find((file) => file.path === path).blocks).toString();
+const certificatesIn = (files) => files.filter(({ kind }) => kind === "cert").map(({ path }) => path);
+const apps = (count) => initialObjects(Array.from({ length: count }, (_, index) => `app${index}`));
+
+test(`the reduced and the full check agree on ${CHANGES} changes, alerts included`, async () => {
+  const seed = testSeed(1);
+  const random = generator(seed);
+  const world = await setUp(initialObjects());
+  const counts = { valid: 0, invalid: 0, reduced: 0 };
+  for (let valid = world.plan; counts.valid + counts.invalid < CHANGES;) {
+    const backends = [...valid.backends.entries()].map(([name]) => name);
+    const changes = Array.from({ length: random() < 0.8 ? 1 : 3 }, () => randomChange(random, backends));
+    const undo = changes.map((change) => world.apply(change)).toReversed();
+    const plan = await world.render().catch(() => undefined);
+    let passed = plan?.id === valid.id;
+    if (plan !== undefined && !passed) {
+      const [verdict, expected] = await Promise.all([world.check(), whole.check(plan.files.values(), signal)]);
+      ({ accepted: passed } = expected);
+      assert.equal(
+        [verdict.passed, verdict.message],
+        [passed, passed ? "" : expected.message],
+        `seed ${seed}, change ${counts.valid + counts.invalid}: ${JSON.stringify(changes).slice(0, 3_000)}`,
+      );
+      counts[passed ? "valid" : "invalid"] += 1;
+      if (world.runs.every((files) => files.length < plan.files.size)) counts.reduced += 1;
+    }
+    if (passed) valid = plan;
+    else for (const change of undo) world.apply(change);
+  }
+  if (isFullTier) console.log(counts);
+  assert.ok(Math.min(counts.valid, counts.invalid) > CHANGES / 8, JSON.stringify(counts));
+  assert.ok(counts.reduced > CHANGES * 0.8, JSON.stringify(counts));
+});
+
+test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async () => {
+  const sizes = [];
+  for (const count of [30, 300]) {
+    const world = await setUp(apps(count));
+    const { passed } = await world.check(service("new"), endpoints("new"), tlsSecret("new"), app("new", {}, "new"));
+    assert.equal([passed, world.runs.length], [true, 1]);
+    assert.equal(certificatesIn(world.runs[0]).length, 2, "the first entry of the list, and the new certificate");
+    sizes.push(world.runs[0].reduce((sum, { size }) => sum + size, 0));
+  }
+  assert.is(sizes[1], sizes[0]);
+});
+
+test("a certificate that has passed is not loaded again", async () => {
+  const world = await setUp(apps(8));
+  await world.check(tlsSecret("app4", 2));
+  assert.match(certificatesIn(world.runs[0]).join(), "app4");
+  world.apply({ remove: app("app4") });
+  await world.check();
+  assert.ok((await world.check(app("app4", { retries: "1" }, "app4"))).passed);
+  assert.not.match(certificatesIn(world.runs[0]).join(), "app4");
+});
+
+const raw = (name, line) => app(name, { "config-backend": line });
+const backendOf = (world, name) => [...world.plan.backends.entries()].find(([each]) => each.includes(name))[0];
+
+for (const [what, first, second, alert] of [
+  [
+    "a proxy id that another backend has",
+    () => [raw("app1", "id 9001")],
+    () => raw("app5", "id 9001"),
+    /same custom id/,
+  ],
+  [
+    "a GUID that another server has",
+    () => [raw("app1", "server a 10.1.0.1:80 guid same")],
+    () => raw("app5", "server b 10.1.0.2:80 guid same"),
+    /duplicate/i,
+  ],
+  [
+    "the removal of a section that another backend uses",
+    () => [
+      raw("app1", "userlist staff\nbackend spare from haptic-base"),
+      raw("app5", "http-request deny unless { http_auth(staff) }"),
+    ],
+    () => app("app1"),
+    /staff/,
+  ],
+  [
+    "a map entry that another backend cannot parse",
+    () => [raw("app1", "http-request set-var(txn.x) src,map_ip(maps/typed.map)")],
+    () => typed("app5", "not-an-address"),
+    /not-an-address/,
+  ],
+  [
+    "a new reader that cannot parse an old map entry",
+    () => [typed("app5", "not-an-address")],
+    () => raw("app1", "http-request set-var(txn.x) src,map_ip(maps/typed.map)"),
+    /not-an-address/,
+  ],
+]) {
+  test(`${what} is rejected`, async () => {
+    const world = await setUp(apps(8));
+    assert.equal((await world.check(...first())).message, "");
+    assert.match((await world.check(second())).message, alert);
+  });
+}
+
+test("the removal of a table that another backend uses is rejected, at that backend's real line", async () => {
+  const world = await setUp(apps(60));
+  await world.check(raw("app11", "stick-table type ip size 1k"));
+  const line = `http-request track-sc2 src table ${backendOf(world, "app11")}`;
+  assert.ok((await world.check(raw("app55", line))).passed);
+  const { message } = await world.check(raw("app11", "option forwardfor"));
+  assert.is(message, (await whole.check(world.plan.files.values(), signal)).message);
+  assert.match(message, /table/);
+  assert.not.match(textOf(world.runs.at(-1), "haproxy.cfg"), backendOf(world, "app33"));
+});
+
+test("after the full check rejects a plan that the reduced one passed, checks are full until a full one passes", async () => {
+  const world = await setUp(apps(8));
+  const isFull = () => world.runs.at(-1).length === world.plan.files.size;
+  await world.check(app("app1", { retries: "1" }));
+  world.checker.noteFullCheck(world.plan, false);
+  await world.check(app("app1", { retries: "2" }));
+  assert.ok(isFull());
+  world.checker.noteFullCheck(world.plan, true);
+  await world.check(app("app1", { retries: "4" }));
+  assert.not.ok(isFull());
+});
+
+test.run();
