@@ -124,7 +124,7 @@ export const command = defineCommand({
     const context: RenderContext = {
       snapshot,
       haproxyPods: snapshot.alias(PODS_ALIAS),
-      capabilities: capabilitiesOf(haproxy?.version ?? "3.4"),
+      capabilities: capabilitiesOf(haproxy?.version ?? "3.4", haproxy?.features),
       renderMode: "reconcile",
       external: httpSources(flags.fetch, (note) => httpNotes.push(note)),
     };

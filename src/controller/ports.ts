@@ -41,6 +41,8 @@ export interface ControllerPorts {
   readonly webhook?: { readonly server: WebhookServer; readonly check: CheckFiles };
   /** Version of the HAProxy that judges, e.g. `3.4.7`; counts while no pod is known. */
   readonly haproxyVersion: string;
+  /** Its build options. The pods run the same image. */
+  readonly haproxyFeatures?: readonly string[] | undefined;
   /** Of this program; "" or absent = not known. */
   readonly version?: string;
   /** In place of `spec.dataplane.port`. */

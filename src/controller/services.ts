@@ -134,6 +134,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const capabilitiesNow = (): Readonly<Record<string, boolean>> =>
     capabilitiesOf(
       lowestVersion(pods.map((pod) => pod.version).filter((version) => version !== "")) ?? ports.haproxyVersion,
+      ports.haproxyFeatures,
     );
   let capabilities = capabilitiesNow();
   const iterations = new IterationManager(

@@ -97,7 +97,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
     }
   };
   try {
-    const { version } = await haproxyVersion(options.haproxyBinary, spawner, AbortSignal.timeout(10_000));
+    const { version, features } = await haproxyVersion(options.haproxyBinary, spawner, AbortSignal.timeout(10_000));
     const checkerOptions = {
       binary: options.haproxyBinary,
       spawner,
@@ -126,11 +126,12 @@ export async function startController(options: ControllerOptions): Promise<Contr
       log,
       ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
       connect,
-      compile: createCompiler(options, { path: options.haproxyBinary, version }),
+      compile: createCompiler(options, { path: options.haproxyBinary, version, features }),
       check: (files, signal) => checker.check(files, signal),
       checkChange: (files, signal) => changeChecker.check(files, signal),
       ...(webhook && { webhook: { server: webhook, check: (files, signal) => admissionChecker.check(files, signal) } }),
       haproxyVersion: version,
+      haproxyFeatures: features,
       ...(options.version !== undefined && { version: options.version }),
       httpAllowList: options.httpAllowList,
       ...(options.agentPort !== undefined && { agentPort: options.agentPort }),

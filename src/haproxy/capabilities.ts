@@ -32,10 +32,18 @@ const ENTERPRISE = [
   "is_enterprise",
 ];
 
-/** All known keys for a version such as `3.4.7`; a key that is not here counts as false in a template. */
-export function capabilitiesOf(version: string): Readonly<Record<string, boolean>> {
+/** Capabilities that also depend on a build option, by its name in `haproxy -vv`. */
+const BUILD_FEATURES: Readonly<Record<string, string>> = { supports_quic: "QUIC" };
+
+/**
+ * All known keys for a version such as `3.4.7`; a key that is not here counts as false in a template.
+ * `features` are the binary's build options. Without a binary, all are assumed.
+ */
+export function capabilitiesOf(version: string, features?: readonly string[]): Readonly<Record<string, boolean>> {
   const capabilities: Record<string, boolean> = {};
   for (const [name, since] of Object.entries(SINCE)) capabilities[name] = compareVersions(version, since) >= 0;
+  for (const [name, feature] of Object.entries(BUILD_FEATURES))
+    if (features?.includes(feature) === false) capabilities[name] = false;
   for (const name of ENTERPRISE) capabilities[name] = false;
   return Object.freeze(capabilities);
 }

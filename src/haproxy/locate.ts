@@ -8,10 +8,11 @@ import { homedir } from "node:os";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { HaproxyNotFoundError } from "../errors.ts";
+import { type HaproxyBuild, parseHaproxyBuild } from "./version.ts";
 
 export type HaproxySource = "flag" | "environment" | "path" | "cache" | "installed";
 
-export interface LocatedHaproxy {
+export interface LocatedHaproxy extends HaproxyBuild {
   /** Absolute path of the binary. */
   readonly path: string;
   /** As HAProxy says it: `3.4.7-1`. */
@@ -38,11 +39,12 @@ export function cacheFolder(environment: LocateOptions["environment"]): string {
   return resolve(environment["XDG_CACHE_HOME"] || join(environment["HOME"] ?? homedir(), ".cache"), "haptic");
 }
 
-/** What `haproxy -v` says, or undefined when the file is no HAProxy that runs here. */
-async function versionOf(path: string): Promise<string | undefined> {
+/** What `haproxy -vv` says, or undefined when the file is no HAProxy that runs here. */
+async function inspect(path: string): Promise<Omit<LocatedHaproxy, "source"> | undefined> {
   try {
-    const { stdout } = await promisify(execFile)(path, ["-v"], { timeout: 10_000 });
-    return /^HAProxy version (\S+)/m.exec(stdout)?.[1];
+    const { stdout } = await promisify(execFile)(path, ["-vv"], { timeout: 10_000 });
+    const version = /^HAProxy version (\S+)/m.exec(stdout)?.[1];
+    return version === undefined ? undefined : { path, version, ...parseHaproxyBuild(stdout) };
   } catch {
     return undefined;
   }
@@ -85,14 +87,14 @@ function install(version: string, prefix: string, options: LocateOptions): Promi
 async function fromCache(version: string, options: LocateOptions): Promise<LocatedHaproxy> {
   const prefix = join(cacheFolder(options.environment), `haproxy-${version}`);
   const path = join(prefix, "sbin", "haproxy");
-  const cached = await versionOf(path);
-  if (cached !== undefined) return { path, version: cached, source: "cache" };
+  const cached = await inspect(path);
+  if (cached !== undefined) return { ...cached, source: "cache" };
   if (options.install === false)
     throw new HaproxyNotFoundError("HAProxy was not found", "name one with --haproxy or HAPTIC_HAPROXY");
   options.say(`installing HAProxy ${version} into ${prefix} (nothing else on the system changes)`);
   const problem = await install(version, prefix, options);
-  const installed = await versionOf(path);
-  if (installed !== undefined) return { path, version: installed, source: "installed" };
+  const installed = await inspect(path);
+  if (installed !== undefined) return { ...installed, source: "installed" };
   throw new HaproxyNotFoundError(
     `HAProxy ${version} was not found and could not be installed: ${problem ?? `${path} does not run`}`,
     "install HAProxy 3.0 or newer and name it with --haproxy or HAPTIC_HAPROXY",
@@ -109,20 +111,20 @@ async function named(name: string, source: "flag" | "environment", options: Loca
   const spelling = source === "flag" ? "--haproxy" : "HAPTIC_HAPROXY";
   // HAProxy later runs in other working directories, so the path must be absolute.
   const path = (name.includes("/") ? undefined : findOnPath(name, options)[0]) ?? resolve(name);
-  const version = await versionOf(path);
-  if (version === undefined) {
+  const found = await inspect(path);
+  if (found === undefined) {
     throw new HaproxyNotFoundError(
       `${spelling}: ${path} is not a working HAProxy binary`,
       `name a binary${source === "flag" ? `, or one of the versions ${installableVersions.join(", ")}` : ""}`,
     );
   }
-  if (!isSupported(version)) {
+  if (!isSupported(found.version)) {
     throw new HaproxyNotFoundError(
-      `${spelling}: ${path} is HAProxy ${version}`,
+      `${spelling}: ${path} is HAProxy ${found.version}`,
       "HAPTIC works with HAProxy 3.0 and newer",
     );
   }
-  return { path, version, source };
+  return { ...found, source };
 }
 
 /** Finds or installs HAProxy; a HaproxyNotFoundError says what was tried and what to do. */
@@ -133,10 +135,10 @@ export async function locateHaproxy(options: LocateOptions): Promise<LocatedHapr
   const fromEnvironment = environment["HAPTIC_HAPROXY"];
   if (wanted === undefined && fromEnvironment) return named(fromEnvironment, "environment", options);
   for (const path of findOnPath("haproxy", options)) {
-    const version = await versionOf(path);
-    if (version === undefined || (wanted !== undefined && !version.startsWith(`${wanted}.`))) continue;
-    if (isSupported(version)) return { path, version, source: "path" };
-    options.say(`${path} is HAProxy ${version}, older than 3.0: not used`);
+    const found = await inspect(path);
+    if (found === undefined || (wanted !== undefined && !found.version.startsWith(`${wanted}.`))) continue;
+    if (isSupported(found.version)) return { ...found, source: "path" };
+    options.say(`${path} is HAProxy ${found.version}, older than 3.0: not used`);
   }
   return fromCache(wanted ?? installableVersions[0], options);
 }

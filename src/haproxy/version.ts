@@ -1,4 +1,4 @@
-/** What `haproxy -v` says. */
+/** What `haproxy -vv` says. */
 import { HaproxyBinaryError } from "../errors.ts";
 import type { Spawner } from "./spawner.ts";
 
@@ -23,14 +23,30 @@ export function parseHaproxyVersion(output: string): HaproxyVersion | undefined 
   };
 }
 
-/** Asks a binary for its version. Throws HaproxyBinaryError. */
-export async function haproxyVersion(binary: string, spawner: Spawner, signal: AbortSignal): Promise<HaproxyVersion> {
-  const { code, output } = await spawner.run({ command: [binary, "-v"], cwd: "/", signal });
+export interface HaproxyBuild {
+  /** Enabled build options, such as `QUIC`. Absent if the binary does not list them. */
+  readonly features?: readonly string[];
+}
+
+/** Reads the feature list of `haproxy -vv`. */
+export function parseHaproxyBuild(output: string): HaproxyBuild {
+  const words = /^Feature list *:(.*)$/m.exec(output)?.[1]?.split(" ");
+  if (words === undefined) return {};
+  return { features: words.filter((word) => word.startsWith("+")).map((word) => word.slice(1)) };
+}
+
+/** Asks a binary for its version and build options. Throws HaproxyBinaryError. */
+export async function haproxyVersion(
+  binary: string,
+  spawner: Spawner,
+  signal: AbortSignal,
+): Promise<HaproxyVersion & HaproxyBuild> {
+  const { code, output } = await spawner.run({ command: [binary, "-vv"], cwd: "/", signal });
   const version = parseHaproxyVersion(output);
   if (code !== 0 || version === undefined) {
-    throw new HaproxyBinaryError(`${binary} -v exited with ${code}: ${JSON.stringify(output.slice(0, 200))}`);
+    throw new HaproxyBinaryError(`${binary} -vv exited with ${code}: ${JSON.stringify(output.slice(0, 200))}`);
   }
-  return version;
+  return { ...version, ...parseHaproxyBuild(output) };
 }
 
 /** Compares `major.minor.patch`; missing parts count as 0. */

@@ -10,7 +10,11 @@ import type { SuiteResult, TestResult } from "./types.ts";
 
 export interface SuiteOptions extends Pick<TestEnvironment, "spec" | "program" | "signal" | "keepOutput" | "locate"> {
   readonly schemas?: Schemas | undefined;
-  readonly haproxy: { readonly path: string; readonly version: string };
+  readonly haproxy: {
+    readonly path: string;
+    readonly version: string;
+    readonly features?: readonly string[] | undefined;
+  };
   /** The tests to run. Default: all. */
   readonly names?: readonly string[];
   /** Tests removed by `requires` or `requiresFields`, with the reason. They are reported as skipped. */
@@ -44,7 +48,7 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
     ...options,
     checks,
     haproxyVersion: haproxy.version,
-    capabilities: capabilitiesOf(haproxy.version),
+    capabilities: capabilitiesOf(haproxy.version, haproxy.features),
     loadFixtures: createFixtureLoader(spec, options.schemas),
   };
   const tests: TestResult[] = [];

@@ -6,7 +6,11 @@ export interface GateRequest {
   readonly assembled: Assembled;
   /** OpenAPI documents of the watched resources. */
   readonly documents: readonly unknown[];
-  readonly haproxy: { readonly path: string; readonly version: string };
+  readonly haproxy: {
+    readonly path: string;
+    readonly version: string;
+    readonly features?: readonly string[] | undefined;
+  };
 }
 
 export type GateResponse = { readonly result: SuiteResult } | { readonly error: string };

@@ -23,6 +23,8 @@ interface Options {
   /** A user's own snippets, by name. */
   readonly snippets?: Record<string, string>;
   readonly version?: HaproxyVersion;
+  /** The build options of HAProxy. Default: all. */
+  readonly features?: readonly string[];
   /** Whether built-in kinds have schemas, as they do in a cluster. Default: true. */
   readonly typed?: boolean;
 }
@@ -51,9 +53,18 @@ export class Libraries {
   readonly #watches: { resource: string; labelSelector: string; store: ObjectStore }[] = [];
   readonly #service: RenderService;
   readonly #version: HaproxyVersion;
+  readonly #features: readonly string[] | undefined;
 
-  constructor({ libraries = [], extraContext = {}, snippets = {}, version = "3.4", typed = true }: Options = {}) {
+  constructor({
+    libraries = [],
+    extraContext = {},
+    snippets = {},
+    version = "3.4",
+    typed = true,
+    features,
+  }: Options = {}) {
     this.#version = version;
+    this.#features = features;
     const bundled = withBundledLibraries(libraries, {
       apiVersion: "haproxy-haptic.org/v1alpha1",
       kind: "HAProxyTemplateConfig",
@@ -116,7 +127,7 @@ export class Libraries {
       {
         snapshot: this.#stores.snapshot(),
         haproxyPods: undefined,
-        capabilities: capabilitiesOf(this.#version),
+        capabilities: capabilitiesOf(this.#version, this.#features),
         ...(subject ? { renderMode: "admission", subjects: [subject] } : { renderMode: "reconcile" }),
       },
       new AbortController().signal,
