@@ -167,6 +167,8 @@ export interface OwnReload {
 export interface RuntimeInventory {
   generation: number;
   maps: string[];
+  /** Pattern files of ACLs that are not also maps. Absent from agents without `acl_add`. */
+  acls?: string[];
   certs: string[];
   ca_files: string[];
   crl_files: string[];

@@ -17,6 +17,8 @@ export const AGENT_OPS_30: readonly OpKind[] = [
   "map_set",
   "map_del",
   "map_replace",
+  "acl_add",
+  "acl_del",
   "cert_set",
   "cert_new",
   "cert_del",

@@ -7,6 +7,7 @@ import { RuntimeTokenError } from "../errors.ts";
 import type { Op } from "../plan/ops.ts";
 import { setAuthority, setCertificate, unload } from "./runtime-certs.ts";
 import { addEntries, addMissingEntry, deleteEntry, replaceMap } from "./runtime-maps.ts";
+import { deletePattern, escapePattern } from "./runtime-patterns.ts";
 import { isFailure, isWord, safePayloadText, safeWord, type OpOutcome, type RuntimeReply } from "./runtime-protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
@@ -310,6 +311,13 @@ function compile(op: Op, context: OpsContext): Step {
     case "map_replace": {
       const name = file();
       return { talk: async (session) => replaceMap(session, name, await context.content(op.path ?? "")) };
+    }
+    case "acl_add":
+      return { lines: [`add acl ${file()} ${escapePattern(op.value)}`], judge: silent };
+    case "acl_del": {
+      const name = file();
+      const pattern = escapePattern(op.value);
+      return { talk: (session) => deletePattern(session, name, pattern) };
     }
     case "cert_set":
     case "cert_new": {

@@ -2,8 +2,10 @@
 import { deafTo } from "./authorities.ts";
 import { splices } from "./chunks.ts";
 import { changedCrtList } from "./diff-crt-lists.ts";
+import { changedPatterns } from "./diff-patterns.ts";
+import { isReferenced } from "./file-references.ts";
 import { treeDifferences } from "./keyed-tree.ts";
-import type { Ledger, Stage } from "./ledger.ts";
+import type { Ledger, LoadedFiles, Stage } from "./ledger.ts";
 import {
   type BlockIndex,
   blockIndex,
@@ -49,7 +51,7 @@ export function diffFiles(next: RenderPlan, baseline: RenderPlan, makers: Makers
     }
     if (after === undefined) continue;
     if (before === undefined || before.kind !== after.kind) newFile(after, makers, ledger);
-    else if (before.digest !== after.digest) changedFile(before, after, { next, makers, ledger });
+    else if (before.digest !== after.digest) changedFile(before, after, { next, baseline, makers, ledger });
   }
   unload(unloaded, next, baseline, ledger);
   return { changed, removed };
@@ -114,14 +116,36 @@ function tooLarge(file: PlanFile, makers: Makers, ledger: Ledger): boolean {
 
 interface FileContext {
   readonly next: RenderPlan;
+  readonly baseline: RenderPlan;
   readonly makers: Makers;
   readonly ledger: Ledger;
 }
 
-function changedFile(before: PlanFile, after: PlanFile, { next, makers, ledger }: FileContext): void {
+/** The inventory lists whose files the operations for each kind can update. */
+const MANAGED: Partial<Record<PlanFile["kind"], readonly (keyof LoadedFiles)[]>> = {
+  map: ["maps", "acls"],
+  cert: ["certs"],
+  ca: ["caFiles"],
+};
+const LISTS = ["maps", "acls", "certs", "caFiles", "crlFiles"] as const;
+
+/** Whether HAProxy has read the file in a way that no operation for its kind updates. */
+function hasUnmanagedUse({ kind, path }: PlanFile, { next, baseline, ledger }: FileContext): boolean {
+  const managed = MANAGED[kind];
+  if (managed === undefined) return false;
+  const lists = LISTS.filter((list) => ledger.holds(list, path) === true);
+  if (lists.length > 0) return lists.some((list) => !managed.includes(list));
+  return ledger.holds(managed[0]!, path) === false && isReferenced(path, next) && isReferenced(path, baseline);
+}
+
+function changedFile(before: PlanFile, after: PlanFile, context: FileContext): void {
+  const { next, makers, ledger } = context;
   const details = fileReason(after, makers, "content", before);
+  if (hasUnmanagedUse(after, context))
+    return ledger.reload("file-unmanaged", `file ${after.path} changed, and only a reload reads it again`, details);
   switch (after.kind) {
     case "map":
+      if (ledger.holds("acls", after.path) === true) return changedPatterns(before, after, ledger, details);
       if (ledger.holds("maps", after.path) === false) return;
       return changedMap(before, after, next.maps.get(after.path)?.ordered ?? true, ledger, details);
     case "cert":

@@ -6,6 +6,8 @@ import type { ReloadRuleName } from "./reload-rules.ts";
 /** The worker's inventory as the agent reports it; paths as in the manifest. */
 export interface LoadedFiles {
   readonly maps: ReadonlySet<string>;
+  /** Pattern files of ACLs. */
+  readonly acls?: ReadonlySet<string>;
   readonly certs: ReadonlySet<string>;
   readonly caFiles: ReadonlySet<string>;
   readonly crtLists: ReadonlySet<string>;

@@ -19,6 +19,8 @@ export type OpKind =
   | "map_set"
   | "map_del"
   | "map_replace"
+  | "acl_add"
+  | "acl_del"
   | "cert_set"
   | "cert_new"
   | "cert_del"
@@ -46,9 +48,10 @@ export interface Op {
   /** server_add: keywords after the address, in order. */
   keywords?: { name: string; args: string[] }[];
   timeout_ms?: number;
-  /** map_*, cert_*, ca_*, crtlist_*: path relative to the base directory, as in the manifest. */
+  /** map_*, acl_*, cert_*, ca_*, crtlist_*: path relative to the base directory, as in the manifest. */
   path?: string;
   key?: string;
+  /** acl_*: the pattern. */
   value?: string;
   /** crtlist_*: path of the certificate. */
   cert?: string;

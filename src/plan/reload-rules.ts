@@ -181,6 +181,10 @@ export const RELOAD_RULES = {
     when: "a file with `reloadOnPush` (the default) is added, changed or removed",
     hint: "register it with reloadOnPush false, if HAProxy need not read it again",
   },
+  "file-unmanaged": {
+    when: "a map, certificate or CA file changes that HAProxy uses in another way, such as a `crl-file`",
+    hint: "register each file as the kind that HAProxy loads it as; unavoidable for a revocation list",
+  },
   "agent-operation": {
     when: "the pod's agent does not know an operation",
     hint: "run an agent of the controller's version",

@@ -26,6 +26,8 @@ const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {
   map_set: ["path", "key", "value"],
   map_del: ["path", "key"],
   map_replace: FILE,
+  acl_add: ["path", "value"],
+  acl_del: ["path", "value"],
   cert_set: FILE,
   cert_new: FILE,
   cert_del: FILE,

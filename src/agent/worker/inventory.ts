@@ -8,6 +8,8 @@ import { CURRENT_LINK } from "../manifest/validate-paths.ts";
 export interface Inventory {
   generation: number;
   readonly maps: readonly string[];
+  /** Pattern files of ACLs that are not also maps. */
+  readonly acls: readonly string[];
   readonly certs: Set<string>;
   readonly caFiles: Set<string>;
   readonly crlFiles: readonly string[];
@@ -19,6 +21,7 @@ export interface Inventory {
 export const emptyInventory = (): Inventory => ({
   generation: 0,
   maps: [],
+  acls: [],
   certs: new Set(),
   caFiles: new Set(),
   crlFiles: [],
@@ -27,14 +30,16 @@ export const emptyInventory = (): Inventory => ({
 });
 
 export async function readInventory(session: RuntimeSession, generation: number): Promise<Inventory> {
-  const [maps, certs, caFiles, crlFiles, lists] = await Promise.all(
-    ["show map", "show ssl cert", "show ssl ca-file", "show ssl crl-file", "show ssl crt-list"].map((command) =>
-      session.command(command),
+  const [maps, acls, certs, caFiles, crlFiles, lists] = await Promise.all(
+    ["show map", "show acl", "show ssl cert", "show ssl ca-file", "show ssl crl-file", "show ssl crt-list"].map(
+      (command) => session.command(command),
     ),
   );
+  const mapFiles = new Set(patternFiles(maps?.text));
   return {
     generation,
-    maps: linesOf(maps?.text).flatMap((line) => /^-?\d+ \(([^)]*)\)/.exec(line)?.[1] ?? []),
+    maps: [...mapFiles],
+    acls: patternFiles(acls?.text).filter((name) => !mapFiles.has(name)),
     certs: new Set(linesOf(certs?.text)),
     caFiles: new Set(linesOf(caFiles?.text).map(withoutCount)),
     crlFiles: linesOf(crlFiles?.text).map(withoutCount),
@@ -46,6 +51,11 @@ export async function readInventory(session: RuntimeSession, generation: number)
 function linesOf(text = ""): string[] {
   if (text.startsWith("Unknown command")) return [];
   return text.split("\n").filter((line) => line !== "" && !/^[#*]/.test(line));
+}
+
+/** The files in `show map` or `show acl`. Inline patterns have no name, and virtual files no content to deploy. */
+function patternFiles(text: string | undefined): string[] {
+  return linesOf(text).flatMap((line) => /^-?\d+ \((?!virt@)([^)]+)\)/.exec(line)?.[1] ?? []);
 }
 
 /** `ca.pem - 2 certificate(s)` → `ca.pem` */
@@ -111,6 +121,7 @@ export function inventoryView(baseDir: string, inventory: Inventory): RuntimeInv
   return {
     generation: inventory.generation,
     maps: paths(inventory.maps),
+    acls: paths(inventory.acls),
     certs: paths(inventory.certs),
     ca_files: paths(inventory.caFiles),
     crl_files: paths(inventory.crlFiles),
@@ -123,8 +134,8 @@ export function inventoryView(baseDir: string, inventory: Inventory): RuntimeInv
  * prefix by which it knows the others.
  */
 export function nameResolver(baseDir: string, inventory: Inventory): (path: string) => string {
-  const { maps, certs, caFiles, crlFiles, crtLists } = inventory;
-  const known = new Set([...maps, ...certs, ...caFiles, ...crlFiles, ...crtLists]);
+  const { maps, acls, certs, caFiles, crlFiles, crtLists } = inventory;
+  const known = new Set([...maps, ...acls, ...certs, ...caFiles, ...crlFiles, ...crtLists]);
   const prefixes = ["", `${join(baseDir, CURRENT_LINK)}/`, `${baseDir}/`, `${CURRENT_LINK}/`];
   const usual = prefixes.find((prefix) => prefix !== "" && [...known].some((name) => name.startsWith(prefix))) ?? "";
   const resolved = new Map<string, string>();

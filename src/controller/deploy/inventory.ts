@@ -11,6 +11,7 @@ export interface PodInventory extends LoadedFiles {
 export const loadedFiles = (inventory: RuntimeInventory): PodInventory => ({
   generation: inventory.generation,
   maps: new Set(inventory.maps),
+  acls: new Set(inventory.acls),
   certs: new Set(inventory.certs),
   caFiles: new Set(inventory.ca_files),
   crtLists: new Set(inventory.crt_lists),

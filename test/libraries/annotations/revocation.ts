@@ -26,6 +26,7 @@ export async function createRevokedClient() {
   });
   return {
     secretData: { "ca.crt": ca.cert, "ca.crl": PemConverter.encode(list.rawData, "X509 CRL") },
+    emptyList: PemConverter.encode((await X509CrlGenerator.create(signer)).rawData, "X509 CRL"),
     valid: await issue("CN=valid", "02"),
     revoked: await issue("CN=revoked", "03"),
   };

@@ -1,0 +1,136 @@
+/** Deploys renders of the bundled libraries to a real agent and HAProxy, through the controller's pod sessions. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { type IncomingMessage, request } from "node:http";
+import { join } from "node:path";
+import { suite } from "uvu";
+import { agentPaths } from "../../../src/agent/index.ts";
+import { connectAgents } from "../../../src/controller/agents/connection.ts";
+import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
+import { PlanCache } from "../../../src/controller/reconcile/plan-cache.ts";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import {
+  makeIdentities,
+  type PodOptions,
+  removeScratch,
+  scratch,
+  SERVER_NAME,
+  startPod,
+} from "../../e2e/agent/harness.ts";
+import { type HaproxyVersion, missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { haproxyVersions } from "../../support/tier.ts";
+import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
+import { type Libraries, send } from "../harness/index.ts";
+
+export { until } from "../../e2e/agent/harness.ts";
+
+type Options = ConstructorParameters<typeof Libraries>[0] & { readonly agent?: Partial<PodOptions> };
+export type LivePod = Awaited<ReturnType<typeof startLivePod>>;
+
+/** An HTTPRoute for NAME.gateway.test on the pod's Gateway. */
+export const httpRoute = (name: string, service: string, rule: object = {}) =>
+  route(name, [{ backendRefs: [backendRef(service)], ...rule }], { hostnames: [`${name}.gateway.test`] });
+
+async function startLivePod(version: HaproxyVersion, { agent, ...options }: Options) {
+  const root = scratch("lifecycle");
+  const identities = await makeIdentities(root);
+  const addresses = await takeAddresses();
+  const address = addresses.pod(0);
+  process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, "pod") }).workerSocket;
+  const pod = await startPod({ binary: testHaproxy(version)!, address, identities, name: "pod", ...agent });
+  const libraries = withGatewayClass({ version, ...options }).put(gateway("edge", [listener("http", "HTTP", 80)]));
+  const plans = new PlanCache();
+  let [seq, epoch, gatewayPort] = [0, 1, 0];
+  let last: ApplyRecord;
+  const connect = () => {
+    const made = new PodSessions({
+      connect: connectAgents({ tls: { dir: identities.controllerDir, serverName: SERVER_NAME } }),
+      plans,
+      epoch: () => epoch,
+      seq: () => seq,
+      now: () => performance.now(),
+      onApply: (record) => (last = record),
+      pause: () => Promise.resolve(),
+    });
+    made.follow([{ id: "pod", namespace: "default", name: "pod", address: `${address}:5555`, version }]);
+    return made;
+  };
+  let sessions = connect();
+  const portOf = (host: string) => (host.endsWith(".gateway.test") ? gatewayPort : 8080);
+  const get = (host: string, more: Parameters<typeof send>[1] = {}) =>
+    send(address, { host, ...(more.tls === undefined && { port: portOf(host) }), ...more });
+  return {
+    ...pod,
+    libraries,
+    portOf,
+    get,
+    /** The Service that responded, or else the status. */
+    outcome: async (host: string, more = {}) => (await get(host, more)).outcome,
+    workerPid: async () => /^Pid: (\d+)/m.exec(await pod.runtime("show info"))![1],
+    log: () => readFileSync(join(root, "pod.log"), "utf8"),
+    /** Stores the objects, renders and applies. Returns the agent's mode, such as `runtime`. */
+    async deploy(...objects: object[]): Promise<string> {
+      const rendered = await libraries.put(...objects).render();
+      const { result } = rendered;
+      gatewayPort = podPort(rendered);
+      plans.put(result.plan);
+      // The pod's state is stale after a deferred reload, so the first attempt may be fenced.
+      let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", AbortSignal.timeout(60_000));
+      if (reply.kind === "moved")
+        reply = await sessions.send("pod", result.plan.id, seq, "delta", AbortSignal.timeout(60_000));
+      if (reply.kind !== "applied") throw new Error(JSON.stringify(reply));
+      return reply.mode;
+    },
+    reasons: () => last.reasons.join("\n"),
+    /** Another leader takes over, and knows only the plans. */
+    async failOver() {
+      await sessions.close();
+      epoch += 1;
+      sessions = connect();
+    },
+    /** Starts a request whose body the backend echoes while it is being sent. */
+    async openStream(host: string) {
+      const headers = { host, "transfer-encoding": "chunked" };
+      const outgoing = request({
+        host: address,
+        port: portOf(host),
+        method: "POST",
+        path: "/stream",
+        headers,
+        agent: false,
+      });
+      outgoing.on("error", () => {}).write("open");
+      const [response] = (await once(outgoing, "response")) as [IncomingMessage];
+      const chunks = response.setEncoding("utf8")[Symbol.asyncIterator]();
+      await chunks.next();
+      return {
+        async isOpen(): Promise<boolean> {
+          outgoing.write("ping");
+          return (await chunks.next().catch(() => undefined))?.value === "ping";
+        },
+        close: () => void outgoing.destroy(),
+      };
+    },
+    async close() {
+      await sessions.close();
+      await pod.close();
+      addresses.release();
+      removeScratch(root);
+    },
+  };
+}
+
+type Define = (name: string, run: (pod: LivePod, version: HaproxyVersion) => Promise<void>) => void;
+
+/** Runs a group of tests in order against one pod, for each HAProxy version of the test tier. */
+export function podSuite(name: string, options: Options, define: (test: Define) => void): void {
+  for (const version of haproxyVersions) {
+    const test = needing(suite(`${name} on HAProxy ${version}`), missingHaproxy(version));
+    let pod: LivePod | undefined;
+    define((title, run) =>
+      test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));
+    test.after(() => pod?.close());
+    test.run();
+  }
+}
