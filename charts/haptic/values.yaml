@@ -50,7 +50,7 @@ controller:
     enabled: true
     # Container port.
     port: 9443
-    # Fail or Ignore: what the API server does when no controller responds.
+    # Fail or Ignore: whether a write is denied when no controller responds or it cannot be validated in time.
     failurePolicy: Fail
     # The API server's timeout, 2 to 30. The controller's deadline is one second shorter.
     timeoutSeconds: 10

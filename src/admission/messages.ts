@@ -1,4 +1,5 @@
 /** The denials and warnings that clients see. */
+import { eventKeyPrefix } from "../render/index.ts";
 import type { TemplateEvent } from "../render/types.ts";
 import { concerns, concernsNoObject, type Diagnostic, disclose } from "./diagnostics.ts";
 import { isInNamespace, type Proposal } from "./proposal.ts";
@@ -45,9 +46,12 @@ function isAbout({ request: { object } }: Proposal, { object: target }: Template
   return target.name === name && target.namespace === namespace && target.kind === object.kind;
 }
 
-export function eventWarnings(proposal: Proposal, { transaction }: Trial): string[] {
-  const events = transaction.outcome.result?.events ?? [];
-  return events.filter((event) => isAbout(proposal, event)).map(({ reason, message }) => `${reason}: ${message}`);
+export function eventWarnings({ request: { object } }: Proposal, { transaction }: Trial): string[] {
+  const { name, namespace = "" } = object.metadata;
+  const events = transaction.outcome.result?.effects.events.withPrefix(
+    eventKeyPrefix({ kind: object.kind, namespace, name }),
+  );
+  return events?.map(({ reason, message }) => `${reason}: ${message}`) ?? [];
 }
 
 /** New Events on other objects, such as the loser of a conflict. Their names and messages are withheld. */

@@ -1,6 +1,6 @@
-/** Decides concurrent requests with one render and one check, and splits the group when it fails. */
+/** Decides concurrent requests with one render and one check of what they change, and splits the group when it fails. */
 import { ValidatorError } from "../errors.ts";
-import { splitDiagnostics } from "../plan/index.ts";
+import { findLocations, splitDiagnostics } from "../plan/index.ts";
 import type { CheckPlan } from "../render/index.ts";
 import type { RenderTransaction } from "../render/types.ts";
 import { concerns, type Diagnostic, locateDiagnostics } from "./diagnostics.ts";
@@ -9,11 +9,8 @@ import { type Proposal, propose } from "./proposal.ts";
 import { isOwnFault, renderTrial, type ReviewScope, type Trial } from "./trial.ts";
 import type { Decision, PendingReview } from "./types.ts";
 
-const BROKEN_BASELINE: Decision = {
-  result: "unavailable",
-  message:
-    "The HAProxy configuration is invalid with and without this change. See the Events of the HAProxyTemplateConfig.",
-};
+const NOT_VALIDATED =
+  "Not fully validated: the HAProxy configuration is invalid without this change too. See the Events of the HAProxyTemplateConfig.";
 
 /** Decides every request, each as soon as possible. Work stops when nobody waits for it any more. */
 export async function reviewBatch(batch: readonly PendingReview[], scope: ReviewScope): Promise<void> {
@@ -66,7 +63,7 @@ class GroupReview {
   readonly #signal: AbortSignal;
   /** The accepted inputs, plus the writes that this review has allowed. */
   #base: RenderTransaction;
-  #isBaseValid: boolean | undefined;
+  #hasIsolated = false;
 
   constructor(scope: ReviewScope, base: RenderTransaction, signal: AbortSignal) {
     this.#scope = scope;
@@ -102,10 +99,7 @@ class GroupReview {
         warnings.push(...eventWarnings(proposal, single), ...sideEffectWarnings([proposal], single));
       proposal.decide({ result: "allowed", warnings });
     }
-    if (verdict !== undefined && !group[0]!.request.isDryRun) {
-      this.#base = trial.transaction;
-      this.#isBaseValid = true;
-    }
+    if (verdict !== undefined && !group[0]!.request.isDryRun) this.#base = trial.transaction;
   }
 
   async #renderEach(group: readonly Proposal[], together: Trial): Promise<Map<Proposal, Trial>> {
@@ -117,7 +111,8 @@ class GroupReview {
 
   async #check(group: readonly Proposal[], trial: Trial): ReturnType<CheckPlan> {
     try {
-      return await this.#scope.check(trial.transaction.outcome.result!.plan, this.#signal);
+      const baseline = trial.base.outcome.result?.plan;
+      return await this.#scope.check(trial.transaction.outcome.result!.plan, { baseline }, this.#signal);
     } catch (error) {
       // Objects that leave the output alone, such as those of another class, do not depend on the check.
       for (const [proposal, single] of await this.#renderEach(group, trial))
@@ -127,29 +122,38 @@ class GroupReview {
   }
 
   async #reject(group: readonly Proposal[], trial: Trial, diagnostics: readonly Diagnostic[]): Promise<void> {
-    // Snippet faults are already relative to the base. Any other failure may come from a stored object that is not quarantined yet.
-    const mayBeInherited = trial.isRendered || trial.base.outcome.result === undefined;
-    if (mayBeInherited && this.#isBaseValid === undefined && !(await this.#validateBase())) {
+    const failsWithout = await this.#failsWithout(trial, diagnostics);
+    if (failsWithout && !this.#hasIsolated) {
+      this.#hasIsolated = true;
       await this.#scope.isolate(this.#signal);
       this.#base = await this.#base.begin(this.#scope.context(), this.#signal);
-      await this.#validateBase();
       return this.decide(group);
     }
-    if (group.length > 1) {
-      const isSuspect = (proposal: Proposal): boolean =>
+    const suspects = group.filter(
+      (proposal) =>
         trial.faults.some((fault) => isOwnFault(proposal, fault)) ||
-        diagnostics.some((each) => concerns(proposal, each));
-      return this.#split(group, group.filter(isSuspect));
+        diagnostics.some((each) => concerns(proposal, each)),
+    );
+    if (failsWithout && suspects.length === 0) {
+      for (const proposal of group)
+        proposal.decide({ result: "allowed", warnings: [NOT_VALIDATED, ...eventWarnings(proposal, trial)] });
+      return;
     }
-    const proposal = group[0]!;
-    if (mayBeInherited && this.#isBaseValid === false) return proposal.decide(BROKEN_BASELINE);
-    proposal.decide(trial.isRendered ? denyOutput(proposal, diagnostics) : denyRender(proposal, trial));
+    if (group.length > 1) return this.#split(group, suspects);
+    group[0]!.decide(trial.isRendered ? denyOutput(group[0]!, diagnostics) : denyRender(group[0]!, trial));
   }
 
-  async #validateBase(): Promise<boolean> {
-    const plan = this.#base.outcome.result?.plan;
-    this.#isBaseValid = plan !== undefined && (await this.#scope.check(plan, this.#signal)).passed;
-    return this.#isBaseValid;
+  /** Checks the same parts without the proposals: a stored object that is not quarantined yet may have broken them. */
+  async #failsWithout({ base, transaction, isRendered }: Trial, diagnostics: readonly Diagnostic[]): Promise<boolean> {
+    const plan = base.outcome.result?.plan;
+    if (plan === undefined) return true;
+    // Snippet faults are already relative to the base.
+    if (!isRendered) return false;
+    const suspects = diagnostics
+      .flatMap(({ text }) => findLocations(text, plan).map(({ file }) => file))
+      .filter(({ kind }) => kind === "cert" || kind === "ca" || kind === "general");
+    const comparison = { baseline: transaction.outcome.result!.plan, suspects };
+    return !(await this.#scope.check(plan, comparison, this.#signal)).passed;
   }
 
   /** Suspects go last and alone, so that valid objects do not wait for them. Without suspects, bisects. */

@@ -6,7 +6,7 @@ import type { AddressInfo } from "node:net";
 import { parseDuration } from "../durations.ts";
 import { ControllerError } from "../errors.ts";
 import { ServingCertificate } from "./certificate.ts";
-import { decodeReview, encodeReview } from "./protocol.ts";
+import { decodeReview, encodeReview, ignoreFailure } from "./protocol.ts";
 import type { AdmissionRequest, Decision, PendingReview } from "./types.ts";
 
 /** An update carries two objects of at most 3 MiB. */
@@ -28,6 +28,8 @@ export interface WebhookOptions {
   /** Default: all IPv4 and IPv6 addresses. */
   readonly host?: string | undefined;
   readonly timeoutMs: number;
+  /** That of the webhook's registration. With `Ignore`, a request that cannot be validated is allowed with a warning. */
+  readonly failurePolicy?: "Fail" | "Ignore" | undefined;
 }
 
 interface ServerDeps {
@@ -37,7 +39,7 @@ interface ServerDeps {
 }
 
 export class WebhookServer {
-  /** Requests are denied as unavailable while there is no handler. */
+  /** Requests fail as unavailable while there is no handler. */
   handler: ((review: PendingReview) => void) | undefined;
   readonly #options: WebhookOptions;
   readonly #deps: ServerDeps;
@@ -114,7 +116,8 @@ export class WebhookServer {
     const review = decodeReview(body, new Date(this.#deps.wallClock()));
     if (review === undefined) return reply(response, 400, "The body is not an admission.k8s.io/v1 AdmissionReview.");
     const decision = "decision" in review ? review.decision : await this.#review(review.request, response, timeoutMs);
-    response.setHeader("content-type", "application/json").end(encodeReview(review.uid, decision));
+    const answer = this.#options.failurePolicy === "Ignore" ? ignoreFailure(decision) : decision;
+    response.setHeader("content-type", "application/json").end(encodeReview(review.uid, answer));
   }
 
   /** Replies itself and returns undefined when a limit is exceeded. */

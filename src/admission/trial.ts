@@ -1,5 +1,7 @@
 /** An uncommitted render of proposed objects over the accepted inputs. */
 import type { WatchSpec } from "../config/index.ts";
+import type { Comparison } from "../haproxy/index.ts";
+import type { RenderPlan } from "../plan/types.ts";
 import type { CheckPlan } from "../render/index.ts";
 import type { IsolatedFault, RenderContext, RenderTransaction, TransactionSource } from "../render/types.ts";
 import { isSubject, type Proposal } from "./proposal.ts";
@@ -10,8 +12,8 @@ export interface ReviewScope {
   readonly service: TransactionSource;
   /** The accepted inputs, which leave quarantined revisions out. */
   readonly context: () => RenderContext;
-  /** Validator sidecars and HAProxy. */
-  readonly check: CheckPlan;
+  /** Runs validator sidecars on a plan, and HAProxy on its difference from the baseline. */
+  readonly check: (plan: RenderPlan, comparison: Comparison, signal: AbortSignal) => ReturnType<CheckPlan>;
   /** Quarantines the stored objects that break the accepted inputs. */
   readonly isolate: (signal: AbortSignal) => Promise<void>;
   /** The templates read `admissionSubject`, which can name only one object. */

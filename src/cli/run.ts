@@ -72,6 +72,13 @@ const flagSpecs = {
     env: "WEBHOOK_CLIENT_CA",
     help: "Require webhook clients to present a certificate from this CA",
   },
+  "webhook-failure-policy": {
+    value: "policy",
+    env: "WEBHOOK_FAILURE_POLICY",
+    choices: ["Fail", "Ignore"],
+    default: "Fail",
+    help: "The webhook's failurePolicy; with Ignore, a write that cannot be validated is admitted with a warning",
+  },
   "webhook-resource-admission-timeout": {
     value: "duration",
     env: "WEBHOOK_RESOURCE_ADMISSION_TIMEOUT",
@@ -179,6 +186,7 @@ export const command = defineCommand({
       clientCa: flags["webhook-client-ca"] || undefined,
       port: flags["webhook-port"],
       host: flags["webhook-address"],
+      failurePolicy: flags["webhook-failure-policy"],
       timeoutMs: flags["webhook-resource-admission-timeout"],
     };
     const controller = await startController({

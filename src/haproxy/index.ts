@@ -17,7 +17,7 @@ export {
   locateHaproxy,
   type HaproxySource,
 } from "./locate.ts";
-export { reducePlan } from "./reduce/reduce.ts";
+export { type Comparison, reducePlan } from "./reduce/reduce.ts";
 export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./spawner.ts";
 export { compareVersions, type HaproxyVersion, haproxyVersion, lowestVersion, parseHaproxyVersion } from "./version.ts";
 export { masterProcesses, masterReload, type ReloadVerdict } from "./master.ts";

@@ -10,3 +10,4 @@ export { type HttpBody, type HttpRequest, redactUrl } from "./globals/http-reque
 export { sanitizeName } from "./globals/path-resolver.ts";
 export { type CheckPlan, compileConfiguration, dryRun } from "./pipeline.ts";
 export { previewTemplate } from "./compile/preview.ts";
+export { eventKeyPrefix } from "./effects/effect-index.ts";

@@ -86,6 +86,8 @@ export interface EffectTable<T> {
   readonly size: number;
   get(key: string): T | undefined;
   values(): readonly T[];
+  /** Entries whose key starts with `prefix`, such as that of `eventKeyPrefix`. */
+  withPrefix(prefix: string): readonly T[];
   /** Entries whose content differs from `other`; all entries when it is undefined. O(difference). */
   changesSince(other: EffectTable<T> | undefined): readonly EntryChange<T>[];
 }

@@ -1,8 +1,6 @@
 /** The webhook's view of the serving iteration. */
-import { LRUCache } from "lru-cache";
 import type { ReviewScope } from "../../admission/index.ts";
 import { toTemplateSources, watchSpecs } from "../../config/index.ts";
-import type { CheckPlan } from "../../render/index.ts";
 import type { Iteration } from "../config/iteration.ts";
 import type { CheckFiles } from "../gate/change-checker.ts";
 import type { ControllerServices } from "../services.ts";
@@ -12,21 +10,12 @@ export function followReviewScope(
   { iterations, verdicts, bus }: ControllerServices,
   checkFiles: CheckFiles,
 ): () => ReviewScope | undefined {
-  // Separate from the render gate's verdicts, which clients must not be able to evict.
-  const known = new LRUCache<string, Awaited<ReturnType<CheckPlan>>>({ max: 256 });
-  const checkWithHaproxy: CheckPlan = async (plan, signal) => {
-    const cached = verdicts.of(plan.id) ?? known.get(plan.id);
-    if (cached !== undefined) return cached;
-    const { accepted: passed, message } = await checkFiles([...plan.files.values()], signal);
-    known.set(plan.id, { passed, message });
-    return { passed, message };
-  };
-
   const create = ({ config: { assembled }, service, inputs, validators }: Iteration): ReviewScope => ({
     watches: watchSpecs(assembled.spec),
     service,
     context: () => inputs.context(),
-    check: validators.before(checkWithHaproxy),
+    check: (plan, comparison, signal) =>
+      validators.before(() => verdicts.changes.checkDifference(plan, comparison, checkFiles, signal))(plan, signal),
     needsSingleSubject: JSON.stringify(toTemplateSources(assembled)).includes("admissionSubject"),
     async isolate(signal) {
       const { revision } = inputs.quarantine;

@@ -1,7 +1,7 @@
 /** Validates plans at the cost of what changed. See docs/adr/0024-check-changes-on-a-reduced-configuration.md. */
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
-import { reducePlan } from "../../haproxy/index.ts";
+import { type Comparison, reducePlan } from "../../haproxy/index.ts";
 import { sha256 } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
@@ -15,13 +15,6 @@ export type CheckFiles = (
   readonly tookMs: number;
   readonly costMs?: number;
 }>;
-
-export interface Comparison {
-  /** Only the difference from this plan is validated. Without one, everything is. */
-  readonly baseline: RenderPlan | undefined;
-  /** Files to validate even if they are unchanged. */
-  readonly suspects?: readonly PlanFile[];
-}
 
 /** More than the agent's limit of files. */
 const MAX_CERTIFICATES = 40_000;
@@ -62,12 +55,12 @@ export class ChangeChecker {
   /** A fault that the plan shares with the baseline goes unnoticed, unless it is in a shared section. */
   async checkDifference(
     plan: RenderPlan,
-    { baseline, suspects }: Comparison,
+    comparison: Comparison,
     run: CheckFiles,
     signal: AbortSignal,
   ): Promise<CheckVerdict> {
     const hasPassed = (digest: string): boolean => this.#certificates.get(digest) === true;
-    const reduction = baseline && (await reducePlan(plan, baseline, { suspects, hasPassed, pause: this.#pause }));
+    const reduction = await reducePlan(plan, comparison, { hasPassed, pause: this.#pause });
     const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
     if (reduction === undefined) return checkAll();
     const verdict = await this.#run(reduction.files(false), run, signal);

@@ -11,16 +11,21 @@ import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type
 import { selectSections } from "./select-sections.ts";
 import { baseName, countLines, wordsOf, wordsOfBlock } from "./words.ts";
 
-export interface ReduceOptions {
+export interface Comparison {
+  /** Only the difference from this plan is validated. Without one, everything is. */
+  readonly baseline: RenderPlan | undefined;
   /** Files to validate even if they are unchanged. */
-  readonly suspects?: readonly PlanFile[] | undefined;
+  readonly suspects?: readonly PlanFile[];
+}
+
+interface ReduceOptions {
   /** Whether one of an earlier reduction's `certificates` has passed. */
   readonly hasPassed: (digest: string) => boolean;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 
-export interface Reduction {
+interface Reduction {
   /** `keepLineNumbers` pads the files with empty lines, so that HAProxy's alerts name the lines of the real files. */
   files(keepLineNumbers: boolean): PlanFile[];
   /** Digests of the crt-list entries that these files validate. */
@@ -32,11 +37,11 @@ export interface Reduction {
 /** Undefined when the whole plan has to be checked. */
 export async function reducePlan(
   plan: RenderPlan,
-  baseline: RenderPlan,
-  { suspects = [], hasPassed, pause }: ReduceOptions,
+  { baseline, suspects = [] }: Comparison,
+  { hasPassed, pause }: ReduceOptions,
 ): Promise<Reduction | undefined> {
   const config = plan.files.get("haproxy.cfg");
-  if (config === undefined || plan.backends.size + plan.profiles.size === 0) return undefined;
+  if (baseline === undefined || config === undefined || plan.backends.size + plan.profiles.size === 0) return undefined;
   if (plan.origins === undefined || plan.origins.configuration.id !== baseline.origins?.configuration.id)
     return undefined;
   const differences = [...treeDifferences(baseline.files, plan.files, fileDigest)].filter(

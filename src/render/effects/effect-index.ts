@@ -17,7 +17,15 @@ interface EffectKind<T> {
   readonly merge?: (earlier: T, later: T) => T;
 }
 
-const EVENTS: EffectKind<TemplateEvent> = { of: (node) => node.result.events, key: (event) => JSON.stringify(event) };
+/** The start of the keys of all Events on one object. */
+export const eventKeyPrefix = (object: Pick<TemplateEvent["object"], "kind" | "namespace" | "name">): string =>
+  JSON.stringify([object.kind, object.namespace, object.name]);
+
+const EVENTS: EffectKind<TemplateEvent> = {
+  of: (node) => node.result.events,
+  key: ({ object, reason, message }) =>
+    eventKeyPrefix(object) + JSON.stringify([reason, message, object.apiVersion, object.uid]),
+};
 
 const STATUS_PATCHES: EffectKind<StatusPatch> = {
   of: (node) => node.result.statusPatches,

@@ -22,6 +22,10 @@ export class TreeTable<T> implements EffectTable<T> {
     return this.#tree.values();
   }
 
+  withPrefix(prefix: string): readonly T[] {
+    return this.#tree.withPrefix(prefix);
+  }
+
   changesSince(other: EffectTable<T> | undefined): readonly EntryChange<T>[] {
     if (other === this) return [];
     const changes = this.#tree.differences(other && (other as TreeTable<T>).#tree);

@@ -94,7 +94,7 @@ export async function startCluster(address, isReal = false) {
   }
 
   /** The bundled libraries for the IngressClass `name`, in the namespace `name`. Objects labelled `unchecked` skip the webhook. */
-  async function install(name, spec = {}, beforeReady = async () => {}) {
+  async function install(name, spec = {}, { beforeReady = async () => {}, failurePolicy = "Fail" } = {}) {
     const metadata = { name };
     const ingressController = `example.com/${name}`;
     await put({ apiVersion: "v1", kind: "Namespace", metadata });
@@ -118,7 +118,7 @@ export async function startCluster(address, isReal = false) {
       configName: name,
       agents: { tls: { dir: folder, serverName: "unused" } },
       haproxyBinary: testHaproxy("3.4"),
-      webhook: { certDir: folder, host: address, port: 0, timeoutMs: 29_000 },
+      webhook: { certDir: folder, host: address, port: 0, timeoutMs: 29_000, failurePolicy },
       debugPort: 0,
       metricsPort: 0,
       metricsHost: "127.0.0.1",
@@ -135,6 +135,7 @@ export async function startCluster(address, isReal = false) {
       admissionReviewVersions: ["v1"],
       sideEffects: "None",
       timeoutSeconds: 30,
+      failurePolicy,
       clientConfig: { url: webhookUrl, caBundle: btoa(authority.certificate) },
       objectSelector: { matchExpressions: [{ key: "unchecked", operator: "DoesNotExist" }] },
       rules: [

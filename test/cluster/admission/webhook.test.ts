@@ -45,12 +45,14 @@ test.before(async () => {
     {
       validators: [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }],
     },
-    // Containers start in any order, so the controller has to outwait its sidecar.
-    async (controller) => {
-      await until("the sidecar is missed", () =>
-        controller.faults().some(({ message }) => message.includes("validator domains")),
-      );
-      await startSidecar();
+    {
+      // Containers start in any order, so the controller has to outwait its sidecar.
+      async beforeReady(controller) {
+        await until("the sidecar is missed", () =>
+          controller.faults().some(({ message }) => message.includes("validator domains")),
+        );
+        await startSidecar();
+      },
     },
   );
 });
@@ -171,6 +173,22 @@ test("a dead validator fails closed, is reported and quarantines nothing; change
   await startSidecar();
   await until("the held change is rendered", () => rendered > 0 && !hasFault(b, "ValidatorUnavailable"));
   assert.equal([quarantined(b), await health()], [[], 200]);
+});
+
+test("with failurePolicy Ignore, a dead validator admits with a warning", async () => {
+  await b.close();
+  await expectCode(200, "delete", {
+    apiVersion: "admissionregistration.k8s.io/v1",
+    kind: "ValidatingWebhookConfiguration",
+    metadata: { name: "b" },
+  });
+  const validators = [{ name: "domains", socketPath: socketPath(), files: ["maps/host.map"] }];
+  await cluster.install("c", { validators }, { failurePolicy: "Ignore" });
+  await expectCode(403, "create", ingress("foreign", { className: "c", hosts: ["shop.example"] }));
+  sidecar.kill();
+  await once(sidecar, "exit");
+  const { warnings } = await expectCode(201, "create", ingress("ignored", { className: "c" }));
+  assert.match(warnings, "Not validated: Validator domains is unavailable.");
 });
 
 test("without a controller, writes fail and deletions succeed", async () => {

@@ -6,6 +6,7 @@ import * as assert from "uvu/assert";
 import { disclose } from "../../../src/admission/diagnostics.ts";
 import { reviewBatch } from "../../../src/admission/index.ts";
 import { assembleAndCheck, EMPTY_CONFIG, toTemplateSources, watchSpecs } from "../../../src/config/index.ts";
+import { ChangeChecker } from "../../../src/controller/gate/change-checker.ts";
 import { AcceptedInputs } from "../../../src/controller/isolation/accepted-inputs.ts";
 import { InputCatalog } from "../../../src/controller/isolation/inputs.ts";
 import { ValidatorError } from "../../../src/errors.ts";
@@ -41,7 +42,7 @@ backend {{ fallback(item.data.backend, item.metadata.name) }}
 frontend http
   bind 127.0.0.1:8080
 {% for _, each := range resources.rules.List() %}
-  {{ each.data.rule }}
+  {% if each.data.rule == "fail" %}{{ fail("a rule is broken") }}{% end %}{{ each.data.rule }}
 {% end %}
 {{ render "backend" }}
 `,
@@ -78,22 +79,22 @@ function setUp(stored = [], overrides = {}) {
     .snapshot()
     .overlay(entries);
   const service = program.createService();
-  const check = async (plan, signal) => {
+  const changes = new ChangeChecker(async () => {});
+  const run = (files, signal) => {
     world.checks += 1;
-    const { accepted, message } = await checker.check([...plan.files.values()], signal);
-    return { passed: accepted, message };
+    return checker.check(files, signal);
   };
   const catalog = new InputCatalog(new Map(watches.map(({ alias }) => [alias, "configmaps"])));
   const inputs = new AcceptedInputs({
     catalog,
     service,
-    check,
+    check: (plan, signal) => changes.check(plan, run, signal),
     observe: () => ({ snapshot, capabilities: {}, renderMode: "reconcile" }),
   });
   const scope = {
     watches,
     service,
-    check,
+    check: (plan, comparison, signal) => changes.checkDifference(plan, comparison, run, signal),
     context: () => inputs.context(),
     isolate: (signal) => inputs.isolate(signal),
     ...overrides,
@@ -189,10 +190,19 @@ test("stored objects are not held to admission's rules, and invalid ones are qua
   );
 });
 
-test("output that stays invalid blames no request, and admits its repair", async () => {
+test("output that stays invalid denies only requests with faults of their own", async () => {
   const world = setUp([route("broken", { line: "nonsense" })], { isolate: async () => {} });
-  assert.equal(results(await world.review(route("a"), route("b", { silent: "1" }))), ["unavailable", "allowed"]);
-  assert.equal(results(await world.review(route("broken"))), ["allowed"]);
+  const [a, b, c] = await world.review(route("a"), route("b", { silent: "1" }), route("c", { line: "rubbish" }));
+  assert.equal(results([a, b, c]), ["allowed", "allowed", "denied"]);
+  assert.match(a.warnings[0], "Not fully validated");
+  assert.equal(await world.review(route("broken")), [{ result: "allowed", warnings: [] }]);
+});
+
+test("templates that fail without the request deny only requests with faults of their own", async () => {
+  const world = setUp([rule("broken", "fail")], { isolate: async () => {} });
+  const decisions = await world.review(route("a"), route("b", { class: "theirs" }), route("c", { strict: "1" }));
+  assert.equal(results(decisions), ["allowed", "allowed", "denied"]);
+  assert.equal(await world.review(rule("broken", "")), [{ result: "allowed", warnings: [] }]);
 });
 
 test("a root template sees each request of a group as admissionSubject", async () => {
@@ -236,7 +246,7 @@ test("a validator's warning is passed on, and its outage denies only changes of 
 test("a check is cancelled when its last request closes", async () => {
   const aborted = [];
   const world = setUp([], {
-    async check(_, signal) {
+    async check(_plan, _comparison, signal) {
       for (const { decide } of world.batch) {
         decide({ result: "timeout" });
         aborted.push(signal.aborted);

@@ -108,6 +108,22 @@ test("it fails closed before the caller's timeout and without a handler, except 
   assert.is((await call(review({ operation: "DELETE", object: null }))).allowed, true);
 });
 
+test("with failurePolicy Ignore, only an invalid request is denied", async () => {
+  await start({ failurePolicy: "Ignore" });
+  for (const result of ["overloaded", "error", "unavailable", "denied"]) {
+    server.handler = ({ decide }) => decide({ result, message: "The reason. Try again.", detail: "private" });
+    const { allowed, warnings } = await call();
+    assert.equal(
+      [allowed, warnings],
+      result === "denied" ? [false, undefined] : [true, ["Not validated: The reason."]],
+    );
+  }
+  server.handler = () => {};
+  assert.match((await call(review(), { path: "/validate?timeout=50ms" })).warnings[0], "did not finish");
+  server.handler = undefined;
+  assert.match((await call()).warnings[0], "not ready");
+});
+
 test("a new certificate is served at once, and a broken one is reported once and ignored", async () => {
   await start();
   await install(second);

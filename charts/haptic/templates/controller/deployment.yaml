@@ -52,6 +52,7 @@ spec:
             {{- if .haptic.webhook }}
             - --webhook-cert-dir=/etc/webhook/certs
             - --webhook-port={{ $values.webhook.port }}
+            - --webhook-failure-policy={{ $values.webhook.failurePolicy }}
             - --webhook-resource-admission-timeout={{ sub $values.webhook.timeoutSeconds 1 }}s
             {{- if $values.webhook.clientCASecret }}
             - --webhook-client-ca=/etc/webhook/certs/client-ca.crt
