@@ -7,8 +7,8 @@ import { listing } from "./output/errors.ts";
 import { say } from "./output/print.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
-import { haproxyFlag, kubeconfigFlag, schemaDirFlag } from "./program/flags.ts";
-import { runTests } from "./validate/run-tests.ts";
+import { haproxyFlag, kubeconfigFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
+import { checkStrict, runTests } from "./validate/run-tests.ts";
 import { formatSummary } from "./validate/summary.ts";
 
 const flagSpecs = {
@@ -32,6 +32,7 @@ const flagSpecs = {
   offline: { help: "Do not read schemas and libraries from the cluster; implied by --schema-dir" },
   "schema-dir": schemaDirFlag,
   haproxy: haproxyFlag,
+  strict: strictFlag,
 } as const;
 
 /** The Job has a small memory limit, but sees all CPUs of its node. */
@@ -71,12 +72,17 @@ export const command = defineCommand({
     // Only a warning: the CRD may be installed together with the release.
     for (const alias of loaded.resolution.missing)
       say(`watchedResources.${alias} is not served. Install its CRD, or set optional: true.`);
-    const result = await runTests(loaded, { haproxy: flags.haproxy, workers: WORKERS });
+    const warnings = [...loaded.warnings];
+    const result = await runTests(loaded, {
+      haproxy: flags.haproxy,
+      workers: WORKERS,
+      onWarnings: (more) => warnings.push(...more),
+    });
     process.stdout.write(
       result.totalTests === 0
         ? "The templates compile. They have no validation tests.\n"
         : formatSummary(result, false),
     );
-    return result.failedTests === 0 ? 0 : 1;
+    return checkStrict(flags.strict, warnings, result) && result.failedTests === 0 ? 0 : 1;
   },
 });

@@ -13,9 +13,9 @@ import {
 } from "../haproxy/index.ts";
 import { joinBlocks } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
-import { previewTemplate, type RenderContext } from "../render/index.ts";
+import { findErrorOrigins, previewTemplate, type RenderContext, traceOrigins } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
-import { traceOrigins } from "./render/origins.ts";
+import { listObjects, type Output, selectOutputs } from "./render/outputs.ts";
 import { printReport } from "./render/report.ts";
 import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { compile } from "./input/compile.ts";
@@ -38,13 +38,18 @@ const flagSpecs = {
   "schema-dir": schemaDirFlag,
   namespace: { value: "name", help: "Namespace for objects without one (default: the configuration's namespace)" },
   snippet: { value: "name", help: "Render only this snippet instead of haproxy.cfg" },
+  only: {
+    value: "name",
+    multiple: true,
+    help: "Show only this output, such as haproxy.cfg, host.map or k8s/NAME.yaml; * is a wildcard",
+  },
   "output-dir": { value: "dir", help: "Write the files to this directory instead of printing them" },
   fetch: fetchFlag,
   haproxy: haproxyFlag,
   check: { help: "Validate the result with haproxy -c; skipped with a note if HAProxy is not installed" },
   profile: { help: "Print call counts and timings per template to standard error" },
   trace: { help: "Print the start and end of each template to standard error" },
-  "explain-lines": { help: "Prefix each line with its template location and source object" },
+  "explain-lines": { help: "Prefix each line with its template, source object and file position" },
   output: outputFlag,
 } as const;
 
@@ -88,16 +93,17 @@ async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promi
   }
 }
 
-function write(files: readonly PlanFile[], directory: string): void {
+function write(files: readonly Output[], directory: string, isComplete: boolean): void {
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
     mkdirSync(dirname(target), { recursive: true });
     writeFileSync(target, joinBlocks(blocks), secret ? { mode: 0o600 } : {});
   }
-  warnAboutStaleFiles(
-    directory,
-    files.map(({ path }) => path),
-  );
+  if (isComplete)
+    warnAboutStaleFiles(
+      directory,
+      files.map(({ path }) => path),
+    );
 }
 
 export const command = defineCommand({
@@ -116,8 +122,8 @@ export const command = defineCommand({
 
     const profile =
       flags.profile || flags.trace ? new Profile(() => performance.now(), flags.trace ? say : undefined) : undefined;
-    const { createService, warnings: templateWarnings } = await compile(templates, profile && { profile });
-    for (const { text } of templateWarnings) process.stderr.write(`${text}\n`);
+    const program = await compile(templates, profile && { profile });
+    for (const { text } of program.warnings) process.stderr.write(`${text}\n`);
     const { stores, notes, warnings } = loadStores(loaded);
     const snapshot = stores.snapshot();
     const httpNotes: string[] = [];
@@ -128,17 +134,19 @@ export const command = defineCommand({
       renderMode: "reconcile",
       external: httpSources(flags.fetch, (note) => httpNotes.push(note)),
     };
-    const outcome = await createService().render(context, new AbortController().signal);
-    const files = [...(outcome.result?.plan.files.entries() ?? [])].map(([, file]) => file);
-    const explained =
-      flags["explain-lines"] && outcome.result !== undefined
-        ? await traceOrigins(files, templates, context)
-        : undefined;
+    const outcome = await program.createService().render(context, new AbortController().signal);
+    const { result } = outcome;
+    const planFiles = [...(result?.plan.files.values() ?? [])];
+    const checked = flags.check && haproxy !== undefined && result !== undefined;
+    const verdict = checked ? await check(planFiles, haproxy) : undefined;
+    const needsOrigins = result !== undefined && (flags["explain-lines"] || verdict?.accepted === false);
+    const origins = needsOrigins ? await traceOrigins(planFiles, program, context) : undefined;
+    const { files, objects } =
+      result === undefined ? { files: [], objects: [] } : selectOutputs(planFiles, listObjects(result), flags.only);
     const directory = flags["output-dir"];
-    if (directory !== undefined && outcome.result !== undefined) write(files, directory);
-    const checked = flags.check && haproxy !== undefined && outcome.result !== undefined;
-    const verdict = checked ? await check(files, haproxy) : undefined;
-    const single = flags.snippet !== undefined && files.length === 1;
+    if (directory !== undefined && result !== undefined)
+      write([...files, ...objects], directory, flags.only.length === 0);
+    const single = (flags.snippet !== undefined || flags.only.length > 0) && files.length + objects.length === 1;
     return printReport({
       form,
       outcome,
@@ -149,7 +157,9 @@ export const command = defineCommand({
       profile: flags.profile ? profile : undefined,
       directory,
       single,
-      explained,
+      objects,
+      explained: flags["explain-lines"] ? origins : undefined,
+      errorOrigins: verdict?.accepted === false ? findErrorOrigins(verdict.message, origins!) : [],
     });
   },
 });

@@ -8,11 +8,11 @@ import { toMergedConfig } from "./output/merged-config.ts";
 import { printJson, say } from "./output/print.ts";
 import { formatProfile } from "./output/profile.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
-import { haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { haproxyFlag, integer, libraryFlag, outputFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { formatCoverage, measureCoverage } from "./validate/coverage.ts";
 import { formatJunit } from "./validate/junit.ts";
-import { runTests } from "./validate/run-tests.ts";
+import { checkStrict, runTests } from "./validate/run-tests.ts";
 import { formatSummary } from "./validate/summary.ts";
 
 const flagSpecs = {
@@ -24,6 +24,7 @@ const flagSpecs = {
   },
   test: { value: "name", multiple: true, help: "Run only this test; * is a wildcard" },
   output: { ...outputFlag, choices: ["summary", "json", "yaml", "junit"], default: "summary" },
+  strict: strictFlag,
   verbose: { help: "Also list the assertions that passed" },
   "dump-rendered": { help: "Include the rendered output of each test" },
   "dump-merged": { help: "Print the configuration merged with its libraries, and run no tests" },
@@ -62,7 +63,9 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
   const profile =
     trace || flags["profile-includes"] ? new Profile(() => performance.now(), trace ? say : undefined) : undefined;
   const executed = flags.coverage ? new Set<string>() : undefined;
+  const warnings = [...loaded.warnings];
   const result = await runTests(loaded, {
+    onWarnings: (more) => warnings.push(...more),
     patterns: flags.test,
     haproxy: flags.haproxy,
     // A profile follows one render at a time.
@@ -78,10 +81,10 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
       "Add spec.validationTests, or check it with `haptic render --check`.",
     );
   const coverage = executed && measureCoverage(loaded, executed);
-  const ok = result.failedTests === 0;
+  const ok = checkStrict(flags.strict, warnings, result) && result.failedTests === 0;
   if (flags.output === "summary") process.stdout.write(formatSummary(result, flags.verbose));
   else if (flags.output === "junit") process.stdout.write(formatJunit(result, loaded.config.metadata.name));
-  else printData({ ok, ...result, coverage }, flags);
+  else printData({ ok, ...result, warnings, coverage }, flags);
   if (coverage !== undefined)
     (flags.output === "summary" ? process.stdout : process.stderr).write(formatCoverage(coverage));
   if (flags["profile-includes"]) process.stderr.write(formatProfile(profile!));
@@ -107,7 +110,8 @@ async function validateOnChange(flags: Flags, stop: AbortSignal): Promise<number
 export const command = defineCommand({
   description: "Check a HAProxyTemplateConfig and its libraries, and run their validation tests.",
   flags: flagSpecs,
-  epilog: "Exit codes: 0 no test failed; 1 a test failed, the input is invalid or it has no tests; 2 usage error.",
+  epilog:
+    "Exit codes: 0 no test failed; 1 a test failed, the input is invalid, it has no tests, or --strict found a warning; 2 usage error.",
   async run(flags) {
     // Standard input blocks, so it is read while Ctrl-C still ends the process.
     if (flags.file.includes("-") && !flags.watch) readDocuments(["-"]);

@@ -1,7 +1,8 @@
 /** Merges a configuration with the libraries it refers to: the effective specification that a controller runs. */
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
-import { GLOBAL_TEST } from "./names.ts";
+import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import { applyRenamedSettings } from "./renamed-settings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
 /** Spec fields whose entries are named templates; an entry of a later object overrides one of the same name. */
@@ -26,8 +27,17 @@ export interface Origin {
   readonly overrode?: string;
 }
 
+/** The tests of libraries with the isolated-tests annotation. */
+export interface IsolatedTests {
+  readonly names: readonly string[];
+  /** The libraries' values of the settings that those libraries define. These tests see them instead of the user's. */
+  readonly defaults: JsonMap;
+}
+
 export interface Assembled {
   readonly state: "assembled";
+  /** The name of the configuration, as `objectName` prints it. */
+  readonly object: string;
   /** The merged specification; of the operational fields it holds the configuration's own. */
   readonly spec: HAProxyTemplateConfigSpec;
   /** By field path of a template or test, e.g. `spec.maps["host.map"].template`. */
@@ -37,6 +47,7 @@ export interface Assembled {
   readonly problems: readonly ConfigProblem[];
   /** The configuration's and the libraries' names and revisions, for logs: equal text = equal input. */
   readonly members: readonly string[];
+  readonly isolatedTests: IsolatedTests;
   /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
   readonly strippedSnippets?: NonNullable<HAProxyTemplateConfigSpec["templateSnippets"]>;
 }
@@ -72,10 +83,16 @@ export function assemble(
       const found = `${wanted}, but its revision is ${JSON.stringify(library.spec.revision)}`;
       return { state: "hold", reason: "revisionMismatch", message: found };
     }
-    members.push({ object: objectName(library), spec: pick(library.spec), revision: library.spec.revision });
+    members.push({
+      object: objectName(library),
+      spec: pick(library.spec),
+      revision: library.spec.revision,
+      isolated: hasIsolatedTests(library),
+    });
   }
   const { libraryRefs: _, ...own } = stripScratch(config.spec as unknown as JsonMap);
-  members.push({ object: objectName(config), spec: own, revision: String(config.metadata.generation ?? 0) });
+  const spec = applyRenamedSettings(own, mergeSettings(members));
+  members.push({ object: objectName(config), spec, revision: String(config.metadata.generation ?? 0) });
   return mergeMembers(members);
 }
 
@@ -83,6 +100,30 @@ interface Member {
   readonly object: string;
   readonly spec: JsonMap;
   readonly revision: string;
+  readonly isolated?: boolean;
+}
+
+export function hasIsolatedTests({ metadata }: HAProxyTemplateLibrary): boolean {
+  return metadata.annotations?.[ISOLATED_TESTS_ANNOTATION] === "true";
+}
+
+const settingsOf = (spec: JsonMap): JsonMap => (spec["templatingSettings"] ?? {}) as JsonMap;
+
+function mergeSettings(members: readonly Member[]): JsonMap {
+  return members.reduce<JsonMap>(
+    (merged, { spec }) => deepMerge(merged, settingsOf(spec)["extraContext"]) as JsonMap,
+    {},
+  );
+}
+
+function findIsolatedTests(libraries: readonly Member[]): IsolatedTests {
+  const isolated = libraries.filter((library) => library.isolated === true);
+  const names = isolated.flatMap(({ spec }) => entries(spec["validationTests"]).map(([name]) => name));
+  const defined = mergeSettings(isolated);
+  return {
+    names: names.filter((name) => name !== GLOBAL_TEST),
+    defaults: Object.fromEntries(entries(mergeSettings(libraries)).filter(([key]) => Object.hasOwn(defined, key))),
+  };
 }
 
 /** Libraries contribute content only, never operational settings. */
@@ -154,24 +195,22 @@ function mergeMembers(members: readonly Member[]): Assembled {
   const effective = tests.size === 0 ? rest : { ...rest, validationTests: named };
   return {
     state: "assembled",
+    object: members.at(-1)!.object,
     spec: effective,
     origins,
     overrides,
     problems,
     members: members.map((member) => `${member.object}@${member.revision}`),
+    isolatedTests: findIsolatedTests(members.slice(0, -1)),
   };
 }
 
 /** `testExtraContext` replaces only the configuration's own `extraContext`. The libraries' defaults stay underneath. */
 function withTestDefaults(spec: JsonMap, libraries: readonly Member[]): JsonMap {
-  const settingsOf = (of: JsonMap): JsonMap => (of["templatingSettings"] ?? {}) as JsonMap;
   const settings = settingsOf(spec);
   if (settings["testExtraContext"] === undefined) return spec;
-  const layers = [
-    ...libraries.map((library) => settingsOf(library.spec)["extraContext"]),
-    settings["testExtraContext"],
-  ];
-  return { ...spec, templatingSettings: { ...settings, testExtraContext: layers.reduce(deepMerge)! } };
+  const testExtraContext = deepMerge(mergeSettings(libraries), settings["testExtraContext"])!;
+  return { ...spec, templatingSettings: { ...settings, testExtraContext } };
 }
 
 /** `_global` accumulates: lists are joined, maps merged key by key, a later single value wins. */

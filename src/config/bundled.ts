@@ -6,7 +6,7 @@ import { UsageError } from "../errors.ts";
 import { packagePath } from "../package-path.ts";
 import { type Document, parseDocuments, parseYaml, splitField } from "../manifest/index.ts";
 import { findTemplates, type LoadedObject, toConfigProblem } from "./files.ts";
-import { API_VERSION } from "./names.ts";
+import { API_VERSION, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { deepMerge, type JsonMap } from "./merge.ts";
 import { assertUsable, type SourcePosition } from "./problems.ts";
 import type { HAProxyTemplateConfig } from "./types.ts";
@@ -63,7 +63,6 @@ export function withBundledLibraries(
       podSelector: config.spec.podSelector ?? { matchLabels: { "app.kubernetes.io/component": "loadbalancer" } },
       templatingSettings: {
         extraContext: { controllerNamespace: home, defaultCertificate: { namespace: home } },
-        testExtraContext: config.spec.templatingSettings?.testExtraContext ?? selectOwnContext(config, selected),
       },
     },
     config.spec,
@@ -84,7 +83,11 @@ export function withBundledLibraries(
       object: {
         apiVersion: API_VERSION,
         kind: "HAProxyTemplateLibrary",
-        metadata: { name, ...(namespace !== undefined && { namespace }) },
+        metadata: {
+          name,
+          ...(namespace !== undefined && { namespace }),
+          annotations: { [ISOLATED_TESTS_ANNOTATION]: "true" },
+        },
         spec,
       },
       position: { file: folder, line: 1 },
@@ -92,13 +95,6 @@ export function withBundledLibraries(
       templates: indexTemplates(fragments),
     })),
   };
-}
-
-/** The `extraContext` keys that no library defines. Bundled tests assert on the libraries' defaults, but also render the user's snippets. */
-function selectOwnContext({ spec }: HAProxyTemplateConfig, libraries: readonly Library[]): object {
-  const defaults = libraries.map((library) => (library.spec as typeof spec).templatingSettings?.extraContext ?? {});
-  const entries = Object.entries(spec.templatingSettings?.extraContext ?? {});
-  return Object.fromEntries(entries.filter(([key]) => !defaults.some((context) => Object.hasOwn(context, key))));
 }
 
 /** Later layers win. */

@@ -19,6 +19,9 @@ export const DATAPLANE_DEFAULTS = {
 
 export type Dataplane = {
   readonly [K in keyof typeof DATAPLANE_DEFAULTS]: (typeof DATAPLANE_DEFAULTS)[K] extends number ? number : string;
+} & {
+  /** Unset means `secrets` beside `mapsDir`. */
+  readonly secretsDir?: string;
 };
 
 export const DATAPLANE_DURATIONS = [

@@ -1,5 +1,13 @@
 /** Specifications: defaults, libraries, checks, templates and watches. A pure library. */
-export { type Assembled, assemble, type Held, type Origin, type Override, type TemplateField } from "./assemble.ts";
+export {
+  type Assembled,
+  assemble,
+  type Held,
+  type IsolatedTests,
+  type Origin,
+  type Override,
+  type TemplateField,
+} from "./assemble.ts";
 export { EMPTY_CONFIG, mergeAll, readCatalog, withBundledLibraries } from "./bundled.ts";
 export {
   compressionThresholdOf,
@@ -13,7 +21,7 @@ export {
 } from "./defaults.ts";
 export { parseDuration } from "../durations.ts";
 export { type LoadedFiles, type LoadedObject, loadFiles, parseObjects, toConfigProblem } from "./files.ts";
-export { API_VERSION, CONFIG_KIND, GLOBAL_TEST, LIBRARY_KIND, PODS_ALIAS } from "./names.ts";
+export { ANY_URL, API_VERSION, CONFIG_KIND, GLOBAL_TEST, LIBRARY_KIND, PODS_ALIAS } from "./names.ts";
 export { loadSchemaFiles, type SchemaFiles } from "./schemas.ts";
 export {
   assertUsable,

@@ -1,7 +1,10 @@
 /** Warns about settings and snippets that were probably meant for a library, but that it does not read as written. */
 import { nearestName } from "../spelling.ts";
+import { sameJson } from "../stores/index.ts";
+import { hasIsolatedTests } from "./assemble.ts";
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
 
 type Finding = Pick<ConfigProblem, "field" | "message">;
@@ -41,6 +44,21 @@ function checkSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>, 
   });
 }
 
+/** A setting that the user's own templates read is theirs, whatever it is called elsewhere. */
+function checkRenamedSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>): Finding[] {
+  return readRenamedSettings(defaults).flatMap(([path, { to, hint, accepts = [] }]) => {
+    const value = settingAt(own, path) ?? undefined;
+    const keys = path.split(".");
+    if (value === undefined) return [];
+    const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
+    if (to !== undefined)
+      return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
+    const isOwn = keys.every((key) => mentioned.has(key)) && mentioned.has("extraContext");
+    if (isOwn || accepts.some((accepted) => sameJson(accepted, value))) return [];
+    return { field, message: `this setting has no effect; ${hint}` };
+  });
+}
+
 /** Searches the text, because a pattern can also reach `render_glob` or `glob_match` through a variable. */
 function checkSnippets(names: readonly string[], text: string): Finding[] {
   const prefixes = [...new Set(text.match(/(?<=["`])\w[\w./-]*(?=[*?[])/g))];
@@ -69,8 +87,12 @@ export function checkOverrides(
   );
   if (libraries.length === 0) return [];
   const defaults = libraries.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap);
+  const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
+  const mentioned = wordsOf(own.map(templateText).join("\n"));
+  const renamed = readRenamedSettings(defaults).flatMap(([path]) => path.split("."));
   return [
-    ...checkSettings(settingsOf(config), defaults, wordsOf(templateText(config))),
+    ...checkRenamedSettings(settingsOf(config), defaults, mentioned),
+    ...checkSettings(settingsOf(config), defaults, new Set([...wordsOf(templateText(config)), ...renamed])),
     ...checkSnippets(
       Object.keys(config.spec.templateSnippets ?? {}),
       [config, ...libraries].map(templateText).join("\n"),

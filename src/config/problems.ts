@@ -21,6 +21,8 @@ export interface ConfigProblem {
   /** One line that says what to do. */
   readonly hint?: string;
   readonly position?: SourcePosition;
+  /** The 1-based line, when the field is a template. */
+  readonly templateLine?: number;
 }
 
 /** `HAProxyTemplateConfig default/haproxy-config`. */

@@ -15,6 +15,8 @@ export interface ConfigTemplate {
     readonly line?: number;
     readonly overrode?: string;
   };
+  /** The HAProxyTemplateConfig that includes the template. */
+  readonly configuration?: string;
   /** Source locations of each post-processor's parameters. */
   readonly processors?: readonly Readonly<Record<string, SourcePosition>>[];
 }
@@ -49,6 +51,7 @@ export function toTemplateSources(
     sources.push({
       name,
       text,
+      configuration: assembled.object,
       origin: { ...origin, field, ...(loaded !== undefined && loaded.text === text ? loaded.position : {}) },
       ...(places.length > 0 && { processors: places }),
     });

@@ -241,8 +241,9 @@ function checkDataplane(spec: HAProxyTemplateConfigSpec, reject: Report): void {
   }
   const base = posix.dirname(dataplane.mapsDir);
   const taken = new Map<string, string>();
-  for (const name of ["mapsDir", "sslCertsDir", "generalStorageDir", "configFile"] as const) {
+  for (const name of ["mapsDir", "sslCertsDir", "generalStorageDir", "secretsDir", "configFile"] as const) {
     const path = dataplane[name];
+    if (path === undefined) continue;
     if (!posix.isAbsolute(path) || posix.normalize(path) !== path || path.endsWith("/")) {
       reject(`${JSON.stringify(path)} must be a normalized absolute path`, ["dataplane", name]);
     } else if (posix.dirname(path) !== base) {

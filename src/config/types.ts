@@ -82,6 +82,10 @@ export interface WatchedResource {
    * entries)
    */
   readonly indexBy?: readonly string[];
+  /**
+   * Watch only these namespaces, so that Roles are sufficient. The default is all namespaces. (at most 256 entries)
+   */
+  readonly namespaces?: readonly string[];
   /** Label selector that the API server applies: k=v[,k=v], equality only. (at most 4096 characters) */
   readonly labelSelector?: string;
   /** Filter of the form field.path=value, on any field. (at most 4096 characters) */
@@ -295,7 +299,7 @@ export interface TestAssertion {
 
 /** One mock response. */
 export interface TestHttpResource {
-  /** URL passed to http.Fetch. (1–4096 characters) */
+  /** URL passed to http.Fetch, or * for every URL without an entry. (1–4096 characters) */
   readonly url: string;
   /** Response body. (at most 1048576 characters) */
   readonly content?: string;
@@ -333,6 +337,8 @@ export interface ValidationTest {
   readonly currentConfig?: string;
   /** General files of a previous deployment: file name to content. (at most 1024 keys) */
   readonly currentFiles?: Readonly<Record<string, string>>;
+  /** Secret files of a previous deployment: file name to content. (at most 1024 keys) */
+  readonly currentSensitiveFiles?: Readonly<Record<string, string>>;
   /** Values that override templatingSettings.extraContext in this test. */
   readonly extraContext?: Readonly<Record<string, unknown>>;
   /** The test is skipped on an older HAProxy. (at most 32 characters) */
@@ -423,6 +429,11 @@ export interface DataplaneSettings {
   readonly sslCertsDir?: string;
   /** Directory of the general files in the HAProxy pod. (1–1024 characters; default "/etc/haproxy/general") */
   readonly generalStorageDir?: string;
+  /**
+   * Directory of the files of kind secret in the HAProxy pod. The default is secrets, beside mapsDir. (1–1024
+   * characters)
+   */
+  readonly secretsDir?: string;
   /** Path of haproxy.cfg in the HAProxy pod. (1–1024 characters; default "/etc/haproxy/haproxy.cfg") */
   readonly configFile?: string;
 }

@@ -1,13 +1,18 @@
 /** Relates the messages of HAProxy and of validator sidecars to the files of a plan. */
-import type { PlanFile, RenderPlan } from "./types.ts";
+import { joinBlocks } from "./chunks.ts";
+import { sectionKeyword } from "./structure.ts";
+import type { RenderPlan, PlanFile } from "./types.ts";
 
-export interface Location {
-  readonly file: PlanFile;
+export interface Location<File = PlanFile> {
+  readonly file: File;
   readonly line: number | undefined;
 }
 
 /** Files of the plan that an alert names, by absolute or relative path. */
-export function findLocations(alert: string, plan: RenderPlan): Location[] {
+export function findLocations<File = PlanFile>(
+  alert: string,
+  plan: { readonly files: { get(path: string): File | undefined } },
+): Location<File>[] {
   return [...alert.matchAll(/(?:line (\d+) of file ['<])?([^\s'"[\]<>():,]+)(?::(\d+)|' line (\d+))?/g)].flatMap(
     (match) => {
       const parts = match[2]!.split("/");
@@ -21,3 +26,22 @@ export function findLocations(alert: string, plan: RenderPlan): Location[] {
 }
 
 export const splitDiagnostics = (message: string): string[] => message.split(/\n(?=\[ALERT\]|validator )/);
+
+const MAX_ANNOTATED = 5;
+
+/** Appends the template lines that wrote the lines of haproxy.cfg which the alerts name. */
+export function annotateAlerts(message: string, plan: RenderPlan): string {
+  const alerts = message.replaceAll(/^\[(WARNING|NOTICE)\].*$/gm, "");
+  const locations = findLocations(alerts, plan).filter(
+    ({ file, line }) => file.kind === "config" && line !== undefined,
+  );
+  const [first] = locations;
+  if (first === undefined || plan.origins === undefined) return message;
+  const lines = joinBlocks(first.file.blocks).toString("utf8").split("\n");
+  const notes = [...new Set(locations.map(({ line }) => line!))].slice(0, MAX_ANNOTATED).flatMap((line) => {
+    const section = lines.slice(0, line).findLast((text) => sectionKeyword(text) !== undefined) ?? "";
+    const place = plan.origins!.configuration.place(section.trim(), lines[line - 1]?.trim());
+    return place?.isExact === true ? `${first.file.path}:${line} comes from ${place.field} in ${place.object}` : [];
+  });
+  return [message, ...notes].join("\n");
+}

@@ -60,13 +60,22 @@ function detailsOf(
   const snippets = new Set(sources.flatMap(({ snippet }) => (snippet === undefined ? [] : [snippet])));
   const lines = rule === "section" || rule === "section-fixed" ? changedLines(section, next, baseline) : undefined;
   const fields = [...snippets].map((snippet) => `templateSnippets.${snippet}`);
+  const isRemoved = rule === "section-gone" || (lines !== undefined && lines.line === undefined);
+  const place =
+    rule !== "post-processing" && sources.some(({ snippet }) => snippet === undefined)
+      ? makers.place(section, lines?.line ?? lines?.removed, isRemoved)
+      : undefined;
   if (rule === "post-processing") fields.push("haproxyConfig.postProcessing");
-  else if (sources.some(({ snippet }) => snippet === undefined)) fields.push(makers.field(section, lines?.line));
+  else if (place !== undefined) fields.push(place.field);
   return {
     section,
     field: fields.join(", "),
     change: lines?.change ?? "",
-    object: fewObjects(sources.map(({ key, object }) => makers.of(key, object))),
+    object: fewObjects(
+      sources.map(
+        ({ key, snippet, object }) => (snippet === undefined ? place?.editedIn : undefined) ?? makers.of(key, object),
+      ),
+    ),
   };
 }
 

@@ -67,5 +67,5 @@ export type * from "./types.ts";
 export type * from "./ops.ts";
 export { LINE_LIMIT } from "./payloads.ts";
 export { pemBlocks, withoutEmptyLines } from "./pem.ts";
-export { findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
+export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
 export { redactOperations, redactSecrets } from "./redaction.ts";

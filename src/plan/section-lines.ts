@@ -10,6 +10,8 @@ export interface ChangedLines {
   readonly change: string;
   /** A line that is new or other than before, for finding its place in a template; undefined where lines only went. */
   readonly line: string | undefined;
+  /** The first line that only the baseline has. */
+  readonly removed: string | undefined;
 }
 
 /** Sections with more text than this are not looked into. */
@@ -53,7 +55,7 @@ export function changedLines(section: string, next: RenderPlan, baseline: Render
   const told = [...changes].map(([name, lines]) => tell(name, lines.gone, lines.fresh));
   const few = told.slice(0, MOST_CHANGES);
   if (told.length > few.length) few.push(`and ${told.length - few.length} more directives`);
-  return { change: few.join(", "), line: fresh[0] };
+  return { change: few.join(", "), line: fresh[0], removed: gone[0] };
 }
 
 function tell(name: string, gone: readonly string[], fresh: readonly string[]): string {

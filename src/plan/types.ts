@@ -117,6 +117,10 @@ export interface TemplatePlace {
   readonly object: string;
   /** `haproxyConfig.template line 12` */
   readonly field: string;
+  /** The template line is not in the other configuration. */
+  readonly isEdited?: true;
+  /** The template line matches the line itself, not only its section. */
+  readonly isExact?: true;
 }
 
 /** The configuration that a plan was rendered by. */
@@ -125,8 +129,8 @@ export interface PlanConfiguration {
   readonly id: Digest;
   /** `HAProxyTemplateConfig default/x`; "" where it is not known. */
   readonly name: string;
-  /** Where the templates write a section, or the line of it that is given. */
-  place(section: string, line?: string): TemplatePlace | undefined;
+  /** Where the templates write a section, or the given line of it. Lines that `other` lacks are tried first. */
+  place(section: string, line?: string, other?: PlanConfiguration): TemplatePlace | undefined;
 }
 
 /** What a render knows of who made the parts of its plan; told in reasons. No part of the plan's identity, and not in its blob. */

@@ -11,3 +11,10 @@ export { sanitizeName } from "./globals/path-resolver.ts";
 export { type CheckPlan, compileConfiguration, dryRun } from "./pipeline.ts";
 export { previewTemplate } from "./compile/preview.ts";
 export { eventKeyPrefix } from "./effects/effect-index.ts";
+export {
+  describeErrorOrigin,
+  type ErrorOrigin,
+  type ExplainedFile,
+  findErrorOrigins,
+  traceOrigins,
+} from "./line-origins.ts";

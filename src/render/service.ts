@@ -4,7 +4,7 @@ import { settingsMapName } from "../plan/index.ts";
 import { createEngine, createEngineInSlices, Profile, Provenance } from "../templating/index.ts";
 import { attribute, findWriters, uniqueKeys } from "./attribution.ts";
 import { buildProgram, type Program } from "./compile/program.ts";
-import type { CompileOptions } from "./compile/spec.ts";
+import { type CompileOptions, withoutProcessors } from "./compile/spec.ts";
 import { Host } from "./globals/host.ts";
 import { Evaluator } from "./graph/evaluator.ts";
 import { Executor } from "./graph/executor.ts";
@@ -68,7 +68,11 @@ function exposeProgram(program: Program, options: RenderServiceOptions): Created
     const extraContext = overrides?.extraContext ?? options.spec.templatingSettings?.extraContext ?? {};
     return new Service(program, new Host(program, extraContext), options, provenance);
   };
+  let traced: Promise<RenderProgram> | undefined;
+  const { profile: _, coverage: __, ...uninstrumented } = options;
   return {
+    compileTraced: () =>
+      (traced ??= compileProgram({ ...uninstrumented, spec: withoutProcessors(options.spec), provenance: true })),
     problems: program.problems,
     warnings: program.warnings,
     provenance,

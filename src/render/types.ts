@@ -173,6 +173,8 @@ export interface RenderProgram {
   readonly warnings: readonly TemplateProblem[];
   /** Present when compiled with `provenance`. */
   readonly provenance: Provenance | undefined;
+  /** The same templates with `provenance` and without post-processors. They are compiled on first use. */
+  readonly compileTraced: () => Promise<RenderProgram>;
   /** A service with an empty render state. Nothing is compiled again. */
   readonly createService: (overrides?: {
     readonly extraContext?: Readonly<Record<string, unknown>> | undefined;

@@ -295,6 +295,8 @@ export class Compiler extends Eta {
     if (known !== undefined) return known;
     const parsed = yield* parseInSteps(source.text);
     for (const fault of parsed.faults) this.#report({ source, offset: fault.offset }, fault.message, fault.detail);
+    for (const { offset, message, detail } of parsed.warnings ?? [])
+      this.#host("root").warn({ source, offset }, message, detail!);
     this.#trees.set(source.name, parsed.body);
     return parsed.body;
   }

@@ -1,7 +1,7 @@
 /**
- * Which place of a template, and which watched object, made each line of an output. For sets that were compiled with
- * `provenance`: their pieces carry marks while they run, which `linesOf` reads and takes out. Texts of macros are told with
- * the marks of what they were made of.
+ * Traces each output line to a template location and a watched object. Templates compiled with `provenance` put marks into
+ * their output, which `linesOf` reads and removes. Text that a template handles as a value has no marks, so its origins are
+ * remembered by content: as a whole, and line by line for text that is trimmed, joined or passed to a registry.
  */
 import { lineColumn, type Place } from "./syntax/problems.ts";
 
@@ -11,6 +11,11 @@ export interface LineOrigin {
   /** 1-based; the column counts code points. */
   readonly line: number;
   readonly column: number;
+  /** The object that defines the template. */
+  readonly definedBy?: string;
+  /** Set for templates that were read from files. */
+  readonly file?: string;
+  readonly fileLine?: number;
   /** The innermost loop's object, or the one that the run is for. */
   readonly object?: ObjectName;
 }
@@ -31,11 +36,38 @@ export interface ExplainedLine {
 const EDGE = "\u0002";
 const MARK = new RegExp(`${EDGE}(\\d+)${EDGE}`, "g");
 
+interface MarkedLine {
+  readonly text: string;
+  /** The mark in effect at the line's first character that is not blank. */
+  readonly id: number | undefined;
+  /** False when that mark is on an earlier line. */
+  readonly isMarked: boolean;
+}
+
+function readMarks(marked: string): MarkedLine[] {
+  let current: number | undefined;
+  return marked.split("\n").map((line) => {
+    let id = current;
+    let isMarked = false;
+    let blank = true;
+    let from = 0;
+    for (const { 0: mark, 1: number, index } of line.matchAll(MARK)) {
+      blank &&= line.slice(from, index).trim() === "";
+      from = index + mark.length;
+      current = Number(number);
+      if (blank) [id, isMarked] = [current, true];
+    }
+    return { text: line.replace(MARK, ""), id, isMarked };
+  });
+}
+
 export class Provenance {
   readonly #marks: LineOrigin[] = [];
   readonly #ids = new Map<string, number>();
   /** Texts that macros and captured snippets made, with marks. */
   readonly #texts = new Map<string, string>();
+  /** The mark of each trimmed line of those texts. The latest one wins. */
+  readonly #lines = new Map<string, number>();
   readonly #aliases = new WeakMap<object, string>();
   readonly #loops: unknown[] = [];
   readonly #places: readonly Place[];
@@ -57,12 +89,23 @@ export class Provenance {
   /** A piece of output with its mark. */
   made(piece: number, text: string): string {
     if (text === "") return text;
-    return this.#mark(piece) + (this.#texts.get(text) ?? text);
+    const mark = this.#mark(piece);
+    const { source, offset } = this.#places[piece]!;
+    if (source.text.startsWith(text.trimStart(), offset)) return mark + text;
+    return mark + (this.#texts.get(text) ?? text.replace(/^.*\S.*$/gm, (line) => this.#knownMark(line, mark) + line));
+  }
+
+  #knownMark(line: string, otherwise: string): string {
+    const id = this.#lines.get(line.trim());
+    return id === undefined ? otherwise : `${EDGE}${id}${EDGE}`;
   }
 
   /** What a macro gives, and the same with marks. */
   told(text: string, marked: string): void {
-    if (text !== "") this.#texts.set(text, marked);
+    if (text === "") return;
+    this.#texts.set(text, marked);
+    for (const { text: line, id, isMarked } of readMarks(marked))
+      if (isMarked && id !== undefined) this.#lines.set(line.trim(), id);
   }
 
   /** Without marks; with them where the text is shown later. */
@@ -70,6 +113,11 @@ export class Provenance {
     const text = marked.replace(MARK, "");
     this.told(text, marked);
     return text;
+  }
+
+  /** The text with the marks that it was captured with. */
+  marked(text: string): string {
+    return this.#texts.get(text) ?? text;
   }
 
   /** Notes what a store gave. */
@@ -95,21 +143,11 @@ export class Provenance {
 
   // --- for who reads it --------------------------------------------------------------------------------------------
 
-  /** Lines of a marked text, without their ends. A line without a mark was made with the one before it. */
+  /** The lines of a marked text, without marks and line ends. */
   linesOf(marked: string): ExplainedLine[] {
-    let origin: LineOrigin | undefined;
-    const lines = marked.split("\n").map((line): ExplainedLine => {
-      let own = origin;
-      let blank = true;
-      let from = 0;
-      for (const { 0: mark, 1: id, index } of line.matchAll(MARK)) {
-        blank &&= line.slice(from, index).trim() === "";
-        from = index + mark.length;
-        origin = this.#marks[Number(id)];
-        // What the line begins with made it, blanks aside.
-        if (blank) own = origin;
-      }
-      return { text: line.replace(MARK, ""), origin: own };
+    const lines = readMarks(marked).map(({ text, id, isMarked }): ExplainedLine => {
+      const known = isMarked || text.trim() === "" ? id : (this.#lines.get(text.trim()) ?? id);
+      return { text, origin: known === undefined ? undefined : this.#marks[known] };
     });
     if (lines.at(-1)?.text === "") lines.pop();
     return lines;
@@ -122,7 +160,16 @@ export class Provenance {
     if (mark === undefined) {
       const { source, offset } = this.#places[piece]!;
       const { line, column } = lineColumn(source.text, offset);
-      mark = this.#marks.push({ template: source.name, line, column, ...(object !== undefined && { object }) }) - 1;
+      const { origin } = source;
+      mark = this.#marks.length;
+      this.#marks.push({
+        template: source.name,
+        line,
+        column,
+        ...(origin !== undefined && { definedBy: origin.object }),
+        ...(origin?.file !== undefined && { file: origin.file, fileLine: (origin.line ?? 1) + line - 1 }),
+        ...(object !== undefined && { object }),
+      });
       this.#ids.set(id, mark);
     }
     return `${EDGE}${mark}${EDGE}`;

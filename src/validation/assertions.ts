@@ -2,6 +2,7 @@
 import { MAIN_TEMPLATE, type TestAssertion } from "../config/index.ts";
 import { JsonPathError } from "../errors.ts";
 import { canonicalJson } from "../plan/index.ts";
+import { describeErrorOrigin, findErrorOrigins } from "../render/index.ts";
 import { allValues, parseJsonPath } from "../stores/index.ts";
 import type { CheckPool } from "./check-pool.ts";
 import { DefinitionError } from "./definition-error.ts";
@@ -25,7 +26,12 @@ export async function checkWithHaproxy(rendered: Rendered, checks: CheckPool): P
   const line = /haproxy\.cfg:(\d+)/.exec(message)?.[1];
   // HAProxy lists every keyword it knows before it names the wrong one.
   const error = message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
-  return { error, excerpt: line && excerptAround(rendered.get(MAIN_TEMPLATE), Number(line)) };
+  const origins = findErrorOrigins(message, await rendered.trace());
+  return {
+    error: [error, ...origins.map(describeErrorOrigin)].join("\n"),
+    excerpt: line && excerptAround(rendered.get(MAIN_TEMPLATE), Number(line)),
+    origin: origins[0]?.origin,
+  };
 }
 
 function compareRenders(first: Rendered, second: Rendered): Failure | undefined {

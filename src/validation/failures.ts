@@ -11,7 +11,7 @@ export function findRepeatedFailures(tests: readonly TestResult[]): Map<Assertio
     for (const assertion of assertions) {
       if (assertion.error === undefined || !SHARED_CHECKS.has(assertion.type)) continue;
       // Each test's fixtures move the line.
-      const cause = assertion.error.replaceAll(/haproxy\.cfg:\d+\]/g, "");
+      const cause = assertion.error.replaceAll(/haproxy\.cfg:\d+/g, "");
       const first = firstTests.get(cause);
       if (first === undefined) firstTests.set(cause, testName);
       else repeated.set(assertion, first);

@@ -1,6 +1,6 @@
 /** Serves `http.Fetch` and `http.Pending` from a test's `httpResources`. Tests never use the network. */
 import { hash } from "node:crypto";
-import type { TestHttpResource } from "../config/index.ts";
+import { ANY_URL, type TestHttpResource } from "../config/index.ts";
 import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import { TemplateFault } from "../templating/index.ts";
 
@@ -23,7 +23,7 @@ export function mockHttp(
   { strict }: { readonly strict: boolean },
 ): Record<string, ExternalSource> {
   const find = (url: string): TestHttpResource => {
-    const found = resources.findLast((each) => each.url === url);
+    const found = resources.findLast((each) => each.url === url) ?? resources.findLast((each) => each.url === ANY_URL);
     if (found === undefined && strict)
       throw new TemplateFault(`no httpResources entry for ${redactUrl(url)}`, "mock the URL in the test or in _global");
     return found ?? { url };

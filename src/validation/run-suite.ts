@@ -8,7 +8,10 @@ import { createFixtureLoader } from "./fixtures.ts";
 import { runTest, type TestEnvironment } from "./run-test.ts";
 import type { SuiteResult, TestResult } from "./types.ts";
 
-export interface SuiteOptions extends Pick<TestEnvironment, "spec" | "program" | "signal" | "keepOutput" | "locate"> {
+export interface SuiteOptions extends Pick<
+  TestEnvironment,
+  "spec" | "program" | "isolatedTests" | "signal" | "keepOutput" | "locate"
+> {
   readonly schemas?: Schemas | undefined;
   readonly haproxy: {
     readonly path: string;

@@ -42,13 +42,14 @@ async function checkDeployed(
 }
 
 async function runAssertions(
+  name: string,
   test: ValidationTest,
   environment: TestEnvironment,
   record: Recorder,
 ): Promise<Partial<Outcome>> {
   if (test.assertions.length === 0) throw new DefinitionError("the test needs at least one assertion", "assertions");
   const { checks } = environment;
-  const scenario = new Scenario(test, environment);
+  const scenario = new Scenario(name, test, environment);
   const rendered = await scenario.render();
   const subject: Subject = {
     rendered,
@@ -72,6 +73,7 @@ async function runAssertions(
   if (rendered.error === "" && scenario.differsFromDeployed)
     record(DEPLOYED, await checkDeployed(test, scenario, checks));
   return {
+    events: rendered.outputs.get("events")?.text.split("\n").filter(Boolean) ?? [],
     ...(rendered.error !== "" && { renderError: rendered.error }),
     ...(scenario.warnings.length > 0 && { warnings: scenario.warnings }),
     ...(environment.keepOutput === true && {
@@ -84,18 +86,22 @@ export async function runTest(name: string, test: ValidationTest, environment: T
   const assertions: AssertionResult[] = [];
   const record: Recorder = (check, failure, ...path) => {
     const field = fieldPath("spec", "validationTests", name, ...path);
+    const { file, fileLine = 1 } = failure?.origin ?? {};
+    // The mistake is in the template, not in the test that found it.
+    const position = file === undefined ? failure && environment.locate?.(name, field) : { file, line: fileLine };
     assertions.push({
       ...check,
       passed: failure === undefined,
       field,
-      ...(failure && { ...failure, position: environment.locate?.(name, field) }),
+      ...(failure && { ...failure, position }),
     });
   };
   try {
     const skipped = findSkipReason(test, environment.haproxyVersion);
     if (skipped !== undefined) return { passed: false, skipped, assertions };
-    const details = await runAssertions(test, environment, record);
-    return { passed: assertions.every(({ passed }) => passed), assertions, ...details };
+    const { events = [], ...details } = await runAssertions(name, test, environment, record);
+    const passed = assertions.every((assertion) => assertion.passed);
+    return { passed, assertions, ...details, ...(!passed && events.length > 0 && { events }) };
   } catch (error) {
     if (!(error instanceof DefinitionError)) throw error;
     record(SETUP, { error: error.message }, ...error.path);

@@ -3,10 +3,11 @@ import {
   dataplaneOf,
   GLOBAL_TEST,
   type HAProxyTemplateConfigSpec,
+  type IsolatedTests,
   PODS_ALIAS,
   type ValidationTest,
 } from "../config/index.ts";
-import type { RenderContext, RenderProgram } from "../render/index.ts";
+import { type RenderContext, type RenderProgram, traceOrigins } from "../render/index.ts";
 import { sameJson } from "../stores/index.ts";
 import { buildCurrentConfig, type ExtraContext, mergeContext } from "./context.ts";
 import type { FixtureLoader } from "./fixtures.ts";
@@ -17,6 +18,7 @@ import { Rendered } from "./targets.ts";
 export interface Environment {
   readonly spec: HAProxyTemplateConfigSpec;
   readonly program: RenderProgram;
+  readonly isolatedTests?: IsolatedTests;
   readonly loadFixtures: FixtureLoader;
   readonly capabilities: RenderContext["capabilities"];
   readonly signal: AbortSignal;
@@ -27,19 +29,23 @@ export class Scenario {
   readonly #environment: Environment;
   readonly #layers: readonly Partial<ValidationTest>[];
   readonly #context: RenderContext;
+  readonly #isIsolated: boolean;
   readonly #testValues: ExtraContext;
   readonly #deployedValues: ExtraContext;
 
   /** Throws DefinitionError. */
-  constructor(test: ValidationTest, environment: Environment) {
-    const { spec, capabilities } = environment;
+  constructor(name: string, test: ValidationTest, environment: Environment) {
+    const { spec, capabilities, isolatedTests } = environment;
+    this.#isIsolated = isolatedTests?.names.includes(name) === true;
     const global: Partial<ValidationTest> = spec.validationTests?.[GLOBAL_TEST] ?? {};
-    const { extraContext = {}, testExtraContext = extraContext } = spec.templatingSettings ?? {};
+    const { extraContext = {}, testExtraContext } = spec.templatingSettings ?? {};
     const layered = (base: ExtraContext): ExtraContext =>
       mergeContext(mergeContext(base, global.extraContext ?? {}), test.extraContext ?? {});
     this.#environment = environment;
     this.#layers = [global, test];
-    this.#testValues = layered(testExtraContext);
+    this.#testValues = layered(
+      testExtraContext ?? { ...extraContext, ...(this.#isIsolated && isolatedTests?.defaults) },
+    );
     this.#deployedValues = layered(extraContext);
     const { snapshot, warnings } = environment.loadFixtures(this.#layers);
     const currentConfig = buildCurrentConfig(test) ?? buildCurrentConfig(global);
@@ -49,7 +55,11 @@ export class Scenario {
       haproxyPods: snapshot.alias(PODS_ALIAS),
       capabilities,
       renderMode: "reconcile",
-      deployed: { currentConfig, currentFiles: { ...global.currentFiles, ...test.currentFiles } },
+      deployed: {
+        currentConfig,
+        currentFiles: { ...global.currentFiles, ...test.currentFiles },
+        currentSensitiveFiles: { ...global.currentSensitiveFiles, ...test.currentSensitiveFiles },
+      },
     };
   }
 
@@ -61,17 +71,17 @@ export class Scenario {
   /** Each call starts from a fresh render state. */
   async render(values: "test" | "deployed" = "test"): Promise<Rendered> {
     const { spec, program, signal } = this.#environment;
-    const service = program.createService({
-      extraContext: values === "test" ? this.#testValues : this.#deployedValues,
-    });
-    // A test cannot know the URLs that the deployed values name.
+    const overrides = { extraContext: values === "test" ? this.#testValues : this.#deployedValues };
+    // A test cannot know the URLs that the deployed values name, and an isolated one not those of the user's templates.
     const external = mockHttp(
       this.#layers.flatMap(({ httpResources = [] }) => httpResources),
-      { strict: values === "test" },
+      { strict: values === "test" && !this.#isIsolated },
     );
+    const context = { ...this.#context, external };
     return new Rendered(
-      await service.render({ ...this.#context, external }, signal),
+      await program.createService(overrides).render(context, signal),
       Object.keys(spec.k8sResources ?? {}),
+      (files) => traceOrigins(files, program, context, { ...overrides, signal }),
     );
   }
 

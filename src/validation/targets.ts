@@ -3,7 +3,7 @@ import { MAIN_TEMPLATE } from "../config/index.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { canonicalJson, joinBlocks } from "../plan/index.ts";
 import type { FileKind, PlanFile } from "../plan/types.ts";
-import { type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
+import { type ExplainedFile, type RenderOutcome, type RenderResult, sanitizeName } from "../render/index.ts";
 import { DefinitionError } from "./definition-error.ts";
 
 export const RENDERING_ERROR = "rendering_error";
@@ -24,10 +24,12 @@ const PREFIXES: Readonly<Record<FileKind, string>> = {
   crtlist: "crt-list:",
   general: "file:",
 };
+/** These targets match only files that are published as Secrets. */
+const SECRET_PREFIXES: Readonly<Partial<Record<FileKind, string>>> = { map: "sensitive-map:", general: "secret:" };
 const TARGET =
-  /^(haproxy\.cfg|events|(map|file|cert|crt-list|k8s):.+|status:[^/]*\/.+:(rendered|deployed|renderFailed|deployFailed))$/;
+  /^(haproxy\.cfg|events|(map|file|cert|crt-list|secret|sensitive-map|k8s):.+|status:[^/]*\/.+:(rendered|deployed|enforced|lagging|renderFailed|deployFailed))$/;
 const FORMS =
-  "haproxy.cfg, map:NAME, file:NAME, cert:NAME, crt-list:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
+  "haproxy.cfg, map:NAME, file:NAME, cert:NAME, crt-list:NAME, secret:NAME, sensitive-map:NAME, k8s:NAME, status:NAMESPACE/NAME:PHASE, events or rendering_error";
 
 function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): Generator<[string, Output]> {
   const { effects } = result;
@@ -46,10 +48,13 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
   }
   // Objects of different kinds can share a name. Each gets one line.
   const statuses = effects.statusPatches.values().flatMap(({ object, variants }) =>
-    Object.entries(variants).map(([phase, status]) => ({
-      target: `status:${object.namespace}/${object.name}:${phase}`,
-      status,
-    })),
+    // `deployed` also names the `enforced` variant, which the bundled libraries use for it.
+    Object.entries({ ...("enforced" in variants && { deployed: variants.enforced }), ...variants }).map(
+      ([phase, status]) => ({
+        target: `status:${object.namespace}/${object.name}:${phase}`,
+        status,
+      }),
+    ),
   );
   for (const [target, group] of Map.groupBy(statuses, (each) => each.target))
     yield [target, { text: group.map(({ status }) => canonicalJson(status)).join("\n") }];
@@ -60,17 +65,29 @@ export class Rendered {
   readonly hasOutput: boolean;
   readonly files: readonly PlanFile[];
   readonly outputs = new Map<string, Output>();
+  readonly #secrets = new Map<string, Output>();
   /** All errors with their source locations; empty when there is none. */
   readonly error: string;
 
-  constructor({ result, problems, isolated }: RenderOutcome, k8sTemplates: readonly string[]) {
+  /** Renders again to find the origin of each line. */
+  readonly trace: () => Promise<readonly ExplainedFile[]>;
+
+  constructor(
+    { result, problems, isolated }: RenderOutcome,
+    k8sTemplates: readonly string[],
+    trace: (files: readonly PlanFile[]) => Promise<readonly ExplainedFile[]>,
+  ) {
+    this.trace = () => trace(this.files);
     const errors = [...problems, ...isolated.map(({ problem }) => problem)];
     this.hasOutput = result !== undefined;
     this.error = [...new Set(errors.map(({ text }) => text))].join("\n");
     this.files = [...(result?.plan.files.entries() ?? [])].map(([, file]) => file);
     for (const { kind, path, blocks, secret } of this.files) {
       const target = kind === "config" ? MAIN_TEMPLATE : PREFIXES[kind] + path.slice(path.indexOf("/") + 1);
-      this.outputs.set(target, { text: joinBlocks(blocks).toString("utf8"), secret, path });
+      const output = { text: joinBlocks(blocks).toString("utf8"), secret, path };
+      this.outputs.set(target, output);
+      if (secret && kind in SECRET_PREFIXES)
+        this.#secrets.set(SECRET_PREFIXES[kind] + target.slice(PREFIXES[kind].length), output);
     }
     if (result !== undefined)
       for (const [target, output] of effectOutputs(result, k8sTemplates)) this.outputs.set(target, output);
@@ -80,12 +97,12 @@ export class Rendered {
 
   /** A file may also be named by its path, or by its name before sanitizing. Throws DefinitionError. */
   get(target: string): Output {
-    const exact = this.outputs.get(target);
+    const exact = this.outputs.get(target) ?? this.#secrets.get(target);
     if (exact !== undefined) return exact;
     if (!TARGET.test(target)) throw new DefinitionError(`unknown target "${target}"; use ${FORMS}`);
     const prefix = target.slice(0, target.indexOf(":") + 1);
     const name = target.slice(prefix.length);
-    const candidates = [...this.outputs].filter(([key]) => key.startsWith(prefix));
+    const candidates = [...this.outputs, ...this.#secrets].filter(([key]) => key.startsWith(prefix));
     const found = candidates.find(
       ([key, { path }]) =>
         path !== undefined && (key === prefix + sanitizeName(name) || `/${name}`.endsWith(`/${path}`)),

@@ -1,10 +1,13 @@
 /** Results of validation tests. `haptic validate -o json` prints them as they are. */
 import type { SourcePosition } from "../config/index.ts";
+import type { LineOrigin } from "../templating/index.ts";
 
 export interface Failure {
   readonly error: string;
   /** Numbered lines of the output near the failure. Never from a file that may hold a key. */
   readonly excerpt?: string | undefined;
+  /** The template line that wrote the first line that HAProxy rejected. */
+  readonly origin?: LineOrigin | undefined;
 }
 
 export interface AssertionResult extends Partial<Failure> {
@@ -30,6 +33,8 @@ export interface TestResult {
   readonly assertions: readonly AssertionResult[];
   readonly renderError?: string | undefined;
   readonly warnings?: readonly string[];
+  /** The Warning Events of a failed test's render, which often explain missing output. */
+  readonly events?: readonly string[];
   /** Content by target, with `keepOutput`. */
   readonly rendered?: Readonly<Record<string, string>>;
 }

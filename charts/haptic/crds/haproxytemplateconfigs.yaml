@@ -134,6 +134,14 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 1024
+                      namespaces:
+                        description: Watch only these namespaces, so that Roles are sufficient. The default is all namespaces.
+                        type: array
+                        maxItems: 256
+                        items:
+                          type: string
+                          maxLength: 63
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       labelSelector:
                         description: "Label selector that the API server applies: k=v[,k=v], equality only."
                         type: string
@@ -632,7 +640,7 @@ spec:
                             - url
                           properties:
                             url:
-                              description: URL passed to http.Fetch.
+                              description: URL passed to http.Fetch, or * for every URL without an entry.
                               type: string
                               minLength: 1
                               maxLength: 4096
@@ -671,6 +679,13 @@ spec:
                         maxLength: 1048576
                       currentFiles:
                         description: "General files of a previous deployment: file name to content."
+                        type: object
+                        maxProperties: 1024
+                        additionalProperties:
+                          type: string
+                          maxLength: 1048576
+                      currentSensitiveFiles:
+                        description: "Secret files of a previous deployment: file name to content."
                         type: object
                         maxProperties: 1024
                         additionalProperties:
@@ -871,6 +886,12 @@ spec:
                       minLength: 1
                       maxLength: 1024
                       default: /etc/haproxy/general
+                      pattern: ^/
+                    secretsDir:
+                      description: Directory of the files of kind secret in the HAProxy pod. The default is secrets, beside mapsDir.
+                      type: string
+                      minLength: 1
+                      maxLength: 1024
                       pattern: ^/
                     configFile:
                       description: Path of haproxy.cfg in the HAProxy pod.

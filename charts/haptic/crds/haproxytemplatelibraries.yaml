@@ -483,7 +483,7 @@ spec:
                             - url
                           properties:
                             url:
-                              description: URL passed to http.Fetch.
+                              description: URL passed to http.Fetch, or * for every URL without an entry.
                               type: string
                               minLength: 1
                               maxLength: 4096
@@ -522,6 +522,13 @@ spec:
                         maxLength: 1048576
                       currentFiles:
                         description: "General files of a previous deployment: file name to content."
+                        type: object
+                        maxProperties: 1024
+                        additionalProperties:
+                          type: string
+                          maxLength: 1048576
+                      currentSensitiveFiles:
+                        description: "Secret files of a previous deployment: file name to content."
                         type: object
                         maxProperties: 1024
                         additionalProperties:

@@ -91,7 +91,9 @@ templatingSettings:
 {{/* (list . KIND NAME SPEC) */}}
 {{- define "haptic.addObject" -}}
 {{- $root := first . -}}
-{{- $metadata := include "haptic.metadata" (list $root (index . 2) "configuration") | fromYaml -}}
+{{- /* The bundled tests assert on the libraries' defaults. */ -}}
+{{- $annotations := ternary (dict "haproxy-haptic.org/isolated-tests" "true") dict (eq (index . 1) "HAProxyTemplateLibrary") -}}
+{{- $metadata := include "haptic.metadata" (list $root (index . 2) "configuration" (dict "annotations" $annotations)) | fromYaml -}}
 {{- $object := dict "apiVersion" "haproxy-haptic.org/v1alpha1" "kind" (index . 1) "metadata" $metadata "spec" (last .) -}}
 {{- $_ := set $root.haptic "objects" (append $root.haptic.objects $object) -}}
 {{- end -}}
@@ -110,12 +112,6 @@ templatingSettings:
 {{- with $references }}{{ $_ := set $spec "libraryRefs" . }}{{ end -}}
 {{- $settings := default dict $spec.templatingSettings -}}
 {{- $context := default dict $settings.extraContext -}}
-{{- if and .haptic.libraries (not (hasKey $settings "testExtraContext")) -}}
-  {{- /* The bundled tests assert on the libraries' defaults. The user's own snippets still get their keys. */ -}}
-  {{- $forTests := deepCopy $context -}}
-  {{- range keys .haptic.context }}{{ $_ := unset $forTests . }}{{ end -}}
-  {{- $_ := set $settings "testExtraContext" $forTests -}}
-{{- end -}}
 {{- $_ := mustMergeOverwrite .haptic.context (deepCopy $context) -}}
 {{- include "haptic.addWatchRules" . -}}
 {{- include "haptic.configureSpoa" . -}}

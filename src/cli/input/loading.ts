@@ -70,6 +70,15 @@ export function locateField(
   return members.findLast(({ object }) => objectName(object) === owner)?.locate(field);
 }
 
+function locateProblem(
+  members: readonly LoadedObject[],
+  { object, field, templateLine }: ConfigProblem,
+): SourcePosition | undefined {
+  const start = members.findLast((member) => objectName(member.object) === object)?.templates.get(field)?.position;
+  if (templateLine === undefined || start === undefined) return locateField(members, object, field);
+  return { file: start.file, line: start.line + templateLine - 1 };
+}
+
 const inNamespace = (object: KubeObject, namespace: string): KubeObject => ({
   ...object,
   metadata: { namespace, ...object.metadata },
@@ -136,7 +145,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     throw new InputError([ofFile(file, checked.message, line)]);
   }
   for (const problem of [...checked.problems, ...checked.warnings]) {
-    const position = locateField(members, problem.object, problem.field);
+    const position = locateProblem(members, problem);
     problems.push({ ...problem, ...(position !== undefined && { position }) });
   }
   assertValid(problems);

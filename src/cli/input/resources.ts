@@ -11,7 +11,7 @@ import {
 import { createStoreSet, type KubeObject, objectId, ObjectStore, type StoreSet } from "../../stores/index.ts";
 import { assertValid, ofConfig, type ReportedProblem } from "../output/problems.ts";
 import type { Loaded } from "./loading.ts";
-import type { OfflineApi } from "./schemas.ts";
+import { guessPlurals, type OfflineApi } from "./schemas.ts";
 
 export interface FilledStores {
   readonly stores: StoreSet;
@@ -46,9 +46,8 @@ const groupOf = (apiVersion: string): string => apiVersion.replace(/\/?[^/]*$/, 
 
 /** Whether a watch is for the object's resource, in any version. The plural of an unknown kind is guessed. */
 function watchesKind({ target }: WatchSpec, object: KubeObject, api: OfflineApi | undefined): boolean {
-  const kind = object.kind.toLowerCase();
   const known = api?.kindOf(object)?.plural;
-  const plurals = known === undefined ? [kind, `${kind}s`, `${kind}es`, `${kind.slice(0, -1)}ies`] : [known];
+  const plurals = known === undefined ? guessPlurals(object.kind) : [known];
   return plurals.includes(target.resource) && groupOf(object.apiVersion) === groupOf(target.apiVersion);
 }
 

@@ -4,6 +4,7 @@ import {
   candidateVersions,
   type HAProxyTemplateConfigSpec,
   loadSchemaFiles,
+  type WatchedResource,
 } from "../../config/index.ts";
 import { builtinKinds, builtinOpenApi, customKinds, type KnownKind } from "../../devcluster/offline.ts";
 import type { KubeObject } from "../../stores/index.ts";
@@ -21,6 +22,12 @@ export interface OfflineApi {
   readonly notes: readonly string[];
   kindOf(object: KubeObject): KnownKind | undefined;
   catalog(spec: HAProxyTemplateConfigSpec): ApiCatalog;
+}
+
+/** The resource names that a kind without a schema may have. */
+export function guessPlurals(kind: string): string[] {
+  const name = kind.toLowerCase();
+  return [name, `${name}s`, `${name}es`, `${name.slice(0, -1)}ies`];
 }
 
 /** Throws InputError. */
@@ -50,10 +57,19 @@ export function loadOfflineApi(
       const assumed = Object.values(
         schemaDirs.length > 0 || clusterSchemas !== undefined ? {} : (spec.watchedResources ?? {}),
       ).filter((entry) => !candidateVersions(entry).some((version) => schemas.serves(version, entry.resources)));
+      // It is served in the candidate versions that the files use, or else in all of them.
+      const versionsOf = (entry: WatchedResource): readonly string[] => {
+        const used = candidateVersions(entry).filter((version) =>
+          objects.some(
+            ({ apiVersion, kind }) => apiVersion === version && guessPlurals(kind).includes(entry.resources),
+          ),
+        );
+        return used.length > 0 ? used : candidateVersions(entry);
+      };
       return {
         serves: (version, resource) =>
           schemas.serves(version, resource) ||
-          assumed.some((entry) => entry.resources === resource && candidateVersions(entry).includes(version)),
+          assumed.some((entry) => entry.resources === resource && versionsOf(entry).includes(version)),
         hasField: (version, resource, path) => schemas.hasField(version, resource, path),
       };
     },

@@ -5,6 +5,7 @@ import { KubeError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { parseYaml } from "../../manifest/index.ts";
 import { packagePath } from "../../package-path.ts";
+import { editDistance } from "../../spelling.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
 import type { Input, Rules } from "./types.ts";
@@ -15,9 +16,21 @@ export function loadRules(): Rules {
 
 /** `namespace` applies to objects that have none. Throws InputError for a subject that could not be checked. */
 export function fromFiles(files: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
-  const objects = files.objects.filter(({ object }) =>
-    [subject, ...references].some(({ kind }) => kind === object.kind),
-  );
+  const known = [subject, ...references];
+  const objects = files.objects.filter(({ object }) => known.some(({ kind }) => kind === object.kind));
+  const misspelled = files.objects.flatMap((loaded) => {
+    const { apiVersion, kind } = loaded.object;
+    // The same API version has other kinds too, so only a near miss counts.
+    const isMeant = (other: Rules["subject"]): boolean =>
+      other.kind !== kind &&
+      (other.kind.toLowerCase() === kind.toLowerCase() ||
+        (other.apiVersion === apiVersion && editDistance(other.kind.toLowerCase(), kind.toLowerCase()) <= 2));
+    const meant = known.find(isMeant);
+    if (meant === undefined) return [];
+    const { file, line } = loaded.locate("kind");
+    return ofFile(file, `unknown kind ${JSON.stringify(kind)}. Did you mean ${meant.kind}?`, line);
+  });
+  if (misspelled.length > 0) throw new InputError(misspelled);
   const ids = new Set<string>();
   for (const { object, position } of objects) {
     const id = `${object.kind} ${object.metadata.namespace ?? namespace}/${object.metadata.name}`;

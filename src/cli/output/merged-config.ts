@@ -1,9 +1,47 @@
-import type { Assembled, HAProxyTemplateConfig } from "../../config/index.ts";
+import {
+  ANY_URL,
+  type Assembled,
+  GLOBAL_TEST,
+  type HAProxyTemplateConfig,
+  type ValidationTest,
+} from "../../config/index.ts";
+import { isMap } from "../../manifest/index.ts";
+import { sameJson } from "../../stores/index.ts";
+import { mergeContext } from "../../validation/index.ts";
+
+/** An inlined test no longer belongs to a library, so it states the defaults and the mock that isolation gave it. */
+function inlineIsolatedTests({ spec, isolatedTests: { names, defaults } }: Assembled): Record<string, ValidationTest> {
+  const { extraContext = {}, testExtraContext } = spec.templatingSettings ?? {};
+  const overridden = Object.keys(defaults).filter(
+    (key) => testExtraContext === undefined && !sameJson(defaults[key], extraContext[key]),
+  );
+  const global = spec.validationTests?.[GLOBAL_TEST];
+  const inline = (test: ValidationTest): ValidationTest => {
+    const values = mergeContext(mergeContext(defaults, global?.extraContext ?? {}), test.extraContext ?? {});
+    const restored = overridden.map((key) => {
+      const value = values[key];
+      return [key, isMap(value) ? { ...value, __replace__: true } : value] as const;
+    });
+    const mocksAnyUrl = global?.httpResources?.some(({ url }) => url === ANY_URL) === true;
+    return {
+      ...test,
+      extraContext: { ...test.extraContext, ...Object.fromEntries(restored) },
+      httpResources: [...(mocksAnyUrl ? [] : [{ url: ANY_URL, content: "" }]), ...(test.httpResources ?? [])],
+    };
+  };
+  return Object.fromEntries(
+    Object.entries(spec.validationTests ?? {}).map(([name, test]) => [
+      name,
+      names.includes(name) ? inline(test) : test,
+    ]),
+  );
+}
 
 /** A self-contained configuration: its libraries are inlined, and status and server-set metadata are left out. */
 export function toMergedConfig(
   { apiVersion, kind, metadata: { name, namespace } }: HAProxyTemplateConfig,
-  { spec }: Assembled,
+  merged: Assembled,
 ): unknown {
-  return { apiVersion, kind, metadata: { name, namespace }, spec };
+  const tests = merged.isolatedTests.names.length > 0 && { validationTests: inlineIsolatedTests(merged) };
+  return { apiVersion, kind, metadata: { name, namespace }, spec: { ...merged.spec, ...tests } };
 }

@@ -19,6 +19,8 @@ export const schemaDirFlag = {
   help: "File or directory with CRDs or OpenAPI v3 schemas, used to type-check resource fields",
 } as const;
 
+export const strictFlag = { help: "Fail on warnings, such as a setting that has no effect" } as const;
+
 export const libraryFlag = {
   value: "name",
   multiple: true,

@@ -2,15 +2,23 @@
 import type { CheckVerdict } from "../../haproxy/index.ts";
 import { joinBlocks } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
-import type { RenderOutcome, RenderResult } from "../../render/index.ts";
+import {
+  describeErrorOrigin,
+  type ErrorOrigin,
+  type ExplainedFile,
+  type RenderOutcome,
+  type RenderResult,
+} from "../../render/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
 import type { Profile } from "../../templating/index.ts";
 import { listing } from "../output/errors.ts";
 import { printJson, say } from "../output/print.ts";
 import { ofTemplate, type OutputForm, type ReportedProblem } from "../output/problems.ts";
 import { formatProfile } from "../output/profile.ts";
-import { type ExplainedFile, explainedText } from "./explain-lines.ts";
+import { explainedText } from "./explain-lines.ts";
+import type { ObjectsOutput, Output } from "./outputs.ts";
 
-function print(files: readonly PlanFile[], single: boolean, explained: readonly ExplainedFile[] | undefined): void {
+function print(files: readonly Output[], single: boolean, explained: readonly ExplainedFile[] | undefined): void {
   for (const { path, blocks, secret, size } of files) {
     if (!single) process.stdout.write(`==> ${path} <==\n`);
     if (secret) process.stdout.write(`(${size} bytes hidden because they may hold a key; use --output-dir)\n`);
@@ -22,10 +30,14 @@ function print(files: readonly PlanFile[], single: boolean, explained: readonly 
   }
 }
 
+const withoutData = (secret: KubeObject): object => ({ ...secret, data: undefined, stringData: undefined });
+
 interface Report {
   readonly form: OutputForm;
   readonly outcome: RenderOutcome;
   readonly files: readonly PlanFile[];
+  readonly objects: readonly ObjectsOutput[];
+  readonly errorOrigins: readonly ErrorOrigin[];
   readonly warnings: readonly ReportedProblem[];
   readonly notes: readonly string[];
   readonly verdict: CheckVerdict | undefined;
@@ -38,6 +50,7 @@ interface Report {
 /** Returns the exit code. */
 export function printReport(report: Report): number {
   const { form, outcome, files, warnings, notes, verdict, profile, directory, single, explained } = report;
+  const { objects, errorOrigins } = report;
   const isolated = outcome.isolated.map(({ source, id, problem }) => ({ source, id, problem: ofTemplate(problem) }));
   const problems = outcome.problems.map(ofTemplate);
   const rejected = verdict?.accepted === false;
@@ -55,17 +68,22 @@ export function printReport(report: Report): number {
         kind,
         size,
         ...(directory === undefined && !secret && { text: joinBlocks(blocks).toString("utf8") }),
-        ...(explained !== undefined && { lines: explained.find((file) => file.path === path)?.lines }),
+        ...(explained !== undefined && !secret && { lines: explained.find((file) => file.path === path)?.lines }),
       })),
+      objects: objects.flatMap(({ template, objects: rendered }) =>
+        rendered.map((object) => ({ template, object: object.kind === "Secret" ? withoutData(object) : object })),
+      ),
       events: result?.events ?? [],
       // Deprecated.
       notCarriedOut: [],
-      ...(verdict !== undefined && { check: { accepted: verdict.accepted, message: verdict.message } }),
+      ...(verdict !== undefined && {
+        check: { accepted: verdict.accepted, message: verdict.message, ...(rejected && { origins: errorOrigins }) },
+      }),
       ...(profile !== undefined && { profile: profile.rows() }),
     });
     return ok ? 0 : 1;
   }
-  if (directory === undefined || explained !== undefined) print(files, single, explained);
+  if (directory === undefined || explained !== undefined) print([...files, ...objects], single, explained);
   process.stderr.write(listing([...warnings, ...problems]));
   for (const note of notes) say(`left out: ${note}`);
   for (const { source, id, problem } of isolated) say(`not rendered: ${source} ${id}\n${problem.text}\n`);
@@ -73,8 +91,10 @@ export function printReport(report: Report): number {
     say(`event: ${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`);
   if (profile !== undefined) process.stderr.write(formatProfile(profile));
   if (verdict !== undefined && verdict.message !== "") say(verdict.message);
+  for (const origin of errorOrigins) say(describeErrorOrigin(origin));
   if (verdict !== undefined)
     say(verdict.accepted ? "HAProxy accepted the configuration" : "HAProxy rejected the configuration");
-  if (directory !== undefined && result !== undefined) say(`${files.length} files written to ${directory}`);
+  if (directory !== undefined && result !== undefined)
+    say(`${files.length + objects.length} files written to ${directory}`);
   return ok ? 0 : 1;
 }

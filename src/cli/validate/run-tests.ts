@@ -7,21 +7,23 @@ import { nearestName } from "../../spelling.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
 import { type Loaded, locateField } from "../input/loading.ts";
 import { compile } from "../input/compile.ts";
+import { matchWildcard } from "../program/wildcard.ts";
 import { say } from "../output/print.ts";
+import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
 
 export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {
   /** The value of `--haproxy`. */
   readonly haproxy?: string | undefined;
   /** Test names, with `*` as a wildcard. Default: all tests. */
   readonly patterns?: readonly string[];
+  readonly onWarnings?: (warnings: readonly ReportedProblem[]) => void;
   readonly instrumentation?: Pick<RenderServiceOptions, "profile" | "coverage">;
 }
 
 function selectTests(names: readonly string[], patterns: readonly string[]): readonly string[] {
   if (patterns.length === 0) return names;
   const selected = patterns.flatMap((pattern) => {
-    const expression = new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
-    const matches = names.filter((name) => expression.test(name));
+    const matches = matchWildcard(pattern, names);
     if (matches.length > 0) return matches;
     const nearest = nearestName(pattern, names);
     throw new UsageError(`--test: no test matches "${pattern}"`, nearest && `Did you mean "${nearest}"?`);
@@ -40,6 +42,7 @@ export async function runTests(loaded: Loaded, options: RunOptions = {}): Promis
   const names = selectTests(listTests(merged.spec), options.patterns ?? []);
   const program = await compile(loaded, options.instrumentation);
   for (const { text } of program.warnings) say(text);
+  options.onWarnings?.(program.warnings.map(ofTemplate));
   const haproxy = await locateHaproxy({ wanted: options.haproxy, environment: process.env, say });
   let done = 0;
   let failed = 0;
@@ -51,6 +54,7 @@ export async function runTests(loaded: Loaded, options: RunOptions = {}): Promis
     program,
     haproxy,
     names,
+    isolatedTests: merged.isolatedTests,
     stripped: loaded.resolution.strippedTests,
     locate: (test, field) =>
       locateField(members, merged.origins.get(fieldPath("spec", "validationTests", test))?.object, field),
@@ -59,4 +63,12 @@ export async function runTests(loaded: Loaded, options: RunOptions = {}): Promis
       showProgress(`${++done}/${names.length} tests, ${failed} failed`);
     },
   }).finally(() => showProgress(""));
+}
+
+/** False, with a message, when `--strict` is set and the configuration, a template or a test has a warning. */
+export function checkStrict(strict: boolean, warnings: readonly ReportedProblem[], { tests }: SuiteResult): boolean {
+  const count = tests.reduce((sum, test) => sum + (test.warnings?.length ?? 0), warnings.length);
+  if (!strict || count === 0) return true;
+  say(`--strict: failed because of ${count === 1 ? "1 warning" : `${count} warnings`}`);
+  return false;
 }

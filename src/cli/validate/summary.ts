@@ -36,6 +36,8 @@ function formatTest(test: TestResult, verbose: boolean, repeated: ReadonlyMap<As
     else if (verbose || !assertion.passed)
       lines.push(indent(`${mark(assertion.passed)} ${formatAssertion(assertion)}`, 2));
   }
+  if (test.assertions.some((assertion) => !assertion.passed && assertion.target !== undefined))
+    for (const event of test.events ?? []) lines.push(`  Event: ${event}`);
   for (const [target, text] of Object.entries(test.rendered ?? {})) {
     if (text !== "") lines.push(`==> ${test.testName}: ${target} <==`, text);
   }

@@ -16,7 +16,7 @@ interface Ports {
 
 /** Errs towards true. Configurations that name neither global cause no API requests. */
 export const mentionsDeployedState = (spec: object): boolean =>
-  /current(?:Config|Files)(?!":)/.test(JSON.stringify(spec));
+  /current(?:Config|Files|SensitiveFiles)(?!":)/.test(JSON.stringify(spec));
 
 export class DeployedStateTracker {
   readonly #ports: Ports;

@@ -1,87 +1,121 @@
-/** The configuration as the origin of a plan: what it is called, and where its templates write what. */
+/**
+ * Finds the template line that wrote a line of haproxy.cfg by comparing their text. Unlike `traceOrigins` it needs no second
+ * render, so the controller can afford it for reload reasons.
+ */
 import { canonicalJson, sectionKeyword, sha256 } from "../../plan/index.ts";
 import type { Digest, PlanConfiguration, TemplatePlace } from "../../plan/types.ts";
-import type { TemplateSource } from "../../templating/types.ts";
+import type { RenderSource } from "./spec.ts";
 
 const MAIN = "haproxy.cfg";
-/** Beginnings of lines that say too little to find them by. */
+/** Less literal text than this does not identify a line. */
 const SHORTEST = 4;
-/** What a line begins with and does not show, or shows before its own text. */
-const LEADING_MARKS = /^(?:\s*\{([{%#]).*?[}%#]\})+/;
+const TAG = /\{\{.*?(?:\}\}|$)|\{%.*?(?:%\}|$)|\{#.*?(?:#\}|$)/;
+const LEADING_TAGS = /^(?:\s*\{[{%#].*?[}%#]\})+/;
+const STRING_LITERAL = /"((?:[^"\\]|\\.)*)"|`([^`]*)`/g;
 
 interface TemplateLine {
+  readonly source: RenderSource;
   readonly number: number;
   readonly text: string;
 }
 
-/** Asked only when a reload is told, so nothing is prepared. */
 export class ConfigurationSource implements PlanConfiguration {
   readonly name: string;
   readonly #spec: unknown;
-  readonly #sources: readonly TemplateSource[];
+  readonly #sources: readonly RenderSource[];
+  readonly #all: readonly RenderSource[];
+  readonly #main: RenderSource | undefined;
   #id: Digest | undefined;
 
-  constructor(spec: unknown, sources: readonly TemplateSource[]) {
+  constructor(spec: unknown, sources: readonly RenderSource[]) {
     this.#spec = spec;
-    this.#sources = sources;
-    this.name = sources.find(({ name }) => name === MAIN)?.origin?.object ?? "";
+    // Maps, files and objects have a prefix, and write nothing to haproxy.cfg.
+    this.#sources = sources.filter(({ name }) => !/^(map|file|cert|k8s):/.test(name));
+    this.#main = sources.find(({ name }) => name === MAIN);
+    this.#all = sources;
+    this.name = this.#main?.configuration ?? this.#main?.origin?.object ?? "";
   }
 
   get id(): Digest {
-    return (this.#id ??= sha256(canonicalJson([this.#spec, this.#sources.map(({ name, text }) => [name, text])])));
+    return (this.#id ??= sha256(canonicalJson([this.#spec, this.#all.map(({ name, text }) => [name, text])])));
   }
 
-  /** The line as it stands in a template, or its beginning before the first marks; else the section's header. */
-  place(section: string, line?: string): TemplatePlace | undefined {
-    const main = this.#sources.find(({ name }) => name === MAIN);
-    if (main === undefined) return undefined;
-    const lines = linesOf(main);
-    const at = lines.findIndex((each) => sectionKeyword(each.text) !== undefined && begins(each.text, section));
-    if (at < 0) return placeOf(main, undefined);
-    if (line !== undefined) {
-      const rest = lines.slice(at + 1);
-      const end = rest.findIndex(({ text }) => sectionKeyword(text) !== undefined);
-      const own = writing(rest.slice(0, end < 0 ? rest.length : end), line);
-      if (own !== undefined) return placeOf(main, own);
-      // A snippet that the section renders: told where it is the only one that could have written it.
-      const others = this.#sources.flatMap((source) => {
-        const found = source === main ? undefined : writing(linesOf(source), line);
-        return found === undefined ? [] : [placeOf(source, found)];
+  place(section: string, line?: string, other?: PlanConfiguration): TemplatePlace | undefined {
+    if (this.#main === undefined) return undefined;
+    const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];
+    const inEdited = findWriter(edited, line ?? section);
+    if (inEdited !== undefined) return { ...placeOf(inEdited.source, inEdited.number), isEdited: true };
+    const main = linesOf(this.#main);
+    const start = main.findIndex(({ text }) => isHeader(text) && overlap(text, section) > 0);
+    const end = main.findIndex(({ text }, index) => index > start && isHeader(text));
+    const own = start < 0 ? [] : main.slice(start, end < 0 ? undefined : end);
+    const snippets = this.#sources.filter((source) => source !== this.#main).flatMap(linesOf);
+    const found = line === undefined ? undefined : findWriter([...own, ...snippets], line, own);
+    // A line that consists of expressions is probably the work of the only template that was edited.
+    if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source))
+      return { ...placeOf(edited[0]!.source, edited[0]!.number), isEdited: true };
+    if (found !== undefined) return { ...placeOf(found.source, found.number), isExact: true };
+    const place = own[0] ?? findWriter(snippets, section);
+    return placeOf(place?.source ?? this.#main, place?.number);
+  }
+
+  /** The lines that the other configuration's template of the same name does not have. */
+  #editedSince(other: ConfigurationSource): TemplateLine[] {
+    const before = new Map(other.#sources.map(({ name, text }) => [name, text]));
+    return this.#sources
+      .filter(({ name, text }) => before.get(name) !== text)
+      .flatMap((source) => {
+        const old = new Set(before.get(source.name)?.split("\n"));
+        return linesOf(source).filter(({ text }) => !old.has(text) && text.trim() !== "");
       });
-      if (others.length === 1) return others[0];
+  }
+}
+
+const linesOf = (source: RenderSource): TemplateLine[] =>
+  source.text.split("\n").map((text, index) => ({ source, number: index + 1, text }));
+
+const isHeader = (text: string): boolean => sectionKeyword(text.replace(LEADING_TAGS, "")) !== undefined;
+
+const squeeze = (text: string): string => text.replaceAll(/\s+/g, " ");
+
+/** How many characters of `line` the literal text of a template line accounts for; 0 if it cannot have written it. */
+function overlap(template: string, line: string): number {
+  const parts = squeeze(template).trim().split(TAG);
+  if (parts.length === 1 && parts[0] === line) return line.length + 1;
+  const literals = parts.map((part) => part.trim());
+  const first = literals.find((literal) => literal !== "") ?? "";
+  if (parts.length > 1 && line.startsWith(first)) {
+    let at = 0;
+    let length = 0;
+    // Parts in a condition may be missing.
+    for (const literal of literals) {
+      const index = line.indexOf(literal, at);
+      if (index >= 0) [at, length] = [index + literal.length, length + literal.length];
     }
-    return placeOf(main, lines[at]);
+    if (length > 0) return length;
   }
+  // Code may build the line from a string.
+  const starts = [...template.matchAll(STRING_LITERAL)].map((match) => (match[1] ?? match[2]!).split("%")[0]!.trim());
+  return Math.max(0, ...starts.filter((start) => line.startsWith(start)).map(({ length }) => length - 1));
 }
 
-const linesOf = ({ text }: TemplateSource): TemplateLine[] =>
-  text.split("\n").map((each, i) => ({ number: i + 1, text: each.replace(LEADING_MARKS, "").trimEnd() }));
-
-/** The line that is the same text; else the one with the longest beginning of it before its first marks. */
-function writing(lines: readonly TemplateLine[], line: string): TemplateLine | undefined {
-  let best: TemplateLine | undefined;
-  let length = SHORTEST - 1;
-  for (const each of lines) {
-    const text = each.text.trim();
-    if (text === line) return each;
-    const literal = text.replace(/\{[{%#].*$/s, "");
-    if (literal === text || literal.length <= length || !line.startsWith(literal)) continue;
-    best = each;
-    length = literal.length;
-  }
-  return best;
+/** The best match. A tie between two templates identifies neither, unless one of the lines is `preferred`. */
+function findWriter(
+  candidates: readonly TemplateLine[],
+  line: string,
+  preferred: readonly TemplateLine[] = [],
+): TemplateLine | undefined {
+  const wanted = squeeze(line).trim();
+  const scores = candidates.map(({ text }) => overlap(text, wanted));
+  const best = scores.reduce((most, score) => Math.max(most, score), SHORTEST);
+  const winners = candidates.filter((_, index) => scores[index] === best);
+  const isUnique = winners.every(({ source }) => source === winners[0]!.source);
+  return winners.find((winner) => preferred.includes(winner)) ?? (isUnique ? winners[0] : undefined);
 }
 
-/** Whether a template's line could have written a section's header. */
-function begins(text: string, header: string): boolean {
-  const literal = text.replace(/\{[{%#].*$/s, "").replace(/\s+/g, " ");
-  return literal.trimEnd() === header || (literal !== text.replace(/\s+/g, " ") && header.startsWith(literal));
+function placeOf({ name, origin }: RenderSource, line: number | undefined): TemplatePlace {
+  const fallback = name === MAIN ? "haproxyConfig.template" : `templateSnippets.${name}.template`;
+  const field = origin?.field.replace(/^spec\./, "") ?? fallback;
+  const position = origin?.file === undefined ? "" : ` at ${origin.file}:${(origin.line ?? 1) + (line ?? 1) - 1}`;
+  return { object: origin?.object ?? "", field: `${field}${line === undefined ? "" : ` line ${line}`}${position}` };
 }
-
-function placeOf(source: TemplateSource, line: TemplateLine | undefined): TemplatePlace {
-  const field = (source.origin?.field ?? fieldOf(source.name)).replace(/^spec\./, "");
-  return { object: source.origin?.object ?? "", field: line === undefined ? field : `${field} line ${line.number}` };
-}
-
-const fieldOf = (name: string): string =>
-  name === MAIN ? "spec.haproxyConfig.template" : `spec.templateSnippets.${name}.template`;

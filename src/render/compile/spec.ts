@@ -14,6 +14,8 @@ export interface RootEntry {
 }
 
 export interface RenderSource extends TemplateSource {
+  /** The HAProxyTemplateConfig that includes the template. */
+  readonly configuration?: string;
   /** For each post-processor, the file and line of its parameters. */
   readonly processors?: readonly Readonly<Record<string, { readonly file: string; readonly line: number }>>[];
 }
@@ -59,4 +61,17 @@ export interface CompileOptions {
   readonly provenance?: boolean;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
+}
+
+export function withoutProcessors(spec: RenderSpec): RenderSpec {
+  const strip = (entry: RootEntry): RootEntry => ({ ...entry, postProcessing: [] });
+  const stripAll = (entries: Readonly<Record<string, RootEntry>> = {}): Record<string, RootEntry> =>
+    Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, strip(entry)]));
+  return {
+    ...spec,
+    haproxyConfig: strip(spec.haproxyConfig ?? {}),
+    maps: stripAll(spec.maps),
+    files: stripAll(spec.files),
+    sslCertificates: stripAll(spec.sslCertificates),
+  };
 }

@@ -132,6 +132,7 @@ export const GLOBALS: {
     planRegistry: { type: "PlanRegistry" },
     currentConfig: { type: "any" },
     currentFiles: { type: "map[string]string" },
+    currentSensitiveFiles: { type: "map[string]string" },
     admissionSubject: { type: "map[string]any" },
   },
   component: {
@@ -150,6 +151,7 @@ export const BINDING_GLOBALS: Readonly<Record<string, GlobalDeclaration>> = Obje
     "capabilities",
     "currentConfig",
     "currentFiles",
+    "currentSensitiveFiles",
     "pathResolver",
     "runtimeEnvironment",
     "templateSnippets",

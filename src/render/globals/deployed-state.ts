@@ -1,4 +1,4 @@
-/** `currentConfig` and `currentFiles`: the deployed state as templates see it. */
+/** `currentConfig`, `currentFiles` and `currentSensitiveFiles`: the deployed state as templates see it. */
 import { posix } from "node:path";
 import { joinBlocks } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
@@ -16,6 +16,8 @@ export interface DeployedState {
   readonly currentConfig: { readonly ServerIndex: ServerIndex } | null;
   /** Maps, general files and crt-lists by base name. Secret files are left out. */
   readonly currentFiles: Readonly<Record<string, string>>;
+  /** The secret files of those kinds. */
+  readonly currentSensitiveFiles?: Readonly<Record<string, string>>;
 }
 
 export const NOTHING_DEPLOYED: DeployedState = { currentConfig: null, currentFiles: Object.freeze({}) };
@@ -23,15 +25,19 @@ export const NOTHING_DEPLOYED: DeployedState = { currentConfig: null, currentFil
 /** Takes constant time, so configurations that read neither global pay nothing. */
 export function deployedStateFromPlan(plan: RenderPlan): DeployedState {
   const read = (file: PlanFile | undefined): string => textOfBytes(joinBlocks(file?.blocks ?? []));
-  const visible = (file: PlanFile): boolean => !file.secret && ["map", "general", "crtlist"].includes(file.kind);
-  return {
-    currentConfig: lazyConfig(() => read(plan.files.get("haproxy.cfg"))),
-    currentFiles: lazyRecord(
+  const filesOf = (secret: boolean): Readonly<Record<string, string>> =>
+    lazyRecord(
       () =>
         new Map(
-          [...plan.files.values()].filter(visible).map((file) => [posix.basename(file.path), once(() => read(file))]),
+          [...plan.files.values()]
+            .filter((file) => file.secret === secret && ["map", "general", "crtlist"].includes(file.kind))
+            .map((file) => [posix.basename(file.path), once(() => read(file))]),
         ),
-    ),
+    );
+  return {
+    currentConfig: lazyConfig(() => read(plan.files.get("haproxy.cfg"))),
+    currentFiles: filesOf(false),
+    currentSensitiveFiles: filesOf(true),
   };
 }
 

@@ -86,18 +86,19 @@ export class Host {
       get currentConfig() {
         return run.context("currentConfig");
       },
-      currentFiles: trackedFiles(run),
+      currentFiles: trackedFiles(run, "file"),
+      currentSensitiveFiles: trackedFiles(run, "sensitiveFile"),
     };
   }
 }
 
 /** Depends on each file separately, so that deploying one map does not rerun the readers of another. */
-function trackedFiles(run: Run): Globals {
-  const has = (name: string | symbol): boolean => typeof name === "string" && run.context("file", name) !== null;
+function trackedFiles(run: Run, field: "file" | "sensitiveFile"): Globals {
+  const has = (name: string | symbol): boolean => typeof name === "string" && run.context(field, name) !== null;
   return lazyRecord(() => ({
     has,
-    get: (name) => (has(name) ? () => run.context("file", name as string) : undefined),
-    keys: () => (JSON.parse(run.context("fileNames") as string) as string[]).values(),
+    get: (name) => (has(name) ? () => run.context(field, name as string) : undefined),
+    keys: () => (JSON.parse(run.context(`${field}Names`) as string) as string[]).values(),
   }));
 }
 

@@ -6,6 +6,7 @@ export interface Folders {
   readonly mapsDir: string;
   readonly sslCertsDir: string;
   readonly generalStorageDir: string;
+  readonly secretsDir?: string;
 }
 
 /** Runs of characters outside `[A-Za-z0-9_-]` in the name before its extension become one `_`; the extension stays. */
@@ -33,7 +34,7 @@ export class PathResolver {
       ["crt-list", general],
       ["ca-file", certs],
       ["sensitive-file", general],
-      ["secret", "secrets"],
+      ["secret", posix.basename(dataplane.secretsDir ?? "secrets")],
     ]);
   }
 

@@ -150,6 +150,12 @@ const SETTINGS: readonly Provided[] = [
     doc: "The deployed maps, general files and crt-lists by base name, excluding secret files. Use it to keep a generated value across renders.",
     examples: [['{{ currentFiles["host.map"] | strip() }}', "\n"]],
   },
+  {
+    name: "currentSensitiveFiles",
+    where: "root",
+    doc: "Like currentFiles, but only the secret files. Write their content only to secret files.",
+    examples: [['{{ currentSensitiveFiles["ticket.keys"] | strip() }}', "\n"]],
+  },
 ];
 
 const OUTPUTS: readonly Provided[] = [

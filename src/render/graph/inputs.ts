@@ -101,8 +101,10 @@ export class Inputs {
   }
 
   #contextValue({ key, request }: ExternalRead): unknown {
-    const { currentConfig, currentFiles } = this.context.deployed ?? NOTHING_DEPLOYED;
-    switch (key.split(":", 1)[0] as ContextField) {
+    const { currentConfig, currentFiles, currentSensitiveFiles = {} } = this.context.deployed ?? NOTHING_DEPLOYED;
+    const field = key.split(":", 1)[0] as ContextField;
+    const files = field.startsWith("sensitive") ? currentSensitiveFiles : currentFiles;
+    switch (field) {
       case "renderMode":
         return this.context.renderMode;
       case "admissionSubject":
@@ -110,16 +112,26 @@ export class Inputs {
       case "currentConfig":
         return currentConfig;
       case "fileNames":
-        return JSON.stringify(Object.keys(currentFiles));
+      case "sensitiveFileNames":
+        return JSON.stringify(Object.keys(files));
       case "file":
-        return Object.hasOwn(currentFiles, request as string) ? currentFiles[request as string] : null;
+      case "sensitiveFile":
+        return Object.hasOwn(files, request as string) ? files[request as string] : null;
       case "timeBucket":
         return Math.floor(this.instant / Number(request));
     }
   }
 }
 
-export type ContextField = "renderMode" | "admissionSubject" | "currentConfig" | "fileNames" | "file" | "timeBucket";
+export type ContextField =
+  | "renderMode"
+  | "admissionSubject"
+  | "currentConfig"
+  | "fileNames"
+  | "file"
+  | "sensitiveFileNames"
+  | "sensitiveFile"
+  | "timeBucket";
 
 /** Empty unless exactly one object is proposed; that object may be in several stores. */
 function admissionSubject({ renderMode, subjects = [] }: RenderContext): object {

@@ -1,7 +1,6 @@
 /**
- * postProcessing: what is done to a root's text after it was rendered. `regex_replace` works line by line, so it works
- * block by block; a `template` sees one section of haproxy.cfg, or the whole of any other file. What is done to a block or a
- * section is kept by its digest: one change costs what it touches. (CRD reference, postProcessing.)
+ * Post-processors of a root's output. `regex_replace` works line by line. A `template` sees one section of haproxy.cfg, or with
+ * `scope: file` all of it; it always sees the whole of any other file. Results are cached by block or section.
  */
 import { TemplateError } from "../../errors.ts";
 import { cutBlocks, planBackend, sha256 } from "../../plan/index.ts";
@@ -25,6 +24,7 @@ type Step =
   | {
       readonly kind: "template";
       readonly template: string;
+      readonly bySection: boolean;
       sections: Map<Digest, SectionCut>;
       done: Map<string, readonly Block[]>;
     };
@@ -39,11 +39,9 @@ export class PostProcessing {
   /** Of what is done; "" when nothing is. */
   readonly identity: Digest;
   readonly #steps: Step[] = [];
-  readonly #bySection: boolean;
   readonly #set: CompiledSet | undefined;
 
-  constructor(processors: readonly ProcessorSpec[], bySection: boolean, place: ProcessorPlace) {
-    this.#bySection = bySection;
+  constructor(processors: readonly ProcessorSpec[], hasSections: boolean, place: ProcessorPlace) {
     this.identity =
       processors.length === 0 ? "" : sha256(JSON.stringify(processors.map(({ type, params }) => [type, params])));
     const sources: TemplateSource[] = [];
@@ -74,10 +72,14 @@ export class PostProcessing {
       } else if (type === "template") {
         const text = wanted("source");
         if (text === undefined) return;
+        const { scope = "section" } = params;
+        if (scope !== "section" && scope !== "file")
+          this.#refuse(place(index, "scope"), `unknown scope ${JSON.stringify(scope)}`, "use section or file");
+        const bySection = hasSections && scope === "section";
         neutral = false;
         const source = { ...place(index, "source"), text };
         sources.push(source);
-        this.#steps.push({ kind: "template", template: source.name, sections: new Map(), done: new Map() });
+        this.#steps.push({ kind: "template", template: source.name, bySection, sections: new Map(), done: new Map() });
       } else {
         this.#refuse(place(index), `unknown post-processor ${JSON.stringify(type)}`, "use regex_replace or template");
       }
@@ -104,7 +106,7 @@ export class PostProcessing {
     let present = blocks;
     for (const step of this.#steps) {
       if (step.kind === "lines") present = await this.#lines(step, present, slices);
-      else if (this.#bySection) present = await this.#sections(step, present, slices);
+      else if (step.bySection) present = await this.#sections(step, present, slices);
       else present = await this.#whole(step, present, slices);
     }
     return present === blocks ? blocks : wholeLines(present);
@@ -116,6 +118,12 @@ export class PostProcessing {
    */
   async planOf({ plan, text, name }: BackendDeclaration, slices: Slices): Promise<PlanBackend> {
     if (this.neutral) return plan;
+    // The processor's effect on one backend cannot be told from the others.
+    if (this.#steps.some((step) => step.kind === "template" && !step.bySection))
+      return planBackend(
+        { name, servers: [], shape: "structural", shapeReason: "postProcessing has scope file" },
+        text,
+      );
     let after = text;
     try {
       for (const step of this.#steps) {

@@ -175,6 +175,7 @@ export abstract class Assignments extends Calls {
   protected assignment(n: Statement & { kind: "assign" }): Code {
     if (n.left.length === 1 && n.right.length === 1) {
       const [left, right] = [n.left[0]!, n.right[0]!];
+      if (left.kind === "name" && left.name === "_" && right.kind === "render") this.warnOfDiscardedText(right);
       const own = this.selfAppend(left, right);
       if (own !== undefined) return own;
       return this.store(left, this.expression(right, this.targetType(left)), n.at);

@@ -35,7 +35,7 @@ export abstract class Functions extends Branches {
         "show the text; use a function literal for other values",
       );
     if (this.inlineEnd !== undefined) return `break ${this.inlineEnd};\n`;
-    if (kind === "capture") return "return $.charged(o);\n";
+    if (kind === "capture") return `{ ${this.told}return $.charged(o); }\n`;
     const { macro } = this.frame;
     if (kind === "macro")
       return () =>
@@ -87,11 +87,6 @@ export abstract class Functions extends Branches {
   }
 
   /** Declares a macro's name and parameters; the body is checked by `macroBody`. */
-  /** Tells what a macro's text was made of. */
-  private get told(): string {
-    return this.host.piece === undefined ? "" : "$.told(o, q); ";
-  }
-
   protected macroHead(n: MacroStatement): { symbol: Symbol_; info: MacroInfo } {
     const js = this.fresh(`M_${n.name.replace(/\W/gu, "$")}`);
     const node: FunctionNode = { js, params: "", body: "", suspends: false, recursive: false, leaf: false };

@@ -7,6 +7,7 @@ import {
   assignable,
   BOOL,
   defaultType,
+  hasSameFields,
   isBool,
   isFloat,
   isInteger,
@@ -484,6 +485,10 @@ export abstract class Operators extends UnitContext {
       this.mismatch("contains", container, item, at);
     const element =
       type.kind === "map" ? type.key : type.kind === "slice" || type.kind === "array" ? type.element : ANY;
+    if (element.kind === "struct" && item.type.kind === "struct" && hasSameFields(element, item.type)) {
+      const key: Code = [`$.struct(${literal(element.id)}, `, item.code, ")"];
+      return { code: [this.site(at), "$.contains(", container.code, ", ", key, ")"], type: BOOL };
+    }
     if (assignable(item.type, element) === "no" && !(isNumber(item.type) && isNumber(element)))
       this.host.warn(
         this.place(at),

@@ -20,10 +20,16 @@ export abstract class Output extends Assignments {
 
   protected abstract block(statements: readonly Statement[]): Steps<Code[]>;
 
+  /** Records the origins of the text that a macro or a capture returns. */
+  protected get told(): string {
+    return this.host.piece === undefined ? "" : "$.told(o, q); ";
+  }
+
   /** Writes the text that an expression gives. */
   protected piece(code: Code, at: number): Code {
     const { kind } = this.frame;
-    const number = kind === "main" || kind === "macro" ? this.host.piece?.(this.place(at)) : undefined;
+    const number =
+      kind === "main" || kind === "macro" || kind === "capture" ? this.host.piece?.(this.place(at)) : undefined;
     if (number === undefined) return ["o += ", code, ";\n"];
     if (kind === "main") return [`o += $.made(${number}, `, code, ");\n"];
     return ["o += $m = ", code, `;\nq += $.made(${number}, $m);\n`];
@@ -173,7 +179,9 @@ export abstract class Output extends Assignments {
     this.jumps = [];
     this.inlineEnd = undefined;
     try {
-      return { node: "capture", body: ['let o = "", o$n = 16384;\n', yield* steps, "return $.charged(o);\n"] };
+      const marked = this.host.piece === undefined ? "" : 'let q = "", $m;\n';
+      const body = ['let o = "", o$n = 16384;\n', marked, yield* steps, this.told, "return $.charged(o);\n"];
+      return { node: "capture", body };
     } finally {
       [this.frame, this.jumps, this.inlineEnd] = outer;
     }

@@ -2,10 +2,12 @@
 import { literal, type Code } from "../emit/code.ts";
 import { globMatches } from "../runtime/glob.ts";
 import { nearestName } from "../../spelling.ts";
+import { findPrintedText } from "../syntax/printed-text.ts";
 import type { Expression, RenderExpression } from "../syntax/tree.ts";
 import { Expressions } from "./expressions.ts";
 import type { Value } from "./scope.ts";
 import { isString, STRING, typeName } from "./types.ts";
+import { finish } from "./unit.ts";
 
 export abstract class Rendering extends Expressions {
   /** The text of a snippet that is compiled in the scope of the call. */
@@ -28,11 +30,35 @@ export abstract class Rendering extends Expressions {
         "default needs a name, a call or a render on its left",
         "use fallback() for values that may be nil",
       );
+    const local = this.scope.lookup(name.name);
+    // Under inherit_context, the variable may exist for only some callers.
+    if (left.kind === "name" && local?.kind === "var" && local.imported !== true && this.inlineEnd === undefined)
+      this.host.warn(
+        this.place(left.at),
+        `${name.name} is declared here, so default never applies`,
+        "use fallback() for a value that may be nil",
+      );
     const declared =
-      this.scope.lookup(name.name) !== undefined ||
+      local !== undefined ||
+      (name.name === "iota" && this.iota !== undefined) ||
       this.host.declarations.globals[this.kind].has(name.name) ||
       this.host.natives.has(name.name);
     return declared ? this.expression(left) : this.expression(x.otherwise);
+  }
+
+  /** `_ = render_glob …` runs snippets for their effects. A directive that one of them prints would silently be lost. */
+  protected warnOfDiscardedText(x: RenderExpression): void {
+    if (!x.glob || x.path === undefined) return;
+    for (const name of this.rendered(x, x.path)!) {
+      const source = this.host.source(name)!;
+      const offset = findPrintedText(finish(this.host.tree(source)), source.text);
+      if (offset !== undefined)
+        this.host.warn(
+          { source, offset },
+          `this text is discarded: ${x.path} snippets run only for their effects`,
+          "change the variables that the extension point provides, or move the text to one that prints it",
+        );
+    }
   }
 
   /** The literal path of a render, or the value its name is computed from. */

@@ -199,6 +199,12 @@ export function sameType(a: Type, b: Type): boolean {
   return a === b || typeKey(a) === typeKey(b);
 }
 
+/** Whether one struct type is unnamed and has the fields of the other, which makes them assignable in Go. */
+export function hasSameFields(a: StructType, b: StructType): boolean {
+  const fields = ({ fields: all }: StructType): string => [...all].map(([name, t]) => `${name} ${typeKey(t)}`).join();
+  return [a, b].some(({ id }) => id.startsWith("struct {")) && fields(a) === fields(b);
+}
+
 /** JavaScript text of a type's zero value. */
 export function zeroOf(t: Type): string {
   if (isString(t)) return '""';

@@ -128,9 +128,12 @@ export const listFunctions: readonly TemplateFunction[] = [
   define({
     name: "toSlice",
     signature: "func(value any) []any",
-    doc: "Returns the value if it is a list, otherwise an empty list.",
-    examples: [["{{ len(toSlice(nil)) }} {{ len(toSlice([]any{1, 2})) }}", "0 2"]],
-    run: (_: Runtime, v: unknown) => listOf(v),
+    doc: "Returns the value if it is a list, an empty list for nil, and a nil list for anything else. A nil list has no items.",
+    examples: [
+      ["{{ len(toSlice(nil)) }} {{ len(toSlice([]any{1, 2})) }}", "0 2"],
+      ['{{ toSlice("a") == nil }} {{ len(toSlice("a")) }}', "true 0"],
+    ],
+    run: (_: Runtime, v: unknown) => (v === null || Array.isArray(v) ? listOf(v) : null),
   }),
   define({
     name: "toStringSlice",

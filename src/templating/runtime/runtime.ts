@@ -105,14 +105,18 @@ export class Runtime extends Collections {
 
   /** `on_own_lines(render_glob …)`: adds a newline wherever two outputs, or the preceding text, would share a line. */
   ownLines(parts: readonly string[]): string {
+    const { provenance } = this.#environment;
     let out = "";
+    let marked = "";
     let lineHasText = true;
     for (const part of parts) {
       const piece: string = lineHasText && /^[^\S\n]*\S/.test(part) ? `\n${part}` : part;
       const lastLine = piece.lastIndexOf("\n") + 1;
       lineHasText = (lineHasText && lastLine === 0) || /\S/.test(piece.slice(lastLine));
       out = this.cat(out, piece);
+      if (provenance !== undefined) marked += (piece === part ? "" : "\n") + provenance.marked(part);
     }
+    provenance?.told(out, marked);
     return out;
   }
 

@@ -9,6 +9,8 @@ export interface ParsedTemplate {
   readonly body: readonly Statement[];
   /** A faulty tag does not hide later ones. */
   readonly faults: readonly SyntaxFault[];
+  /** Syntax that Scriggo rejects, but that has a clear meaning. */
+  readonly warnings?: readonly SyntaxFault[];
 }
 
 /** Parses a template; never throws. */
@@ -32,7 +34,8 @@ export function* parseInSteps(source: string): Generator<void, ParsedTemplate, v
   }
   yield;
   try {
-    return { body: yield* new TemplateParser(segments, faults).template(), faults };
+    const parser = new TemplateParser(segments, faults);
+    return { body: yield* parser.template(), faults, warnings: parser.warnings };
   } catch (fault) {
     // Only nesting that is too deep ends the parse.
     if (!(fault instanceof SyntaxFault)) throw fault;
@@ -51,6 +54,7 @@ function keyword(segment: Segment | undefined): string | undefined {
 type Steps<T> = Generator<void, T, void>;
 
 class TemplateParser {
+  readonly warnings: SyntaxFault[] = [];
   private readonly segments: readonly Segment[];
   private readonly faults: SyntaxFault[];
   private position = 0;
@@ -153,7 +157,10 @@ class TemplateParser {
         this.extending ||= body[0]?.kind === "extends";
         return { kind: "sequence", body, at };
       }, undefined);
-    if (tokens.length === 0) return undefined;
+    if (tokens.length === 0) {
+      this.warnings.push(new SyntaxFault(at, "the tag has no statement", "remove it, or write a comment: {# #}"));
+      return undefined;
+    }
     const first = tokens[0]!;
     let label: string | undefined;
     let word = first.kind === "keyword" ? first.text : undefined;
@@ -162,6 +169,8 @@ class TemplateParser {
       label = first.text;
       word = tokens[2]?.text;
       header = tokens.slice(2);
+      if (word !== "for" && word !== "switch")
+        this.warnings.push(new SyntaxFault(first.at, `label ${label} must precede for or switch`, "remove the label"));
     }
     switch (word) {
       case "if":

@@ -13,7 +13,7 @@ const stop = new AbortController();
 
 async function run({ assembled, documents, haproxy }: GateRequest): Promise<GateResponse> {
   try {
-    const { spec, strippedSnippets } = assembled;
+    const { spec, strippedSnippets, isolatedTests } = assembled;
     const schemas = readSchemas(documents);
     const program = await compileConfiguration({
       spec,
@@ -22,7 +22,7 @@ async function run({ assembled, documents, haproxy }: GateRequest): Promise<Gate
       sources: toTemplateSources(assembled),
     });
     const workers = Math.min(MAX_WORKERS, availableParallelism());
-    return { result: await runSuite({ spec, schemas, program, haproxy, workers, signal: stop.signal }) };
+    return { result: await runSuite({ spec, isolatedTests, schemas, program, haproxy, workers, signal: stop.signal }) };
   } catch (error) {
     return { error: String(error) };
   }

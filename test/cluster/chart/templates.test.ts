@@ -51,7 +51,11 @@ test("controller.config overrides, removes and extends, and RBAC, ports and the 
     maxconn: 4096,
     ingressController: "example.com/second",
   });
-  assert.deepEqual(testExtraContext, { team: "a" });
+  assert.equal(testExtraContext, undefined);
+  assert.equal(
+    get("HAProxyTemplateLibrary", "haptic-base").metadata.annotations["haproxy-haptic.org/isolated-tests"],
+    "true",
+  );
   assert.ok(!("features-010-check-settings" in get("HAProxyTemplateLibrary", "haptic-base").spec.templateSnippets));
   const role = get("ClusterRole", "edge-haptic");
   assert.deepEqual(

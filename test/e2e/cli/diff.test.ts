@@ -121,7 +121,7 @@ test("two configurations over the same resources, for one version: the reason wi
   assert.equal(
     answer.versions[0]!.reasons.map(({ told: words }) => words),
     [
-      `defaults base changed: timeout client 60s → 61s (from HAProxyTemplateConfig default/ingress, haproxyConfig.template line ${lineOf("timeout client 60s")}); ` +
+      `defaults base changed: timeout client 60s → 61s (from HAProxyTemplateConfig default/ingress, haproxyConfig.template line ${lineOf("timeout client 60s")} at other.yaml:${lineOf("timeout client 60s") + 64}); ` +
         "unavoidable for such sections; values that backends inherit can be settings of planRegistry.Profile",
     ],
   );
@@ -135,7 +135,7 @@ test("where resources alone differ, a reason names the object that made the temp
   assert.is(
     out,
     `HAProxy 3.4, 3.0: reloads
-  because frontend http from base changed: maxconn 100 → 200 (from Service default/web, haproxyConfig.template line ${line});
+  because frontend http from base changed: maxconn 100 → 200 (from Service default/web, haproxyConfig.template line ${line} at limited.yaml:${line + 64});
           to avoid it: move frequently changing values into a map; declare backends with planRegistry
   files
     ~ haproxy.cfg

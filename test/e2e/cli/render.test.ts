@@ -300,20 +300,31 @@ test("each line is told of with the template and the object that made it, also w
   const { code, out, err } = await run(["--explain-lines"]);
   assert.is(code, 0, err);
   const line = (text: string): string => out.split("\n").find((each) => each.endsWith(`| ${text}`)) ?? "";
-  assert.match(line("  maxconn 100"), /^haproxy\.cfg:2:5 +\| /);
-  assert.match(line("backend edge_two from d"), /^apps:3:1 +apps edge\/two +\| /);
-  assert.match(line("a.example one"), /^map:hosts\.map:2:\d+ +apps edge\/one +\| /);
+  assert.match(line("  maxconn 100"), /^haproxy\.cfg:2:5 +c\.yaml:\d+ +\| /);
+  assert.match(line("backend edge_two from d"), /^apps:3:1 +apps edge\/two +c\.yaml:\d+ +\| /);
+  assert.match(line("a.example one"), /^map:hosts\.map:2:\d+ +apps edge\/one +c\.yaml:\d+ +\| /);
   const plain = await run([]);
   assert.is(out.replace(/^[^=\n].*?\| |^ *\| /gm, ""), plain.out, "the lines themselves are as without");
   const report = JSON.parse((await run(["--explain-lines", "-o", "json"])).out) as {
     files: { path: string; lines: { text: string; origin?: object }[] }[];
   };
   const config = report.files.find((file) => file.path === "haproxy.cfg")!;
+  const { origin } = config.lines.find(({ text }) => text === "backend edge_one from d");
+  assert.match(origin.definedBy, /^HAProxyTemplate\w+ \S+$/);
+  assert.match(readFileSync(join(folder.path, "c.yaml"), "utf8").split("\n")[origin.fileLine - 1], "backend ");
   assert.equal(
     config.lines.find(({ text }) => text === "backend edge_one from d"),
     {
       text: "backend edge_one from d",
-      origin: { template: "apps", line: 3, column: 1, object: { alias: "apps", namespace: "edge", name: "one" } },
+      origin: {
+        template: "apps",
+        line: 3,
+        column: 1,
+        definedBy: origin.definedBy,
+        file: "c.yaml",
+        fileLine: origin.fileLine,
+        object: { alias: "apps", namespace: "edge", name: "one" },
+      },
     },
   );
 });

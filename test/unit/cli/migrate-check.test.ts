@@ -122,4 +122,12 @@ test("an Ingress that would be skipped is an error", () => {
   assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);
 });
 
+test("a misspelled kind is an error with its file and line", () => {
+  const text = (kind) => `apiVersion: networking.k8s.io/v1\nkind: ${kind}\nmetadata: {name: a}\n`;
+  const check = (kind) => fromFiles(parseObjects(`${text("Ingress")}---\n${text(kind)}`, "in.yaml"), rules);
+  for (const kind of ["ingress", "Ingres", "Ingresses"])
+    assert.throws(() => check(kind), new RegExp(`in.yaml:6: unknown kind "${kind}". Did you mean Ingress\\?`));
+  assert.equal(check("IngressClass").objects.length, 1);
+});
+
 test.run();

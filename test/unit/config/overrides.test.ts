@@ -42,4 +42,21 @@ test("own settings, own helpers and every documented extension point get none", 
   assert.equal(warnings({ region: "eu", port: 1, timeouts: { clientFin: "1s" } }, snippets), []);
 });
 
+test("a template that reads a misspelled setting gets a warning", () => {
+  const read = (template) => warnings({ region: "eu" }, { "frontend-filters-300-a": { template } });
+  const expected = (path, meant) => [
+    `frontend-filters-300-a.template: extraContext.${path} is not set; did you mean "${meant}"?`,
+  ];
+  for (const access of [
+    "extraContext.regoin",
+    'extraContext["regoin"]',
+    'dig(extraContext, "regoin")',
+    'extraContext | dig("regoin")',
+  ])
+    assert.equal(read(`r-{{ ${access} }}`), expected("regoin", "region"));
+  assert.equal(read("{{ extraContext.timeouts.cleint }}"), expected("timeouts.cleint", "client"));
+  assert.equal(read('{{ extraContext.region }} {{ extraContext.zone | fallback("a") }}'), []);
+  assert.equal(read('{% extraContext["regions"] = 1 %}{{ extraContext.regions }}'), []);
+});
+
 test.run();

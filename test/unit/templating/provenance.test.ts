@@ -109,7 +109,7 @@ test("text that a template takes and changes is as without; it is told of where 
   assert.equal(lines, [
     "3 | main:1:32 | ",
     "ABC | main:2:17 | ",
-    "in | main:3:14 | ",
+    "in | main:3:29 | ",
     "ner! | main:3:14 | ",
     "3 x | main:5:34 | ",
     "y | part:2:1 | ",

@@ -200,4 +200,50 @@ test("64-bit integers reach templates exactly", async () => {
   assert.equal(failures(result), {});
 });
 
+test("a template processor with scope file sees the whole output", async () => {
+  const processed = (params) => ({
+    haproxyConfig: {
+      template: `${HEAD}backend a\n`,
+      postProcessing: [{ type: "template", params: { source: "{{ input }}backend spare", ...params } }],
+    },
+    validationTests: {
+      once: {
+        fixtures: {},
+        assertions: [{ type: "match_count", pattern: "backend spare", expected: "1" }, { type: "haproxy_valid" }],
+      },
+    },
+  });
+  assert.equal(failures(await run(processed({ scope: "file" }))), {});
+  assert.match(failures(await run(processed({}))).once, /same name/);
+  assert.match(await run(processed({ scope: "all" })).catch(String), 'unknown scope "all"');
+});
+
+test("secret files have their own directory, targets and deployed state", async () => {
+  const template = `{% path := fileRegistry.Register("secret", "token", currentSensitiveFiles["token"] + "!") %}
+{% fileRegistry.Register("file", "token", "public") %}{% planRegistry.SensitiveMap("keys.map") %}
+# {{ path }} {{ len(currentFiles) }}
+${HEAD}`;
+  const contains = (target, pattern) => ({ type: "contains", target, pattern });
+  const result = await run({
+    haproxyConfig: { template },
+    dataplane: { secretsDir: "/etc/haproxy/private" },
+    maps: { "keys.map": { template: "k v\n" }, "open.map": { template: "k v\n" } },
+    validationTests: {
+      found: {
+        fixtures: {},
+        currentSensitiveFiles: { token: "old" },
+        assertions: [
+          contains("haproxy.cfg", "# private/token 0"),
+          contains("secret:token", "^old!"),
+          contains("sensitive-map:keys.map", "k v"),
+        ],
+      },
+      open: { fixtures: {}, assertions: [contains("sensitive-map:open.map", "k v")] },
+    },
+  });
+  assert.equal(failures(result), {
+    open: "sensitive-map:open.map was not rendered; available: sensitive-map:keys.map",
+  });
+});
+
 test.run();

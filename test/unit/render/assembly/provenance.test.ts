@@ -3,7 +3,9 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { AGENT_OPS_34 } from "../../../../src/agent/capabilities.ts";
 import {
+  annotateAlerts,
   decodePlan,
+  joinBlocks,
   diffPlans,
   encodePlan,
   RELOAD_RULES,
@@ -168,6 +170,18 @@ test("what many objects changed at once names the first and how many more", asyn
   const told = reasons(await planOf(on, objects), before);
   assert.is(told.length, 4);
   for (const each of told) assert.match(each, /\(from Service shop\/a and 3 more, content\)/);
+});
+
+test("an alert of HAProxy gets the template line that wrote its line", async () => {
+  const objects = world();
+  objects.put(...object("services", "shop", "web", { secret: "open", page: "a", limit: 100 }));
+  const plan = await planOf(sourced(templates), objects);
+  const lines = joinBlocks(plan.files.get("haproxy.cfg").blocks).toString().split("\n");
+  const line = lines.findIndex((text) => text.includes("maxconn 100")) + 1;
+  assert.is(
+    annotateAlerts(`[ALERT] parsing [/tmp/x/haproxy.cfg:${line}] : bad`, plan).split("\n")[1],
+    `haproxy.cfg:${line} comes from templateSnippets.limits.template line 1 in HAProxyTemplateConfig default/x`,
+  );
 });
 
 test.run();

@@ -21,6 +21,9 @@ test("constructs that Scriggo rejects render with a warning", () => {
     ['{{ []int{7} contains "x" }}', "false", "mismatched types"],
     ["{% var n int = 1 %}{% if missing default n > 0 %}x{% end %}", "x", "default is not valid"],
     ["{% var n = 1; using %}x{% end %}{{ n }}", "1", "itea is not used"],
+    ["a{% %}b", "ab", "the tag has no statement"],
+    ["{% L: if true %}x{% end %}", "x", "label L must precede for or switch"],
+    ["{% n := 2 %}{{ n default 3 }}", "2", "default never applies"],
   ]) {
     assert.is(render(template), output);
     assert.match(compile(template).warnings[0].message, warning);
@@ -100,6 +103,35 @@ test("jwks_public_keys returns verification keys by ID and rejects unsafe sets",
   assert.match(read("ES256", ...both, ...both), "unique kid");
   assert.match(read("ES256", jwk(ec.privateKey)), "private key");
   assert.match(read("RS256", { ...both[1], e: "AQ" }), "exponent");
+});
+
+test("toSlice of a scalar is a nil list", () => {
+  assert.is(
+    render('{{ toSlice("a") == nil }} {{ toSlice(nil) == nil }} {{ len(append(toSlice(1), 2)) }}'),
+    "true false 1",
+  );
+  assert.is(render('{% for x in toSlice("a") %}x{% end %}{{ toSlice("a") | join(",") }}'), "");
+});
+
+test("contains converts a struct literal to the element type", () => {
+  const types = "{% type K struct { N int } %}{% m := map[K]bool{K{7}: true} %}{% l := []K{K{7}} %}";
+  const tests = ["m contains struct { N int }{7}", "m contains struct { N int }{8}", "l contains struct { N int }{7}"];
+  assert.is(render(types + tests.map((x) => `{{ ${x} }}`).join(" ")), "true false true");
+});
+
+test("iota counts as declared for default", () => {
+  assert.is(render("{%% const (a = iota; b = iota default 9) %%}{{ b }} {{ iota default 9 }}"), "1 9");
+});
+
+test("text that a stage discards gets a warning at its line", () => {
+  const warnings = (snippet) =>
+    compile('{% _ = render_glob "s-*" %}', { files: { "s-a": snippet } }).warnings.map(
+      ({ template, line, message }) => `${template}:${line}: ${message}`,
+    );
+  assert.equal(warnings("{% if true %}\n# note\n  retries {{ 2 }}\n{% end %}"), [
+    "s-a:3: warning: this text is discarded: s-* snippets run only for their effects",
+  ]);
+  assert.equal(warnings('# note {{ 1 }} more\n{{ "" }}\n{% macro M() %}text{% end %}\n'), []);
 });
 
 test.run();

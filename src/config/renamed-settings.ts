@@ -1,0 +1,58 @@
+/**
+ * Settings under other names. A library declares them in `extraContext.renamedSettings`, by dotted path:
+ * `{to: PATH}` moves the value there, and `{hint: TEXT}` warns that the setting has no effect.
+ */
+import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
+
+export const RENAMED_SETTINGS = "renamedSettings";
+
+export interface RenamedSetting {
+  readonly to?: string;
+  /** Appended to a value that is a plain number. */
+  readonly unit?: string;
+  readonly hint?: string;
+  /** Values that need no warning, because they describe what happens anyway. */
+  readonly accepts?: readonly Json[];
+}
+
+export function readRenamedSettings(defaults: JsonMap): [path: string, RenamedSetting][] {
+  const declared = defaults[RENAMED_SETTINGS];
+  return Object.entries(isMap(declared) ? declared : {}).filter(([, entry]) => isMap(entry)) as [
+    string,
+    RenamedSetting,
+  ][];
+}
+
+export function settingAt(settings: Json | undefined, path: string): Json | undefined {
+  return path
+    .split(".")
+    .reduce((value, key) => (isMap(value) && Object.hasOwn(value, key) ? value[key] : undefined), settings);
+}
+
+function translate(settings: JsonMap, defaults: JsonMap): JsonMap {
+  const moved = readRenamedSettings(defaults).flatMap(([path, { to, unit }]): Json[] => {
+    const value = settingAt(settings, path) ?? undefined;
+    if (to === undefined || value === undefined) return [];
+    const isNumber = typeof value === "number" || (typeof value === "string" && /^\d+$/.test(value));
+    const converted = unit !== undefined && isNumber ? `${value}${unit}` : value;
+    return [to.split(".").reduceRight<Json>((inner, key) => ({ [key]: inner }), converted)];
+  });
+  // The current name wins over the other one.
+  return [...moved, settings].reduce((merged, layer) => deepMerge(merged, layer)!) as JsonMap;
+}
+
+/** Translates the `extraContext` and `testExtraContext` of a configuration's spec, and the `extraContext` of its tests. */
+export function applyRenamedSettings(spec: JsonMap, defaults: JsonMap): JsonMap {
+  const translateFields = (holder: Json): Json =>
+    mapValues(holder, (value, key) =>
+      (key === "extraContext" || key === "testExtraContext") && isMap(value) ? translate(value, defaults) : value,
+    );
+  return mapValues(spec, (value, key) => {
+    if (key === "templatingSettings") return translateFields(value);
+    return key === "validationTests" ? mapValues(value, translateFields) : value;
+  }) as JsonMap;
+}
+
+function mapValues(map: Json, convert: (value: Json, key: string) => Json): Json {
+  return isMap(map) ? Object.fromEntries(Object.entries(map).map(([key, value]) => [key, convert(value, key)])) : map;
+}

@@ -1,0 +1,116 @@
+// What the commands tell the author of a snippet.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { config, HEAD, toYaml, watch } from "../../unit/validation/suite.ts";
+import { Folder } from "./harness.ts";
+
+const folder = new Folder();
+test.after(() => folder.remove());
+
+const overrides = (name, line, extraContext = "{region: eu}") => `apiVersion: haproxy-haptic.org/v1alpha1
+kind: HAProxyTemplateConfig
+metadata: {name: mine}
+spec:
+  templatingSettings: {extraContext: ${extraContext}}
+  templateSnippets:
+    ${name}:
+      template: |
+        # The region
+        ${line}
+`;
+const FILTER = "frontend-filters-300-region";
+const haptic = (command) => folder.haptic(command.split(" "));
+
+test("render names the snippet, file and line of an error and of each line", async () => {
+  folder.write({ "bad.yaml": overrides(FILTER, "http-response set-heder X-Region {{ extraContext.region }}") });
+  const { code, out, err } = await haptic("render -f bad.yaml --library default --check --explain-lines");
+  assert.is(code, 1);
+  assert.match(
+    err,
+    /haproxy\.cfg:\d+ comes from line 2 of frontend-filters-300-region in HAProxyTemplateConfig default\/mine \(bad\.yaml:10\)/,
+  );
+  assert.match(out, /^frontend-filters-300-region:2:1 +bad\.yaml:10 +\| http-response set-heder/m);
+  assert.match(out, /^\S+ +libraries\/base\/\S+\.yaml:\d+ +\| +use_backend/m);
+  assert.ok(out.startsWith("==> haproxy.cfg <=="));
+});
+
+test("diff names the snippet and the object that cause a reload", async () => {
+  folder.write({
+    "a.yaml": overrides("global-settings-500-mine", "tune.bufsize 32768"),
+    "b.yaml": overrides(
+      FILTER,
+      "http-response set-header X-Region {{ extraContext.region }}",
+      "{region: eu, timeouts: {client: 77s}}",
+    ),
+  });
+  const { out } = await haptic("diff a.yaml b.yaml --library default --haproxy-version 3.4 -o json");
+  const { reasons } = JSON.parse(out).versions[0];
+  const cause = (section) => {
+    const { object, field } = reasons.find((reason) => reason.section.startsWith(section));
+    return `${object}: ${field}`;
+  };
+  const mine = "HAProxyTemplateConfig default/mine: templateSnippets";
+  assert.is(cause("frontend http"), `${mine}.${FILTER}.template line 2 at b.yaml:10`);
+  assert.is(cause("global"), `${mine}.global-settings-500-mine.template line 2 at a.yaml:10`);
+  assert.match(
+    cause("defaults haptic-base"),
+    new RegExp(`^${mine}.defaults-settings-300-timeouts.* in HAProxyTemplateLibrary default/haptic-base$`),
+  );
+});
+
+test("warnings fail validate only with --strict", async () => {
+  const template = `${HEAD}{% %}\n# {{ extraContext.regoin }}\n`;
+  const validationTests = { renders: { fixtures: {}, assertions: [{ type: "contains", pattern: "web" }] } };
+  const text = toYaml(
+    config({ haproxyConfig: { template }, templatingSettings: { extraContext: { region: "eu" } }, validationTests }),
+  );
+  folder.write({ "warn.yaml": text });
+  const [lenient, strict] = await Promise.all([
+    haptic("validate -f warn.yaml"),
+    haptic("validate -f warn.yaml --strict -o json"),
+  ]);
+  assert.equal([lenient.code, strict.code], [0, 1]);
+  const line = text.split("\n").findIndex((each) => each.includes("regoin")) + 1;
+  assert.match(lenient.err, new RegExp(`warn.yaml:${line}: .*did you mean "region"`));
+  assert.equal(
+    JSON.parse(strict.out).warnings.map(({ fileLine }) => fileLine),
+    [line, line - 1],
+  );
+});
+
+test("render shows rendered objects, without the data of Secrets, and selects outputs", async () => {
+  const k8sResources = {
+    front: { template: "apiVersion: v1\nkind: Service\nmetadata: {name: front, namespace: default}\n" },
+    key: {
+      template: "apiVersion: v1\nkind: Secret\nmetadata: {name: key, namespace: default}\nstringData: {a: hunter2}\n",
+    },
+  };
+  folder.write({ "objects.yaml": toYaml(config({ k8sResources })) });
+  const [text, json, only, unknown] = await Promise.all(
+    ["", " -o json", " --only haproxy.cfg", " --only nothing"].map((flags) => haptic(`render -f objects.yaml${flags}`)),
+  );
+  assert.match(text.out, /==> k8s\/front.yaml <==\napiVersion: v1\nkind: Service/);
+  assert.equal(
+    JSON.parse(json.out).objects.map(({ template, object }) => `${template} ${object.kind}`),
+    ["front Service", "key Secret"],
+  );
+  assert.not.match(text.out + json.out, "hunter2");
+  assert.is(only.out, HEAD);
+  assert.equal([unknown.code, unknown.err.includes("k8s/front.yaml")], [2, true]);
+  await haptic("render -f objects.yaml --output-dir out");
+  assert.match(readFileSync(join(folder.path, "out/k8s/key.yaml"), "utf8"), "hunter2");
+});
+
+test("without a schema, render picks the first candidate version that the files use", async () => {
+  const { apiVersion: _, ...routes } = watch("", "routes", { apiVersions: ["g.test/v1", "g.test/v1alpha2"] });
+  const template = "{{ resources.routes.APIVersion() }} {{ len(resources.routes.List()) }}\n";
+  const route = { apiVersion: "g.test/v1alpha2", kind: "Route", metadata: { name: "a" } };
+  folder.write({
+    "versions.yaml": toYaml(config({ watchedResources: { routes }, haproxyConfig: { template } }), route),
+  });
+  assert.is((await haptic("render -f versions.yaml --only haproxy.cfg")).out, "g.test/v1alpha2 1\n");
+});
+
+test.run();

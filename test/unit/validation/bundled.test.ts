@@ -1,0 +1,90 @@
+// The user's tests and snippets on top of the bundled libraries.
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { toMergedConfig } from "../../../src/cli/output/merged-config.ts";
+import { runTests } from "../../../src/cli/validate/run-tests.ts";
+import { formatSummary } from "../../../src/cli/validate/summary.ts";
+import { config, failures, loadText, toYaml } from "./suite.ts";
+
+const load = (spec) => loadText(toYaml({ ...config(), spec }), { bundled: ["default"] });
+const check = (...assertions) => ({ fixtures: {}, assertions });
+
+const overriding = load({
+  templatingSettings: {
+    extraContext: { minTLSVersion: "TLSv1.0", timeouts: { client: "77s" }, ingressController: "a.test/b" },
+  },
+  templateSnippets: { "global-top-500-remote": { template: '# {{ http.Fetch("https://lists.test/a") }}\n' } },
+  validationTests: Object.fromEntries(
+    Object.entries({
+      "own-timeout": { type: "contains", pattern: "timeout client 77s" },
+      "own-tls": { type: "not_contains", pattern: "TLSv1\\.0" },
+    }).map(([name, assertion]) => [name, { ...check(assertion), httpResources: [{ url: "*", content: "a" }] }]),
+  ),
+});
+
+test("own tests see own settings; bundled tests keep their defaults and need no mock for own URLs", async () => {
+  const result = await runTests(overriding);
+  assert.equal(Object.keys(failures(result)), ["own-tls"]);
+  assert.ok(result.passedTests > 2);
+});
+
+test("the merged configuration gives the same results", async () => {
+  const merged = loadText(toYaml(toMergedConfig(overriding.config, overriding.merged)));
+  assert.equal(Object.keys(failures(await runTests(merged, { patterns: ["own-*", "ingress-*"] }))), ["own-tls"]);
+});
+
+test("an own test must mock the URLs that it reads", async () => {
+  const loaded = load({
+    templateSnippets: { "global-top-500-remote": { template: '# {{ http.Fetch("https://lists.test/a") }}\n' } },
+    validationTests: { own: check({ type: "contains", pattern: "global" }) },
+  });
+  assert.match(failures(await runTests(loaded, { patterns: ["own"] })).own, "no httpResources entry");
+});
+
+const ingress = (spec = {}) => ({
+  metadata: { name: "shop" },
+  spec: {
+    rules: [
+      {
+        host: "shop.test",
+        http: {
+          paths: [{ path: "/", pathType: "Prefix", backend: { service: { name: "web", port: { number: 80 } } } }],
+        },
+      },
+    ],
+    ...spec,
+  },
+});
+const services = [{ metadata: { name: "web" }, spec: { ports: [{ port: 80 }] } }];
+
+test("an error of HAProxy points to the innermost snippet, in any extension point", async () => {
+  for (const [name, line] of [
+    ["frontend-filters-300-region", "http-response set-heder X-Region eu"],
+    ["global-settings-500-mine", "maxcon 5"],
+    ["backend-profile-500-mine", "retrys 2"],
+    ["backend-directives-500-mine", "retrys {{ 1 + 1 }}"],
+  ]) {
+    const spec = {
+      templateSnippets: { [name]: { template: `# mine\n${line}\n` } },
+      validationTests: { own: { ...check({ type: "haproxy_valid" }), fixtures: { ingresses: [ingress()], services } } },
+    };
+    const fileLine =
+      toYaml({ ...config(), spec })
+        .split("\n")
+        .findIndex((text) => text.includes(line)) + 1;
+    const [{ error, position }] = (await runTests(load(spec), { patterns: ["own"] })).tests[0].assertions;
+    assert.match(error, `comes from line 2 of ${name} in HAProxyTemplateConfig default/edge (c.yaml:${fileLine})`);
+    assert.equal(position, { file: "c.yaml", line: fileLine });
+  }
+});
+
+test("a failed test shows the Events of its render", async () => {
+  const own = {
+    ...check({ type: "contains", pattern: "backend default_web_80" }),
+    fixtures: { ingresses: [ingress({ ingressClassName: "hatpic" })], services },
+  };
+  const summary = formatSummary(await runTests(load({ validationTests: { own } }), { patterns: ["own"] }));
+  assert.match(summary, /Event: Warning IngressClassNotFound .* default\/shop: IngressClass "hatpic" does not exist/);
+});
+
+test.run();
