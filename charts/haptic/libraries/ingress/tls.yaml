@@ -1,30 +1,34 @@
 templateSnippets:
   ingress-certificates:
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
+      {%- import "util-certificates" -%}
       {%- import "util-names" for IsHostname -%}
-      {%- import "util-serve-certificate" for ServeCertificate -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
       {%%
-        // An entry of spec.tls without hosts covers the hosts of the rules.
-        var hostsOf = func(ingress any, entry any) []string {
-          if entry.hosts {
-            return toStringSlice(entry.hosts)
+        var ruleHosts = func(ingress resources.ingresses.T) []string {
+          hosts := []string{}
+          for _, rule := range ingress.spec.rules {
+            if rule.host and hosts not contains rule.host {
+              hosts = append(hosts, rule.host)
+            }
           }
-          return toSlice(ingress.spec.rules) | filter(rule => rule.host) | map(rule => rule.host) | toStringSlice()
+          return hosts
         }
 
-        var HasTLS = func(ingress any, host string) bool {
+        // Whether an entry of spec.tls lists the host. An entry without hosts covers the hosts of the rules.
+        var HasTLS = func(ingress resources.ingresses.T, host string) bool {
+          wildcard := regexp(`^[^.]+`).ReplaceAll(host, "*")
           for _, entry := range ingress.spec.tls {
-            if not entry.hosts or entry.hosts contains host or entry.hosts contains regexp(`^[^.]+`).ReplaceAll(host, "*") {
+            if not entry.hosts or entry.hosts contains host or entry.hosts contains wildcard {
               return true
             }
           }
           return false
         }
 
-        // Publishes the certificates of spec.tls, and returns their claims.
-        var PublishCertificates = func(ingress any, options map[string]any, rank string) []any {
-          claims := []any{}
+        // The usable certificates of spec.tls: all of them, and by the hosts that their entries list.
+        var loadCertificates = func(ingress resources.ingresses.T) ([]Certificate, map[string][]Certificate) {
+          all, byHost := []Certificate{}, map[string][]Certificate{}
           for _, entry := range ingress.spec.tls {
             if not entry.secretName {
               continue
@@ -38,19 +42,58 @@ templateSnippets:
               }
               continue
             }
-            hosts := hostsOf(ingress, entry)
+            all = append(all, certificate)
+            hosts := toStringSlice(entry.hosts)
             if not hosts {
-              hosts = certificate.Info.dnsNames | map(name => toLower(name)) | toStringSlice()
+              hosts = ruleHosts(ingress)
+            }
+            if not hosts {
+              hosts = CertificateNames(certificate)
             }
             for _, host := range hosts {
-              if not IsHostname(host) {
-                recordEvent(ingress, "InvalidHost", "The TLS host " + toJSON(host) + " is ignored. Use a lower-case DNS name.")
-                continue
+              if IsHostname(host) {
+                byHost[host] = append(byHost[host], certificate)
+              } else {
+                problem := "The TLS host " + toJSON(host) + " is ignored."
+                recordEvent(ingress, "InvalidHost", problem + " Use a lower-case DNS name.")
               }
+            }
+          }
+          return all, byHost
+        }
+
+        // Publishes the certificates of spec.tls, and returns their claims.
+        var PublishCertificates = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
+          // All lines of a host are one value, so that no other Ingress can add a certificate to it.
+          publish := func(host string, certificates []Certificate, rank string, variant string) string {
+            lines := ""
+            for _, certificate := range certificates {
               tls := map[string]any{"host": host, "options": ""}
               _ = render_glob "ingress-tls-*" inherit_context
-              line := ServeCertificate("certificates.list", certificate, host, tls.options, rank)
-              claims = append(claims, map[string]any{"cell": "certificates.list", "key": host, "line": line})
+              lines += CertificateLine(certificate, host, tls.options, variant)
+            }
+            shared.PublishRanked("certificates.list", host, rank, lines)
+            return lines
+          }
+
+          claims := []any{}
+          all, byHost := loadCertificates(ingress)
+          for host, listed := range byHost {
+            selected := SelectCertificates(listed, host)
+            lines := publish(host, selected, rank, "")
+            claims = append(claims, map[string]any{"cell": "certificates.list", "key": host, "line": lines})
+            if len(selected) < len(unique(listed | map(each => each.PEM))) {
+              problem := "spec.tls has certificates for " + toJSON(host) + " that are not served."
+              recordEvent(ingress, "CertificateConflict", problem + " List one matching certificate per key algorithm.")
+            }
+          }
+
+          // A host that spec.tls leaves out still gets a certificate that covers it, unless another Ingress lists it.
+          // These lines have files of their own, so that listing the host later does not reorder the crt-list.
+          for _, host := range ruleHosts(ingress) {
+            covering := all | filter(each => Covers(each, host))
+            if covering and IsHostname(host) and not HasTLS(ingress, host) {
+              _ = publish(host, SelectCertificates(covering, host), "~" + rank, " unlisted")
             }
           }
           return claims

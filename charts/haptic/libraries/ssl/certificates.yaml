@@ -6,9 +6,10 @@ templateSnippets:
         var PemBlocks = func(text string, label string) []string {
           blocks := []string{}
           text = text | replace(`\r`, "") | replace(`\n`, "\n")
-          for _, match := range regexp(`-----BEGIN (` + label + `)-----([A-Za-z0-9+/=\s]+)-----END`).FindAllSubmatch(text, 16) {
+          pattern := `-----BEGIN (` + label + `)-----([A-Za-z0-9+/=\s]+)-----END`
+          for _, match := range regexp(pattern).FindAllSubmatch(text, 16) {
             lines := regexp(`.{1,64}`).FindAll(regexp(`\s+`).ReplaceAll(match[2], ""), -1)
-            block := "-----BEGIN " + match[1] + "-----\n" + join(lines, "\n") + "\n-----END " + match[1] + "-----\n"
+            block := sprintf("-----BEGIN %s-----\n%s\n-----END %s-----\n", match[1], join(lines, "\n"), match[1])
             if blocks not contains block {
               blocks = append(blocks, block)
             }
@@ -28,8 +29,8 @@ templateSnippets:
           PEM, Reason, Message string
         }
 
-        // Repairs common mistakes: a byte order mark, lost or escaped line breaks, indentation, both parts in one field,
-        // and a chain that does not start with the leaf. What cannot be repaired is returned unchanged.
+        // Repairs common mistakes: a byte order mark, lost or escaped line breaks, indentation, both parts in one
+        // field, and a chain that does not start with the leaf. What cannot be repaired is returned unchanged.
         var repair = func(chain string, key string) (string, string) {
           certificates := PemBlocks(chain + key, "CERTIFICATE")
           privateKeys := PemBlocks(key + chain, "[A-Z ]*PRIVATE KEY")
@@ -48,7 +49,8 @@ templateSnippets:
             secret = resources.secrets.GetSingle(namespace, name)
           }
           if isNil(secret) {
-            return Certificate{Reason: "CertificateNotFound", Message: "Secret " + toJSON(name) + " does not exist or was rejected (see its Events)"}
+            message := "Secret " + toJSON(name) + " does not exist or was rejected (see its Events)"
+            return Certificate{Reason: "CertificateNotFound", Message: message}
           }
           chain, _ := b64decode(secret | dig_string("", "data", "tls.crt"))
           key, _ := b64decode(secret | dig_string("", "data", "tls.key"))
@@ -61,7 +63,34 @@ templateSnippets:
             message := "Secret " + toJSON(name) + " has no usable tls.crt and tls.key: " + tostring(info.reason)
             return Certificate{Secret: secret, Reason: "InvalidCertificate", Message: message}
           }
-          return Certificate{Secret: secret, Info: info, PEM: replace(strip(chain) + "\n" + strip(key) + "\n", "\r\n", "\n")}
+          pem := replace(strip(chain) + "\n" + strip(key) + "\n", "\r\n", "\n")
+          return Certificate{Secret: secret, Info: info, PEM: pem}
+        }
+
+        var CertificateNames = func(certificate Certificate) []string {
+          return toStringSlice(certificate.Info.dnsNames) | map(name => toLower(name))
+        }
+
+        // Whether clients accept the certificate for a host, or for all hosts of a wildcard.
+        var Covers = func(certificate Certificate, host string) bool {
+          names := CertificateNames(certificate)
+          return names contains host or names contains regexp(`^[^.]+`).ReplaceAll(host, "*")
+        }
+
+        // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one that
+        // the client supports. Those that do not cover the host count only if none does.
+        var SelectCertificates = func(certificates []Certificate, host string) []Certificate {
+          if covering := certificates | filter(each => Covers(each, host)); covering {
+            certificates = covering
+          }
+          selected, algorithms := []Certificate{}, map[string]bool{}
+          for _, certificate := range certificates {
+            if algorithm := tostring(certificate.Info.keyAlgorithm); not algorithms[algorithm] {
+              algorithms[algorithm] = true
+              selected = append(selected, certificate)
+            }
+          }
+          return selected
         }
       %%}
 
@@ -86,14 +115,21 @@ templateSnippets:
           return path
         }
 
-        // Offers the certificate for one SNI name, and returns the crt-list line. The smallest rank wins the name.
-        var ServeCertificate = func(list string, certificate Certificate, host string, options string, rank string) string {
+        // Registers the certificate and returns its crt-list line for one SNI name.
+        var CertificateLine = func(certificate Certificate, host string, options string, variant string) string {
           // Lines change without a reload only if all lines of a file have the same options.
-          line := RegisterCertificate(certificate, options)
-          if options != "" {
-            line += " [" + options + "]"
+          path := RegisterCertificate(certificate, options + variant)
+          if options == "" {
+            return sprintf("%s %s\n", path, host)
           }
-          line += " " + host + "\n"
+          return sprintf("%s [%s] %s\n", path, options, host)
+        }
+
+        // Offers the certificate for one SNI name, and returns the crt-list line. The smallest rank wins the name.
+        var ServeCertificate = func(
+          list string, certificate Certificate, host string, options string, rank string,
+        ) string {
+          line := CertificateLine(certificate, host, options, "")
           shared.PublishRanked(list, host, rank, line)
           return line
         }

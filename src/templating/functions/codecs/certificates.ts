@@ -21,6 +21,8 @@ interface CertificateInfo {
   subject: string;
   dnsNames: string[];
   selfSigned: boolean;
+  /** Of a valid pair, as public_key_info names it: RSA, ECDSA, Ed25519. */
+  keyAlgorithm: string;
 }
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
@@ -121,6 +123,7 @@ function judge(certificate: string, keyText: string): Judgement {
     subject: "",
     dnsNames: [],
     selfSigned: false,
+    keyAlgorithm: "",
   };
   const refuse = (reason: string): Judgement => ({ info: { ...info, reason }, from, to });
   const chain = blocks(
@@ -160,7 +163,8 @@ function judge(certificate: string, keyText: string): Judgement {
   if (!info.matches) return refuse("the private key does not belong to the certificate");
   const weak = attempt(() => weakness(leaf!.publicKey)) ?? "the certificate's public key is of an unknown kind";
   if (weak !== "") return refuse(weak);
-  return { info: { ...info, valid: true }, from, to };
+  const type = key.asymmetricKeyType ?? "";
+  return { info: { ...info, valid: true, keyAlgorithm: ALGORITHMS[type]?.[0] ?? type }, from, to };
 }
 
 const CURVES: Readonly<Record<string, readonly [name: string, bits: number]>> = {
@@ -221,7 +225,7 @@ export const certificateFunctions: readonly TemplateFunction[] = [
   define({
     name: "certificate_info",
     signature: "func(certificate any, key any) map[string]any",
-    doc: "Validates a PEM certificate chain and its private key without failing the render. Returns valid (HAProxy can load the pair, even if expired), reason (why it is invalid), matches (the key fits the leaf certificate), expired (outside the validity period; always false in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames and selfSigned. The result never contains the key.",
+    doc: "Validates a PEM certificate chain and its private key without failing the render. Returns valid (HAProxy can load the pair, even if expired), reason (why it is invalid), matches (the key fits the leaf certificate), expired (outside the validity period; always false in incremental snippets), notBefore and notAfter (RFC 3339, UTC), subject, dnsNames, selfSigned and keyAlgorithm (such as RSA or ECDSA). The result never contains the key.",
     examples: [
       [
         '{% var info = certificate_info("x", "y") %}{{ info.valid }}: {{ info.reason }}',

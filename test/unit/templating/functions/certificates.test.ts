@@ -68,6 +68,7 @@ test("a pair that belongs together is valid, and everything about it is told", (
     subject: "CN=a.example, O=Test",
     dnsNames: ["a.example", "*.b.example"],
     selfSigned: true,
+    keyAlgorithm: "ECDSA",
   });
 });
 

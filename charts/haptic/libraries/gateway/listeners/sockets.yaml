@@ -3,37 +3,9 @@ templateSnippets:
   util-gateway-sockets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-certificates" for LoadCertificate -%}
-      {%- import "util-gateway-hostnames" -%}
-      {%- import "util-names" for IsHostname -%}
-      {%- import "util-serve-certificate" for RegisterCertificate -%}
+      {%- import "util-gateway-listener-certificates" for PublishListenerCertificates -%}
+      {%- import "util-gateway-hostnames" for HostEntry -%}
       {%%
-        var listenerFor = func(byHostname map[string]any, name string) any {
-          for _, hostname := range CoveringHostnames(name) {
-            if byHostname contains hostname {
-              return byHostname[hostname]
-            }
-          }
-          return nil
-        }
-
-        // A certificate is offered for its listener's hostname, and for those of its own names that select this listener.
-        var publishCertificates = func(list string, listener any, byHostname map[string]any) {
-          for i, ref := range listener.certificates {
-            certificate := LoadCertificate(ref.namespace, ref.name)
-            path := RegisterCertificate(certificate, "")
-            names := toSlice(certificate.Info.dnsNames) | filter(name => IsHostname(name) and listenerFor(byHostname, name).id == listener.id)
-            if listener.hostname != "" {
-              names = append(names, listener.hostname)
-            } else if i == 0 {
-              names = append(names, "*")
-            }
-            for _, name := range names {
-              shared.PublishRanked(list, path + " " + name, sprintf("%s %02d", name, i), path + " " + name + "\n")
-            }
-          }
-        }
-
         // Takes the valid listeners of one port. On a port with TLS listeners, the frontend gateway-tls reads the SNI name
         // and relays the connections that must be decrypted to an internal socket.
         var PublishSockets = func(port string, byHostname map[string]any) {
@@ -49,7 +21,7 @@ templateSnippets:
             bind := map[string]any{"port": port}
             if listener.certificates {
               name := "gateway-" + toLower(listener.mode) + "-" + port
-              publishCertificates(name + ".list", listener, byHostname)
+              PublishListenerCertificates(name + ".list", listener, byHostname)
               bind["crtList"] = name + ".list"
               bind["hasDefault"] = byHostname[""].mode == listener.mode
               bind["clientCA"] = listener.clientCA

@@ -1,0 +1,80 @@
+templateSnippets:
+  util-gateway-listener-certificates:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-certificates" -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-names" for IsHostname -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%%
+        var listenerFor = func(byHostname map[string]any, name string) any {
+          for _, hostname := range CoveringHostnames(name) {
+            if byHostname contains hostname {
+              return byHostname[hostname]
+            }
+          }
+          return nil
+        }
+
+        // The certificates for the listener's own hostname. If none covers it, they are the first one and those with the
+        // same names.
+        var defaultCertificates = func(certificates []Certificate, hostname string) []Certificate {
+          if not (certificates | filter(each => Covers(each, hostname))) {
+            names := func(each Certificate) string { return join(sort_strings(CertificateNames(each)), " ") }
+            first := names(certificates[0])
+            certificates = certificates | filter(each => names(each) == first)
+          }
+          return SelectCertificates(certificates, hostname)
+        }
+
+        // HAProxy prefers an ECDSA certificate for a wildcard to an RSA certificate for the name itself. Returns the
+        // negative filters that keep it from choosing a certificate that is not valid for the name.
+        var exclusions = func(wildcard Certificate, byName map[string][]Certificate) string {
+          isECDSA := func(each Certificate) bool { return each.Info.keyAlgorithm == "ECDSA" }
+          filters := ""
+          for name, named := range byName {
+            hidden := isECDSA(wildcard) and not (named | filter(each => isECDSA(each)))
+            if hidden and not hasPrefix(name, "*") and not Covers(wildcard, name) {
+              filters += " !" + name
+            }
+          }
+          return filters
+        }
+
+        // Publishes the crt-list lines of a listener. byHostname has all valid listeners of its port.
+        // A certificate is offered for those of its own names that select this listener.
+        var PublishListenerCertificates = func(list string, listener any, byHostname map[string]any) {
+          certificates := []Certificate{}
+          for _, ref := range listener.certificates {
+            certificates = append(certificates, LoadCertificate(ref.namespace, ref.name))
+          }
+          offer := func(certificate Certificate, filters string, position int) {
+            line := CertificateLine(certificate, filters, "", "")
+            shared.PublishRanked(list, strip(line), sprintf("%s %02d", split(filters, " ")[0], position), line)
+          }
+
+          hostname := tostring(listener.hostname)
+          byName := map[string][]Certificate{}
+          for _, certificate := range certificates {
+            for _, name := range unique(CertificateNames(certificate)) {
+              if name != hostname and IsHostname(name) and listenerFor(byHostname, name).id == listener.id {
+                byName[name] = append(byName[name], certificate)
+              }
+            }
+          }
+          for name, named := range byName {
+            for position, certificate := range named {
+              offer(certificate, name, position)
+            }
+          }
+          for position, certificate := range defaultCertificates(certificates, hostname) {
+            if hostname == "" {
+              offer(certificate, "*", position)
+            } else if hasPrefix(hostname, "*") {
+              offer(certificate, hostname + exclusions(certificate, byName), position)
+            } else {
+              offer(certificate, hostname, position)
+            }
+          }
+        }
+      %%}
