@@ -90,6 +90,8 @@ export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlyS
 
 function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Component {
   const effects = new Set(spec.effects);
+  // A library function that registers a file for its caller must be able to warn about that file.
+  if (effects.has("registerFile")) effects.add("recordEvent");
   const forbid = (fields: readonly Exclude<keyof IncrementalSpec, "runsWhenRejected">[], other: string): void => {
     for (const field of fields)
       if ((spec[field]?.length ?? 0) > 0) reject(name, field, `cannot be combined with ${other}`, `remove ${field}`);

@@ -107,6 +107,7 @@ const COMMON: Readonly<Record<string, GlobalDeclaration>> = {
   statusPatch: { type: "func(resource any, variants any, ownership ...any) string" },
   fileRegistry: { type: "FileRegistry" },
   recordEvent: { type: "func(resource any, reason string, message string) string" },
+  timeHasPassed: { type: "func(timestamp string) bool", effect: false },
   first_seen: { type: "func(parts ...any) bool", effect: false },
 };
 

@@ -3,6 +3,7 @@ import { deepFreeze, isClosedForm, originalOf } from "../../stores/index.ts";
 import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
+import { timeHasPassed } from "../graph/clock.ts";
 import type { Run } from "../graph/run.ts";
 import { lazyRecord } from "./deployed-state.ts";
 import { httpGlobals } from "./http.ts";
@@ -40,6 +41,7 @@ export class Host {
       }),
       fileRegistry: fileRegistry(current),
       ...httpGlobals(current),
+      timeHasPassed: (timestamp: string) => timeHasPassed(current(), timestamp),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),
     };
     this.#forRoots = {

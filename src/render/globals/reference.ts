@@ -103,6 +103,14 @@ const SETTINGS: readonly Provided[] = [
     examples: [["{{ capabilities.supports_crt_list }} {{ capabilities.supports_magic }}", "true false\n"]],
   },
   {
+    name: "timeHasPassed",
+    where: "both",
+    doc: "Whether an RFC 3339 timestamp lies before the start of the current hour. The caller reruns only when the answer changes, so incremental snippets can use it too.",
+    examples: [
+      ['{{ timeHasPassed("1969-07-20T20:17:00Z") }} {{ timeHasPassed("2999-01-01T00:00:00Z") }}', "true false\n"],
+    ],
+  },
+  {
     name: "dataplane",
     where: "both",
     doc: "The dataplane block of the configuration with its defaults.",

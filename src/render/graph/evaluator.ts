@@ -20,6 +20,7 @@ import { instanceId, type NodeId, NONE, outputOf, type Publication, sourceName }
 import type { RenderContext } from "../types.ts";
 import { activeBindings } from "./bindings.ts";
 import type { Executor } from "./executor.ts";
+import { setClock } from "./clock.ts";
 import { CONTEXT } from "./inputs.ts";
 import { runRoots } from "./roots.ts";
 import type { Job, RunScope } from "./run.ts";
@@ -87,6 +88,7 @@ export class Evaluator {
     const { program, graph, inputs } = this.#scope;
     const { capabilities, external } = inputs.context;
     const previous = this.#previous;
+    for (const key of setClock(graph, inputs.instant, previous === undefined)) this.work.invalidate(key);
     const sameVersions = [...program.types.keys()].every(
       (alias) => views.get(alias)?.apiVersion === graph.rawViews.get(alias)?.apiVersion,
     );

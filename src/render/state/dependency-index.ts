@@ -20,6 +20,8 @@ export const Dependency = {
   snippetText: "t",
   /** The groups that haproxy.cfg renders. */
   mainGroups: "g",
+  /** Whether an hour, counted from 1970, is over. */
+  hour: "h",
 } as const;
 
 /** Without `keys`, the key stands for the whole store. */

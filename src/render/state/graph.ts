@@ -16,6 +16,8 @@ export class Graph {
   rawViews: Views;
   views: Views;
   instanceCount: number;
+  /** The hour of the last evaluation, counted from 1970. */
+  hour: number;
   readonly #nodes: OrderedTree<GraphNode>;
   readonly #failed: OrderedTree<GraphNode>;
   /** Only instances that have text, so that a root pays nothing for the others. */
@@ -28,6 +30,7 @@ export class Graph {
     this.rawViews = from?.rawViews ?? new Map();
     this.views = from?.views ?? new Map();
     this.instanceCount = from?.instanceCount ?? 0;
+    this.hour = from?.hour ?? 0;
     this.#nodes = new OrderedTree(from && from.#nodes);
     this.#failed = new OrderedTree(from && from.#failed);
     this.#texts = new OrderedTree(from && from.#texts);

@@ -27,6 +27,7 @@ interface Options {
   readonly features?: readonly string[];
   /** Whether built-in kinds have schemas, as they do in a cluster. Default: true. */
   readonly typed?: boolean;
+  readonly wallClock?: () => number;
 }
 
 export interface Rendered {
@@ -62,6 +63,7 @@ export class Libraries {
     version = "3.4",
     typed = true,
     features,
+    wallClock = Date.now,
   }: Options = {}) {
     this.#version = version;
     this.#features = features;
@@ -89,6 +91,7 @@ export class Libraries {
     const { service, problems } = createRenderService({
       spec: assembled.spec,
       sources: toTemplateSources(assembled, bundled.libraries),
+      wallClock,
       schemas: typed ? schemas : undefined,
       dataplane: dataplaneOf(assembled.spec),
     });

@@ -97,6 +97,7 @@ templateSnippets:
   util-serve-certificate:
     template: |
       {%- import "util-certificates" for Certificate -%}
+      {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%- import "util-names" for BoundedName -%}
       {%%
         // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant gets its own file.
@@ -104,10 +105,7 @@ templateSnippets:
           meta := certificate.Secret.metadata
           // Kubernetes names contain neither "_" nor "..", so these names cannot collide.
           name := tostring(meta.namespace) + "_" + replace(meta.name, ".", "_")
-          expiry := map[string]any{"namespace": meta.namespace, "name": meta.name, "uid": meta.uid, "notAfter": certificate.Info.notAfter}
-          day := tostring(expiry.notAfter)[:10]
-          shared.Publish("expiry-days", day, day)
-          shared.Publish("expiry/" + day, name, expiry)
+          WarnOfExpiry(certificate)
           if variant != "" {
             name += "__" + sha256(variant)[:16]
           }
