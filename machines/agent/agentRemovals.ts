@@ -1,61 +1,52 @@
 /**
- * The slow half of deletions inside the agent: what takes no traffic any more leaves the worker, on a connection of its
- * own. Lives as long as the worker is known; begins with a pass over what an earlier life left. What an apply left waits for
- * `removalSettle`: it takes no traffic any more, and the change that left it is only now taken up by HAProxy's threads.
- * Reads: REMOVALS.QUEUED (an apply left more). Emits: nothing.
+ * Deletes servers and backends from the worker once their streams have ended. Runs while the worker is known, and
+ * starts with the deletions that an earlier agent process left.
+ * Reads: REMOVALS.QUEUED (an apply removed more). Emits: nothing.
  */
-import { fromPromise, setup } from "xstate";
+import { assign, fromPromise, setup } from "xstate";
 
 export type AgentRemovalsEvent = { readonly type: "REMOVALS.QUEUED" };
 
 export const agentRemovalsMachine = setup({
-  types: { events: {} as AgentRemovalsEvent },
+  types: { context: {} as { readonly delayMs: number }, events: {} as AgentRemovalsEvent },
   actors: {
-    /** Removes what waits; true when requests still hold something. */
-    remove: fromPromise<boolean, { readonly cut: boolean }>(() =>
-      Promise.reject(new Error("this actor is provided by the wiring")),
-    ),
+    /** Tries the deletions that are due. Returns the milliseconds until the next one, or undefined if none is left. */
+    remove: fromPromise<number | undefined>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+  },
+  actions: {
+    setDelay: assign({ delayMs: (_args, params: { delayMs: number }) => params.delayMs }),
   },
   guards: {
-    isBusy: (_args, params: { busy: boolean }) => params.busy,
+    hasDraining: (_args, params: { delayMs: number | undefined }) => params.delayMs !== undefined,
   },
-  delays: { removalSettle: 100, removalRetry: 2_000 },
+  delays: { removalSettle: 100, nextAttempt: ({ context }) => context.delayMs },
 }).createMachine({
   id: "agentRemovals",
-  description: "Waits for running requests, then closes the remaining ones.",
-  initial: "waiting",
+  description: "Streams keep their server until they end, or until an explicit grace period is over.",
+  context: { delayMs: 0 },
+  initial: "removing",
   states: {
     idle: { on: { "REMOVALS.QUEUED": "settling" } },
     settling: {
       description: "Later removals do not extend the wait.",
-      after: { removalSettle: "waiting" },
+      after: { removalSettle: "removing" },
     },
-    waiting: {
+    removing: {
       on: { "REMOVALS.QUEUED": "settling" },
       invoke: {
         id: "remove",
         src: "remove",
-        input: () => ({ cut: false }),
         onDone: [
-          { guard: { type: "isBusy", params: ({ event }) => ({ busy: event.output }) }, target: "cutting" },
+          {
+            guard: { type: "hasDraining", params: ({ event }) => ({ delayMs: event.output }) },
+            target: "draining",
+            actions: { type: "setDelay", params: ({ event }) => ({ delayMs: event.output ?? 0 }) },
+          },
           { target: "idle" },
         ],
-        onError: "resting",
+        onError: { target: "draining", actions: { type: "setDelay", params: { delayMs: 2_000 } } },
       },
     },
-    cutting: {
-      on: { "REMOVALS.QUEUED": "settling" },
-      invoke: {
-        id: "cut",
-        src: "remove",
-        input: () => ({ cut: true }),
-        onDone: [
-          { guard: { type: "isBusy", params: ({ event }) => ({ busy: event.output }) }, target: "resting" },
-          { target: "idle" },
-        ],
-        onError: "resting",
-      },
-    },
-    resting: { on: { "REMOVALS.QUEUED": "settling" }, after: { removalRetry: "waiting" } },
+    draining: { on: { "REMOVALS.QUEUED": "settling" }, after: { nextAttempt: "removing" } },
   },
 });

@@ -20,8 +20,6 @@ export const LIMITS = {
   payloadBytes: 12 * 1024,
   waitBudgetMs: 30_000,
   reloadMs: 60_000,
-  pendingServerDeletes: 1000,
-  pendingBackendDeletes: 100,
   mapDelRepeat: 64,
 } as const;
 
@@ -91,6 +89,11 @@ export interface Manifest {
   in_place_ops: Op[];
   /** Up to seven batches more, for agents with the feature `runtime_batches`; they run in their order after `ops`. */
   op_batches?: Op[][];
+  /**
+   * Opaque digests of the backends and servers (`backend/server`) that the operations add or delete. A draining object
+   * returns to service if it is added with the digest that it was deleted with.
+   */
+  definitions?: Record<string, string>;
   /** The inventory generation that the controller has; allows `runtime_inventory_delta` in the response. */
   inventory_generation?: number;
   mode: ApplyMode;
@@ -130,8 +133,10 @@ export interface ApplyResult {
   error?: { stage: string; message: string };
   /** Why the set is loaded by a reload though no operation was refused: the connection was lost, a file could not be written. */
   failure?: string;
-  /** Why the set is loaded by a reload though every operation was taken: more than may would wait for their last requests. */
+  /** Only from older agents, which reload when too many servers or backends are draining. */
   limit?: string;
+  /** The set needs a reload because it redefines this backend or server while the old one still has streams. */
+  name_in_use?: string;
   /** Why the reload that the set waits for was owed before the set came. */
   reload_owed?: string;
   /** The last reload that no apply asked for, where no answer told of it yet; never in a `noop`. */

@@ -38,8 +38,8 @@ export interface AgentSettings extends PathFlags {
   readonly pacing?: Partial<Omit<ReloadLimits, "leastMs">>;
   /** At most 60,000 ms; default 60,000. */
   readonly reloadTimeoutMs?: number;
-  /** At most 60,000 ms; default 10,000. */
-  readonly removalGraceMs?: number;
+  /** How long streams may keep a removed server. Default: until they end. */
+  readonly removalGraceMs?: number | undefined;
   /** How long a request's body may take; `BODY_TIMES` where it is not given. */
   readonly bodyTimes?: BodyTimeouts;
   /** How a drain goes; `drainDefaults` where it is not given. */

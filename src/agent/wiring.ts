@@ -85,9 +85,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
   });
   const removals = agentRemovalsMachine.provide({
     actors: {
-      remove: fromPromise(({ input, signal }: { input: { cut: boolean }; signal: AbortSignal }) =>
-        removePending(holding, input.cut, signal),
-      ),
+      remove: fromPromise(({ signal }) => removePending(holding, signal)),
     },
   });
   const machine = agentMachine.provide({

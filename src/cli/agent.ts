@@ -69,9 +69,8 @@ const flagSpecs = {
   "reload-timeout": { value: "duration", default: "60s", parse: upToAMinute, help: "Reload timeout, at most 60s" },
   "removal-grace": {
     value: "duration",
-    default: "10s",
-    parse: upToAMinute,
-    help: "Grace period for requests to removed servers, at most 60s",
+    parse: milliseconds,
+    help: "Cut the streams of a removed server after this time (default: never)",
   },
   haproxy: { value: "path", default: "haproxy", help: "prepare: HAProxy binary" },
   verify: { help: "state: hash the files and query the worker again" },

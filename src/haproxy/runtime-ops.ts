@@ -18,6 +18,8 @@ export interface OpsContext {
   readonly content: (path: string) => Promise<Uint8Array | undefined>;
   /** The operations may have run before. */
   readonly redo: boolean;
+  /** Backends that may still exist, with the wanted definition. */
+  readonly revived?: ReadonlySet<string>;
 }
 
 type Judge = (
@@ -114,7 +116,8 @@ function addBackend(op: Op, context: OpsContext): Step {
     lines: [words.join(" ")],
     judge: ([reply]) => {
       const text = reply?.text.trimEnd() ?? "";
-      if (context.redo && text.includes(`name is already used by other proxy 'backend ${op.backend}'`)) return done;
+      const mayExist = context.redo || context.revived?.has(op.backend ?? "") === true;
+      if (mayExist && text.includes(`name is already used by other proxy 'backend ${op.backend}'`)) return done;
       // A backend that takes no servers is registered too, and says so in brackets.
       return outcome(text.endsWith("New backend registered."), reply);
     },

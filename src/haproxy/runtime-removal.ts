@@ -1,45 +1,32 @@
-/** Taking servers and backends out of a worker for good. Slow by nature (it waits for requests to end): on a connection of its own. */
+/**
+ * Deletes servers and backends from a worker. Each function sends its commands at once and never waits for streams, so
+ * it can share a connection with other operations.
+ */
 import { safeWord } from "./runtime-protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
-/** `gone`: removed, or not there. `busy`: requests still run. `refused`: it will never work on this worker. */
+/** `gone`: deleted, or not there. `busy`: streams still use it. `refused`: this worker will never delete it. */
 export type Removal = "gone" | "busy" | "refused";
 
-/** Waits up to `waitMs` for the last request to end. With `cut` the running ones are ended first. */
-export async function removeServer(
-  session: RuntimeSession,
-  name: string,
-  waitMs: number,
-  cut: boolean,
-): Promise<Removal> {
+/** `name` is `backend/server`. With `cut`, its streams are ended first. */
+export async function removeServer(session: RuntimeSession, name: string, cut: boolean): Promise<Removal> {
   const [backend, server] = name.split("/");
   const word = `${safeWord("backend", backend)}/${safeWord("server", server)}`;
-  const commands = [`disable server ${word}`, `wait ${waitMs}ms srv-removable ${word}`, `del server ${word}`];
-  if (cut) commands.splice(1, 0, `shutdown sessions server ${word}`);
-  const replies = await session.batch(commands, waitMs + 10_000);
+  const shutdown = cut ? [`shutdown sessions server ${word}`] : [];
+  const replies = await session.batch([`disable server ${word}`, ...shutdown, `del server ${word}`]);
   const last = replies.at(-1)?.text ?? "";
   if (/Server deleted\.$|^No such (server|backend)/.test(last)) return "gone";
   return /connections attached|maintenance mode/.test(last) ? "busy" : "refused";
 }
 
 /**
- * HAProxy 3.4 may lose the acknowledgement behind old messages of its thread; `unpublish` directly before, on the same
- * line, empties that buffer, and a second deletion proves it.
+ * HAProxy 3.4 may lose the acknowledgement behind old messages of its thread. `unpublish` directly before empties that
+ * buffer, and a second deletion confirms the result.
  */
-export async function removeBackend(session: RuntimeSession, name: string, waitMs: number): Promise<Removal> {
+export async function removeBackend(session: RuntimeSession, name: string): Promise<Removal> {
   const backend = safeWord("backend", name);
-  const replies = await session.batch(
-    [
-      `unpublish backend ${backend}`,
-      `wait ${waitMs}ms be-removable ${backend}`,
-      `unpublish backend ${backend}`,
-      `del backend ${backend}`,
-    ],
-    waitMs + 10_000,
-  );
-  const waited = replies[1]?.text ?? "";
-  if (/No such backend\./.test(waited)) return "gone";
-  const again = await session.command(`del backend ${backend}`);
-  if (again.text.trimEnd().endsWith("No such backend.")) return "gone";
-  return /streams attached|delay expired|without server/.test(waited) ? "busy" : "refused";
+  const attempt = [`unpublish backend ${backend}`, `del backend ${backend}`];
+  const last = (await session.batch([...attempt, ...attempt])).at(-1)?.text ?? "";
+  if (/(No such backend|Backend deleted)\.\s*$/.test(last)) return "gone";
+  return /attached streams|streams attached|without server/.test(last) ? "busy" : "refused";
 }

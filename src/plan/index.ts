@@ -11,6 +11,7 @@ export {
   splices,
   totalSize,
 } from "./chunks.ts";
+export { definitionsOf } from "./definitions.ts";
 export { canonicalJson, sha256 } from "./digest.ts";
 export { type DiffOptions, diffPlans } from "./diff.ts";
 export { formatProof, planProof, proofTerm, type ProvenFile } from "./set-proof.ts";

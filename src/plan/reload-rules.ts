@@ -194,8 +194,12 @@ export const RELOAD_RULES = {
     hint: "make sure that only the agent uses HAProxy's sockets; otherwise report this as a bug",
   },
   "many-removals": {
-    when: "more than 1,000 servers or 100 backends are draining",
-    hint: "remove fewer at once, or lower the agents' --removal-grace",
+    when: "an older agent has more than 1,000 servers or 100 backends draining",
+    hint: "run an agent of the controller's version",
+  },
+  "name-in-use": {
+    when: "a backend or server returns with another definition while the removed one still has streams",
+    hint: "give it a new name when its definition changes",
   },
   "operation-refused": {
     when: "HAProxy rejected a runtime operation, for example after a manual change through its socket",

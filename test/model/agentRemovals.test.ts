@@ -1,33 +1,34 @@
 import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
-import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
+import { done, failed, modelTests, whenever } from "./harness.ts";
 
 modelTests({
   machine: agentRemovalsMachine,
   events: [
     { type: "REMOVALS.QUEUED" },
-    done("remove", true),
-    done("remove", false),
+    done("remove", 500),
+    done("remove"),
     failed("remove"),
-    done("cut", true),
-    done("cut", false),
-    failed("cut"),
     { type: "xstate.after.removalSettle.agentRemovals.settling" },
-    { type: "xstate.after.removalRetry.agentRemovals.resting" },
+    { type: "xstate.after.nextAttempt.agentRemovals.draining" },
   ],
   invariants: {
     "new removals always settle first": whenever("on REMOVALS.QUEUED", "in settling"),
-    "sessions are cut only after a graceful attempt": exactlyWhen("starts cut cut=true", "done remove value=true"),
-    "it idles only when nothing is left": exactlyWhen("in idle", "done value=false"),
-    "failures are retried": whenever("failed", "in resting"),
+    "a busy server is tried again": whenever("done remove value=500", "in draining"),
+    "failures are retried": whenever("failed", "in draining"),
   },
   scenarios: {
-    "a busy server is retried until it is gone": [
+    "a busy server is retried when it is due, until it is gone": [
       "REMOVALS.QUEUED",
-      [100, "waiting", "starts remove cut=false"],
-      done("remove", true),
-      [done("cut", true), "resting"],
-      [2_000, "waiting", "starts remove"],
-      [done("remove", false), "idle"],
+      [100, "removing", "starts remove"],
+      [done("remove", 500), "draining"],
+      [499, "draining"],
+      [1, "removing", "starts remove"],
+      [done("remove"), "idle"],
+    ],
+    "a failed attempt is repeated after two seconds": [
+      failed("remove"),
+      [1_999, "draining"],
+      [1, "removing", "starts remove"],
     ],
   },
 });

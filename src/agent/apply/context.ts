@@ -33,10 +33,8 @@ export interface ApplyContext {
   entry?: EntryRecord;
   /** Why a reload follows though no operation was refused. */
   failure?: string;
-  /** Why a reload follows though every operation was taken. */
-  limit?: string;
-  /** What has left the worker already, of that which the operations take out of traffic. */
-  removed?: readonly string[];
+  /** The draining server or backend whose name the operations need. */
+  nameInUse?: string | undefined;
   /** The set is in the model already (an operation was refused, a reload follows). */
   taken?: boolean;
   ops: readonly Op[];
@@ -86,7 +84,7 @@ export function resultOf(
   };
   if (error !== undefined) result.error = error;
   if (ticket.failure !== undefined) result.failure = ticket.failure;
-  if (ticket.limit !== undefined) result.limit = ticket.limit;
+  if (ticket.nameInUse !== undefined) result.name_in_use = ticket.nameInUse;
   const owed = mode === "scheduled" ? ownReason(model) : undefined;
   if (owed !== undefined) result.reload_owed = owed;
   const info = holding.session?.info;

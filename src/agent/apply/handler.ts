@@ -16,7 +16,7 @@ import { RecoveryReloads } from "../reload/recovery-reloads.ts";
 import type { PlanStore } from "../state/plan-store.ts";
 import { readFile } from "node:fs/promises";
 import { proofOf } from "../state/plan-checksums.ts";
-import { makeRoom, releaseNames } from "../worker/removals.ts";
+import { reclaimNames } from "../worker/removals.ts";
 import { answerOf } from "../http/server.ts";
 import { resultOf, type Answer, type ApplyContext } from "./context.ts";
 
@@ -112,9 +112,17 @@ export class ApplyHandler {
         ticket.set = outcome.set;
         ticket.way = outcome.way;
         if (outcome.way === "revert" && this.#revertsFilesOnly()) return "operate";
-        return outcome.way === "runtime" || outcome.way === "file_only" ? "operate" : "reload";
+        if (outcome.way !== "runtime") return outcome.way === "file_only" ? "operate" : "reload";
+        return this.#reclaimNames(ticket);
       }
     }
+  }
+
+  /** Runs before the entry is written, so that a redo after a crash never adopts an object with another definition. */
+  async #reclaimNames(ticket: ApplyContext): Promise<"operate" | "reload"> {
+    const { ops, in_place_ops: inPlace, op_batches: batches = [], definitions } = ticket.manifest;
+    ticket.nameInUse = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], definitions);
+    return ticket.nameInUse === undefined ? "operate" : "reload";
   }
 
   /** The worker still runs the last known good set: only the files have to go back. */
@@ -134,22 +142,19 @@ export class ApplyHandler {
 
   async operate(id: number): Promise<boolean> {
     const ticket = this.#ticket(id);
-    await releaseNames(this.#holding, ticket.ops);
     const { ok, outcomes } = await changes.operateEntry(this.#holding, ticket.entry!, ticket.set);
     ticket.outcomes = outcomes;
-    const room = ok ? await makeRoom(this.#holding, ticket.ops) : undefined;
-    ticket.removed = room?.removed ?? [];
-    if (room?.lack !== undefined) ticket.limit = room.lack;
     ticket.marks.operated = this.#options.monotonic();
-    return ok && room?.lack === undefined;
+    return ok;
   }
 
   async commit(id: number): Promise<void> {
     const ticket = this.#ticket(id);
-    changes.commitEntry(this.#holding, ticket.entry!, ticket.set!, ticket.removed);
+    changes.commitEntry(this.#holding, ticket.entry!, ticket.set!);
+    const hasRemovals = this.#holding.removals.add(ticket.ops, ticket.manifest.definitions);
     if (ticket.planBlob !== undefined) await this.#keepPlan(ticket);
     this.#finish(ticket, ticket.ops.length > 0 ? "runtime" : "file_only");
-    if (ticket.ops.some((op) => op.kind === "server_del" || op.kind === "backend_del")) this.#options.onRemovals();
+    if (hasRemovals) this.#options.onRemovals();
   }
 
   /** The operations or what follows them could not be done. */
@@ -160,7 +165,7 @@ export class ApplyHandler {
   async owe(id: number): Promise<void> {
     const ticket = this.#ticket(id);
     const refused = ticket.outcomes.find((outcome) => !outcome.ok)?.output;
-    const reason = refused ?? ticket.failure ?? ticket.limit ?? "an operation failed";
+    const reason = refused ?? ticket.failure ?? "an operation failed";
     await changes.oweReload(this.#holding, ticket.entry!, ticket.set!, reason);
     ticket.taken = true;
   }

@@ -14,7 +14,6 @@ import type { StateStore } from "../state/state-store.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Refusal } from "../reload/rejection-cache.ts";
 import { snapshotOf, underWay, type StoredFile } from "../state/model.ts";
-import { noteRemoved } from "../worker/removals.ts";
 import { proofOfFiles } from "../state/file-index.ts";
 import { proofOf } from "../state/plan-checksums.ts";
 import { stage, type Part, type StagedSet } from "./staging.ts";
@@ -200,18 +199,12 @@ export async function operateEntry(
   }
 }
 
-/** The operations are done: says so in the journal and makes the entry the tail. `removed` = names that have left the worker already. */
-export function commitEntry(
-  holding: StateStore,
-  entry: EntryRecord,
-  set: StagedSet,
-  removed: readonly string[] = [],
-): void {
+/** The operations are done: says so in the journal and makes the entry the tail. */
+export function commitEntry(holding: StateStore, entry: EntryRecord, set: StagedSet): void {
   const { pid, startMicros } = holding.worker;
   holding.append({ type: "done", seq: holding.number(), entry: entry.seq, worker: { pid, startMicros } });
   if (!set.large) holding.take(entry, set.changes);
   holding.operated.push(...entry.ops);
-  noteRemoved(holding, removed);
 }
 
 /**

@@ -47,6 +47,11 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   );
   checkBatches(manifest.op_batches);
   checkProofs(manifest);
+  const { definitions = {} } = manifest;
+  need(
+    isRecord(definitions) && Object.values(definitions).every((digest) => typeof digest === "string"),
+    "definitions is not a map of strings",
+  );
   need(
     manifest.files === undefined || (manifest.changed === undefined && manifest.removed === undefined),
     "files and changed/removed exclude each other",

@@ -17,6 +17,7 @@ import type { Op } from "../../plan/ops.ts";
 import type { ApplyResult } from "../api.ts";
 import { ensureSet } from "../lifecycle/bootstrap.ts";
 import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory } from "../worker/inventory.ts";
+import { RemovalSchedule } from "../worker/removal-queue.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
 import { emptyModel, replay, takeEntry, takeRecord, type StoredFile, type Model } from "./model.ts";
@@ -34,7 +35,7 @@ export interface StateStoreOptions {
   readonly workerSocket: string;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** How long the running requests of what is removed are waited for; default 10 s. */
+  /** How long streams may keep a removed server. Default: until they end. */
   readonly removalGraceMs?: number;
   /** Hears what happens. */
   readonly note?: Note;
@@ -50,8 +51,7 @@ export class StateStore {
   readonly knownBad = new RejectionCache();
   /** Operations that the worker took and that were not read back yet. */
   operated: Op[] = [];
-  /** Since when the removal of a name is tried, by the name: what is queued later does not lengthen its grace. */
-  readonly removalsSince = new Map<string, number>();
+  readonly removals: RemovalSchedule;
   /** Set by the wiring: the connection in use ended. */
   onWorkerLost: (() => void) | undefined;
   /** The worker's name of a map, certificate or crt-list of the set. */
@@ -72,6 +72,7 @@ export class StateStore {
 
   constructor(options: StateStoreOptions) {
     this.options = options;
+    this.removals = new RemovalSchedule(options.now, options.removalGraceMs);
     this.tree = new Tree({ baseDir: options.baseDir, now: options.now });
   }
 
@@ -353,13 +354,16 @@ export class StateStore {
     if (ops.length === 0) return [];
     void this.worker;
     const content = (path: string): Promise<Buffer | undefined> => this.contentOf(path, changes);
-    const outcomes = await runOps(this.session!, ops, { nameOf: this.nameOf, content, redo }).catch(
-      (error: unknown) => {
-        // What came through the manifest's checks can be written as a command.
-        if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });
-        throw error;
-      },
-    );
+    const outcomes = await runOps(this.session!, ops, {
+      nameOf: this.nameOf,
+      content,
+      redo,
+      revived: this.removals.revived,
+    }).catch((error: unknown) => {
+      // What came through the manifest's checks can be written as a command.
+      if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });
+      throw error;
+    });
     for (const [i, outcome] of outcomes.entries())
       if (!outcome.ok) this.note({ what: "operation refused", kind: ops[i]!.kind });
     recordOps(this.inventory, ops, outcomes, this.nameOf);

@@ -1,38 +1,105 @@
-/** What takes no traffic any more and waits to leave the worker: two lists of names, and how long they may get. */
+/** Servers (`backend/server`) and backends that take no new traffic, and are deleted once their streams have ended. */
 import type { Op } from "../../plan/ops.ts";
-import { LIMITS } from "../api.ts";
 
 export interface Pending {
-  /** `backend/server` */
   readonly pendingServers: Set<string>;
   readonly pendingBackends: Set<string>;
 }
 
-/** Keeps the lists: an add takes a name off again. */
+/** The server or backend that an operation adds or deletes. */
+export function subjectOf({ kind, backend, server }: Op): string | undefined {
+  if (kind === "server_add" || kind === "server_del") return `${backend}/${server}`;
+  return kind === "backend_add" || kind === "backend_del" ? backend : undefined;
+}
+
+export const isServerName = (name: string): boolean => name.includes("/");
+
+export const isPending = (pending: Pending, name: string): boolean =>
+  (isServerName(name) ? pending.pendingServers : pending.pendingBackends).has(name);
+
+/** A deletion puts a name on its list, and an addition takes it off. */
 export function notePending({ pendingServers, pendingBackends }: Pending, ops: readonly Op[]): void {
   for (const op of ops) {
-    const server = `${op.backend}/${op.server}`;
-    if (op.kind === "server_del") pendingServers.add(server);
-    else if (op.kind === "server_add") pendingServers.delete(server);
-    else if (op.kind === "backend_del") pendingBackends.add(String(op.backend));
-    else if (op.kind === "backend_add") pendingBackends.delete(String(op.backend));
+    const name = subjectOf(op);
+    if (name === undefined) continue;
+    const names = isServerName(name) ? pendingServers : pendingBackends;
+    if (op.kind.endsWith("_del")) names.add(name);
+    else names.delete(name);
   }
 }
 
-/** The lists as they would be after these operations, where one of them would be longer than it may be. */
-export function beyondPending(pending: Pending, ops: readonly Op[]): Pending | undefined {
-  const { pendingServers, pendingBackends } = pending;
-  // Every apply asks: nothing is copied where the limits are far.
-  const room = Math.min(
-    LIMITS.pendingServerDeletes - pendingServers.size,
-    LIMITS.pendingBackendDeletes - pendingBackends.size,
-  );
-  if (ops.length <= room) return undefined;
-  const after = { pendingServers: new Set(pendingServers), pendingBackends: new Set(pendingBackends) };
-  notePending(after, ops);
-  return isBeyond(after) ? after : undefined;
+/** Threads that chose a server just before its removal get this long to connect to it. */
+const SETTLE_MS = 100;
+/** Each attempt briefly stops all of HAProxy's threads, so long streams are polled less and less often. */
+const MAX_RETRY_MS = 30_000;
+
+interface Draining {
+  readonly since: number;
+  readonly definition: string | undefined;
+  dueAt: number;
 }
 
-export function isBeyond({ pendingServers, pendingBackends }: Pending): boolean {
-  return pendingServers.size > LIMITS.pendingServerDeletes || pendingBackends.size > LIMITS.pendingBackendDeletes;
+/** When to try each deletion next. It is not persisted: a restarted agent starts every grace period again. */
+export class RemovalSchedule {
+  /** The draining names that the current apply takes back into service. */
+  readonly revived = new Set<string>();
+  readonly #entries = new Map<string, Draining>();
+  readonly #now: () => number;
+  readonly #graceMs: number;
+
+  constructor(now: () => number, graceMs = Number.POSITIVE_INFINITY) {
+    this.#now = now;
+    this.#graceMs = graceMs;
+  }
+
+  /** Schedules the deletions among these operations, and reports whether there are any. */
+  add(ops: readonly Op[], definitions: Readonly<Record<string, string>> = {}): boolean {
+    const since = this.#now();
+    const names = ops.filter(({ kind }) => kind.endsWith("_del")).flatMap((op) => subjectOf(op) ?? []);
+    for (const name of names) {
+      const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
+      this.#entries.set(name, { since, definition, dueAt: since + SETTLE_MS });
+    }
+    return names.length > 0;
+  }
+
+  definitionOf(name: string): string | undefined {
+    return this.#entries.get(name)?.definition;
+  }
+
+  /** Keeps exactly the pending names. */
+  sync(pending: Pending): void {
+    for (const name of this.#entries.keys()) if (!isPending(pending, name)) this.#entries.delete(name);
+    const since = this.#now();
+    for (const name of [...pending.pendingServers, ...pending.pendingBackends])
+      if (!this.#entries.has(name)) this.#entries.set(name, { since, definition: undefined, dueAt: since });
+  }
+
+  /** Servers come first, because only an empty backend can be deleted. */
+  due(): string[] {
+    const now = this.#now();
+    const names = [...this.#entries].filter(([, { dueAt }]) => dueAt <= now).map(([name]) => name);
+    return [...names.filter(isServerName), ...names.filter((name) => !isServerName(name))];
+  }
+
+  /** Schedules the next attempt, and reports whether the grace period is over. */
+  attempt(name: string): boolean {
+    const entry = this.#entries.get(name);
+    if (entry === undefined) return false;
+    const now = this.#now();
+    const age = now - entry.since;
+    const left = this.#graceMs - age;
+    const retryMs = Math.max(SETTLE_MS, Math.min(MAX_RETRY_MS, (left > 0 ? age : -left) / 4));
+    entry.dueAt = now + (left > 0 ? Math.min(left, retryMs) : retryMs);
+    return left <= 0;
+  }
+
+  /** Milliseconds until the next attempt; undefined if nothing is draining. */
+  get delayMs(): number | undefined {
+    if (this.#entries.size === 0) return undefined;
+    let dueAt = Number.POSITIVE_INFINITY;
+    for (const entry of this.#entries.values()) dueAt = Math.min(dueAt, entry.dueAt);
+    // The upper bound limits the effect of a clock that steps back.
+    return Math.min(MAX_RETRY_MS, Math.max(SETTLE_MS / 4, dueAt - this.#now()));
+  }
 }

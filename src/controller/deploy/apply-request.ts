@@ -2,7 +2,7 @@
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../errors.ts";
-import { diffPlans, planProof, sha256, splices, WORKER_BEHIND } from "../../plan/index.ts";
+import { definitionsOf, diffPlans, planProof, sha256, splices, WORKER_BEHIND } from "../../plan/index.ts";
 import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
@@ -165,9 +165,15 @@ export function deltaDelivery(plan: RenderPlan, baseline: RenderPlan, pod: PodSt
   // Where the reload has to wait for its interval, endpoints do not wait for it; what the worker has must be known, though.
   const inPlace = reload && pod.workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
   const [ops = [], ...batches] = reload ? [] : inBatches(diff.ops);
+  const definitions = definitionsOf(
+    reload ? inPlace : diff.ops,
+    (name) => baseline.backends.get(name)?.record,
+    (name) => plan.backends.get(name)?.record,
+  );
   return {
     manifest: {
       ...common(plan, pod, token),
+      ...(Object.keys(definitions).length > 0 && { definitions }),
       // Its reload may come before this does; the agent then says so, and nobody asks for one more.
       ...((!reload || inPlace.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
         expected_worker_ops_plan_id: pod.workerOps,

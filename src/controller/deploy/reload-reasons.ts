@@ -12,7 +12,7 @@ export const agentReload = (reason: string): ReloadReason =>
 
 /** Why the agent reloads what was to go without. */
 export function agentReasons(
-  { op_results: results, failure, limit, reload_owed: owed }: ApplyResult,
+  { op_results: results, failure, limit, name_in_use: name, reload_owed: owed }: ApplyResult,
   ops: readonly Op[],
   plan: RenderPlan | undefined,
 ): readonly ReloadReason[] {
@@ -28,6 +28,8 @@ export function agentReasons(
       ),
     ];
   }
+  if (name !== undefined)
+    return [reloadReason("name-in-use", `${name} is added again while the removed one is draining`)];
   if (limit !== undefined) return [reloadReason("many-removals", limit)];
   if (failure !== undefined)
     return [reloadReason("operation-failed", `the agent could not finish without a reload: ${failure}`)];

@@ -144,7 +144,7 @@ const goes = (backend: string): Op[] => [
 const backendsOf = (list: readonly string[]): Record<string, Record<string, number>> =>
   Object.fromEntries([["one", { s1: 9001 }] as const, ...list.map((name) => [name, { s1: 9301 }] as const)]);
 
-check34("of more backends than may wait for their last requests those that none holds go at once", async () => {
+check34("many idle backends are deleted without a reload", async () => {
   const { pod, controller } = await start();
   const list = names(150, "b");
   await controller.load(filesOf(backendsOf(list)));
@@ -160,33 +160,28 @@ check34("of more backends than may wait for their last requests those that none 
   assert.is((await pod.client.state()).haproxy!.worker_pid, worker);
 });
 
-for (const { count, mode } of [
-  { count: 100, mode: "runtime" },
-  { count: 101, mode: "reload" },
-]) {
-  check34(`${count} backends that requests hold: their removal is a ${mode}, and no request is lost`, async () => {
-    const { pod, controller } = await start();
-    const list = names(count, "b");
-    await controller.load(filesOf(backendsOf(list)));
-    held.length = 0;
-    const answers = list.map((name) => ask(pod, `${name}.example`));
-    await until("every backend holds a request", () => held.length === count);
-    const { ops, extra } = inBatches(list.flatMap(goes));
-    const result = await controller.change(one, ops, extra);
-    assert.is(result.mode, mode, JSON.stringify(result.error ?? result.failure));
-    assert.is(result.op_results.filter(({ ok }) => !ok).length, 0);
-    assert.is(result.limit, mode === "runtime" ? undefined : "101 backends would be draining; the limit is 100");
-    const { pending_deletes: pending } = await pod.client.state();
-    assert.is(pending.backends.length, mode === "runtime" ? count : 0);
-    for (const response of held) response.end("late");
-    assert.equal([...new Set(await Promise.all(answers))], [200]);
-    await until("all have left", async () => (await pod.client.state()).pending_deletes.backends.length === 0, 30_000);
-    assert.not.match(await pod.runtime("show backend"), /^b\d/m);
-    assert.ok(await isInForce(pod));
-  });
-}
+check34("150 backends drain at once without a reload, and no request is lost", async () => {
+  const count = 150;
+  const { pod, controller } = await start();
+  const list = names(count, "b");
+  await controller.load(filesOf(backendsOf(list)));
+  held.length = 0;
+  const answers = list.map((name) => ask(pod, `${name}.example`));
+  await until("every backend holds a request", () => held.length === count);
+  const { ops, extra } = inBatches(list.flatMap(goes));
+  const result = await controller.change(one, ops, extra);
+  assert.is(result.mode, "runtime", JSON.stringify(result.error ?? result.failure));
+  assert.is(result.op_results.filter(({ ok }) => !ok).length, 0);
+  const { pending_deletes: pending } = await pod.client.state();
+  assert.is(pending.backends.length, count);
+  for (const response of held) response.end("late");
+  assert.equal([...new Set(await Promise.all(answers))], [200]);
+  await until("all have left", async () => (await pod.client.state()).pending_deletes.backends.length === 0, 30_000);
+  assert.not.match(await pod.runtime("show backend"), /^b\d/m);
+  assert.ok(await isInForce(pod));
+});
 
-check34("of 1,100 servers that go at once no more than 1,000 wait, held or not", async () => {
+check34("of 1,100 removed servers, only those with requests remain", async () => {
   const { pod, controller } = await start();
   const list = names(1_100, "s");
   const servers = Object.fromEntries(list.map((name) => [name, 9301]));
@@ -202,8 +197,10 @@ check34("of 1,100 servers that go at once no more than 1,000 wait, held or not",
   const { ops, extra } = inBatches(gone);
   const result = await controller.change(filesOf({ one: { stays: 9301 } }), ops, extra);
   assert.equal([result.mode, result.limit], ["runtime", undefined]);
-  const { pending_deletes: pending } = await pod.client.state();
-  assert.ok(pending.servers.length <= 1_000, `${pending.servers.length} wait`);
+  await until(
+    "the idle ones are deleted",
+    async () => (await pod.client.state()).pending_deletes.servers.length <= 300,
+  );
   for (const response of held) response.end("late");
   assert.equal([...new Set(await Promise.all(answers))], [200]);
   await until("all have left", async () => (await pod.client.state()).pending_deletes.servers.length === 0, 30_000);

@@ -1,0 +1,92 @@
+/** A configuration change ends no stream. */
+import * as assert from "uvu/assert";
+import { ingress } from "../harness/index.ts";
+import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { serving, startApps } from "./services.ts";
+
+const [blue, green] = await startApps("app", 2);
+const HOSTS = ["site.test", "site.gateway.test"];
+const site = (service: string, annotations = {}) => ingress("site", { "site.test/": service }, {}, annotations);
+const base = () => [serving("app", [blue]), serving("other", [green]), site("app"), httpRoute("site", "app")];
+
+const draining = async (pod: LivePod) => Object.values((await pod.client.state()).pending_deletes).flat();
+const outcomes = (pod: LivePod) => Promise.all(HOSTS.map((host) => pod.outcome(host)));
+
+/** Waits until the agent has tried to delete what is draining, and has deleted a server that was removed later. */
+async function awaitRemovals(pod: LivePod): Promise<void> {
+  const spare = ingress("spare", { "spare.test/": "spare" });
+  await pod.deploy(serving("spare", [blue, green]), spare);
+  await pod.deploy(serving("spare", [blue]));
+  await until("the idle server is deleted", async () => !(await draining(pod)).join().includes("spare"));
+}
+
+const changes: Record<string, { objects: () => object[]; outcome: string | number }> = {
+  "its backend is renamed": {
+    objects: () => [
+      site("app", { "haproxy-haptic.org/timeout-server": "5m", "haproxy-haptic.org/maxconn-server": "200" }),
+      httpRoute("site", "app", { timeouts: { request: "5m" } }),
+    ],
+    outcome: "app-1",
+  },
+  "its route moves to another Service": {
+    objects: () => [site("other"), httpRoute("site", "other")],
+    outcome: "app-2",
+  },
+  "its endpoint is replaced": { objects: () => serving("app", [green]), outcome: "app-2" },
+  "its Service has no endpoints": { objects: () => serving("app", []), outcome: 503 },
+};
+
+podSuite("streams", {}, (test) => {
+  for (const [name, { objects, outcome }] of Object.entries(changes))
+    test(`a stream survives when ${name}, and when that is undone`, async (pod, version) => {
+      await pod.deploy(...base());
+      await awaitRemovals(pod);
+      const pid = await pod.workerPid();
+      const streams = await Promise.all(HOSTS.map((host) => pod.openStream(host)));
+      const areOpen = () => Promise.all(streams.map((stream) => stream.isOpen()));
+      for (let round = 0; round < 2; round++) {
+        await pod.deploy(...objects());
+        await awaitRemovals(pod);
+        assert.equal(
+          [await outcomes(pod), await areOpen()],
+          [
+            [outcome, outcome],
+            [true, true],
+          ],
+        );
+        await pod.deploy(...base());
+        await awaitRemovals(pod);
+        assert.equal(
+          [await outcomes(pod), await areOpen()],
+          [
+            ["app-1", "app-1"],
+            [true, true],
+          ],
+        );
+      }
+      if (version === "3.4" || name.includes("endpoint")) assert.is(await pod.workerPid(), pid, pod.reasons());
+      await pod.deploy(...objects());
+      for (const stream of streams) stream.close();
+      await until("everything has drained", async () => (await draining(pod)).length === 0);
+    });
+
+  test("an endpoint that returns with other keywords reloads, so that its stream survives", async (pod) => {
+    await pod.deploy(...base());
+    const stream = await pod.openStream("site.test");
+    await pod.deploy(serving("app", []));
+    assert.is(await pod.deploy(serving("app", [blue], { appProtocol: "kubernetes.io/h2c" })), "reload");
+    assert.match(pod.reasons(), "app-1 is added again while the removed one is draining");
+    assert.ok(await stream.isOpen());
+    stream.close();
+  });
+});
+
+podSuite("an explicit grace period", { agent: { removalGraceMs: 300 } }, (test) => {
+  test("--removal-grace cuts the streams of a removed endpoint", async (pod) => {
+    await pod.deploy(...base());
+    const stream = await pod.openStream("site.gateway.test");
+    await pod.deploy(serving("app", [green]));
+    await until("the server is deleted", async () => (await draining(pod)).length === 0);
+    assert.not.ok(await stream.isOpen());
+  });
+});
