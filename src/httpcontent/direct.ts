@@ -1,7 +1,7 @@
 /** HTTP content for commands that render once: the render waits for each download. */
 import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import type { AllowList } from "./allow-list.ts";
-import { download } from "./download.ts";
+import { download, StatusError } from "./download.ts";
 
 const CONCURRENCY = 8;
 
@@ -18,6 +18,7 @@ export function directSources(
         return (await download(request, { allowList: allowList!, signal })).body;
       } catch (error) {
         cause = (error as Error).message;
+        if (error instanceof StatusError && error.retryAfterMs > 0) break;
       }
     }
     note(`no content for ${redactUrl(request.url)}: ${cause}`);

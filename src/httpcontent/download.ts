@@ -11,6 +11,28 @@ import type { AllowList } from "./allow-list.ts";
 const MAX_BYTES = 10 * 1024 * 1024;
 const MAX_REDIRECTS = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+/** Successes whose body is not the resource (RFC 9110, 15.3.3 and 15.3.7). As content they would empty or cut a list. */
+const INCOMPLETE = new Set([202, 206]);
+/** A wrong header must not stop the refreshes for days. */
+const MAX_RETRY_AFTER_MS = 3_600_000;
+
+export class StatusError extends Error {
+  /** How long the server asked to wait; 0 if it did not. */
+  readonly retryAfterMs: number;
+
+  constructor({ statusCode, headers }: Pick<Dispatcher.ResponseData, "statusCode" | "headers">) {
+    const waitMs = Math.min(MAX_RETRY_AFTER_MS, parseRetryAfter(headers));
+    super(`unexpected HTTP status ${statusCode}${waitMs > 0 ? " with Retry-After" : ""}`);
+    this.retryAfterMs = waitMs;
+  }
+}
+
+/** Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, if it sent one. */
+function parseRetryAfter({ "retry-after": value, date }: Dispatcher.ResponseData["headers"]): number {
+  if (typeof value !== "string") return 0;
+  if (/^\d+$/.test(value)) return Number(value) * 1_000;
+  return Math.max(0, Date.parse(value) - (Date.parse(String(date)) || Date.now())) || 0;
+}
 
 export interface Download {
   readonly body: HttpBody;
@@ -54,9 +76,9 @@ async function follow(request: HttpRequest, { allowList, previous, signal }: Dow
       response.body.on("error", () => {});
       const { statusCode: status, headers } = response;
       if (status === 304 && cached !== undefined) return cached;
-      if ((status >= 200 && status < 300) || request.acceptStatus.includes(status))
+      if ((status >= 200 && status < 300 && !INCOMPLETE.has(status)) || request.acceptStatus.includes(status))
         return { body: await readBody(response, request), conditions: conditionsOf(response), href: url.href };
-      if (!REDIRECTS.has(status)) throw new Error(`unexpected HTTP status ${status}`);
+      if (!REDIRECTS.has(status)) throw new StatusError(response);
       const next = redirectTarget(url, headers["location"]);
       if (next.origin !== url.origin) credentials = undefined;
       url = next;

@@ -1,6 +1,6 @@
 /** The latest response of each source, and when to ask again. Shared by all configurations of a process. */
 import type { HttpRequest } from "../render/index.ts";
-import type { Download } from "./download.ts";
+import { type Download, StatusError } from "./download.ts";
 
 const MAX_RUNNING = 32;
 /** Keeps one slow server from taking every slot. */
@@ -8,6 +8,8 @@ const MAX_RUNNING_PER_ORIGIN = 4;
 const MAX_TOTAL_BYTES = 256 * 1024 * 1024;
 const MIN_INTERVAL_MS = 1_000;
 const MAX_BACKOFF_MS = 300_000;
+/** A longer Retry-After is reported at once, so that a starting controller does not wait for the retries. */
+const MAX_SILENT_WAIT_MS = 5_000;
 
 interface Source {
   readonly origin: string;
@@ -20,6 +22,8 @@ interface Source {
   failures: number;
   repeats: number;
   finishedAt: number;
+  /** The Retry-After of the last response. */
+  retryAfterMs: number;
   running?: AbortController | undefined;
 }
 
@@ -33,10 +37,10 @@ const intervalOf = ({ intervalMs }: HttpRequest): number =>
   intervalMs === 0 ? Infinity : Math.max(MIN_INTERVAL_MS, intervalMs);
 
 /** Content that is not served is fetched again even without an interval, or one bad response would last until a restart. */
-function delayOf({ failures, repeats }: Source, request: HttpRequest, isServed: boolean): number {
+function delayOf({ failures, repeats, retryAfterMs }: Source, request: HttpRequest, isServed: boolean): number {
   if (failures === 0 && isServed) return intervalOf(request);
   const backoff = failures > 0 ? 1_000 * 2 ** (failures - 1) : 5_000 * 2 ** repeats;
-  return Math.min(intervalOf(request), backoff, MAX_BACKOFF_MS);
+  return Math.max(retryAfterMs, Math.min(intervalOf(request), backoff, MAX_BACKOFF_MS));
 }
 
 export class Downloads {
@@ -91,6 +95,7 @@ export class Downloads {
       attempts: 0,
       failures: 0,
       repeats: 0,
+      retryAfterMs: 0,
     };
     this.#sources.set(key, source);
     return source;
@@ -104,11 +109,13 @@ export class Downloads {
       if (known === undefined) this.#checkCapacity(source, next);
       source.latest = { ...next, body: known ?? next.body };
       source.repeats = known === undefined ? 0 : source.repeats + 1;
-      source.failures = 0;
+      source.failures = source.retryAfterMs = 0;
       source.error = undefined;
     } catch (error) {
       source.failures += 1;
-      if (source.failures > request.retries) source.error = (error as Error).message;
+      source.retryAfterMs = error instanceof StatusError ? error.retryAfterMs : 0;
+      if (source.failures > request.retries || source.retryAfterMs > MAX_SILENT_WAIT_MS)
+        source.error = (error as Error).message;
     }
     source.attempts += 1;
     source.finishedAt = this.#deps.now();

@@ -19,6 +19,13 @@ const own = await startSource({
   "/gzip": gzipped("\uFEFFgrün"),
   "/huge": huge,
   "/huge-gzip": gzipped(huge),
+  "/accepted": (response) => response.writeHead(202).end(),
+  "/partial": (response) => response.writeHead(206).end("a"),
+  "/empty": (response) => response.writeHead(204).end(),
+  "/busy": (response, { url }) => {
+    const wait = new URL(url, "http://source").searchParams.get("wait");
+    response.writeHead(429, { "retry-after": wait, date: "Wed, 01 Jan 2025 00:00:00 GMT" }).end();
+  },
   "/stalled": (response) => response.write("a"),
   "/truncated": (response) => response.write("a", () => response.destroy()),
   "/etag": (response, { headers }) =>
@@ -47,6 +54,10 @@ for (const [path, options, expected] of [
   ["/gzip", { acceptStatus: [404] }, /^grün$/],
   ["/down", {}, /status 503/],
   ["/down", { acceptStatus: [503] }, /^$/],
+  ["/accepted", {}, /status 202/],
+  ["/accepted", { acceptStatus: [202] }, /^$/],
+  ["/partial", {}, /status 206/],
+  ["/empty", {}, /^$/],
   ["/loop", {}, /more than 10 redirects/],
   ["/huge", {}, /exceeds maximum size of 10485760 bytes/],
   ["/huge-gzip", {}, /exceeds maximum size/],
@@ -102,6 +113,36 @@ test("failures back off and are reported after the retries; served content is fe
     downloads.schedule([wanted], () => false),
     5_000,
   );
+});
+
+for (const [wait, delayMs, isReported] of [
+  ["3", 3_000, false],
+  ["3600", 3_600_000, true],
+  ["99999999999999999999", 3_600_000, true],
+  ["Wed, 01 Jan 2025 00:02:00 GMT", 120_000, true],
+  ["Tue, 31 Dec 2024 00:00:00 GMT", 1_000, false],
+  ["soon", 1_000, false],
+])
+  test(`Retry-After: ${wait} delays the next attempt by ${delayMs} ms, whatever the interval`, async () => {
+    const finished = Promise.withResolvers();
+    const downloads = new Downloads({
+      download: (each) => download(each, { allowList, signal }),
+      now: () => 0,
+      onFinished: finished.resolve,
+    });
+    const wanted = request(`/busy?wait=${wait}`, { interval: "2s" });
+    downloads.schedule([wanted], () => true);
+    await finished.promise;
+    assert.equal(
+      [downloads.schedule([wanted], () => true), !downloads.isLoading(wanted.source)],
+      [delayMs, isReported],
+    );
+  });
+
+test("a command does not repeat a request that was answered with Retry-After", async () => {
+  own.requests.length = 0;
+  await directSources(allowList, () => {}).http.load([{ request: request("/busy?wait=60") }], signal);
+  assert.is(own.requests.length, 1);
 });
 
 test("a stalled origin leaves slots for others, and unused downloads are cancelled", () => {
