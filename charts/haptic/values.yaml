@@ -48,7 +48,7 @@ controller:
   webhook:
     # Validate writes of the watched resources that set enableValidationWebhook.
     enabled: true
-    # Container port.
+    # Container port. The default moves to the next free port if healthPort or metricsPort is 9443.
     port: 9443
     # Fail or Ignore: whether a write is denied when no controller responds or it cannot be validated in time.
     failurePolicy: Fail

@@ -11,6 +11,7 @@ Every template starts with this. It computes .haptic once:
 {{- if not .haptic -}}
   {{- $_ := set . "haptic" (dict "objects" list "libraries" list "spec" dict "context" dict "rules" list "webhook" list) -}}
   {{- include "haptic.fillDefaults" . -}}
+  {{- include "haptic.moveWebhookPort" . -}}
   {{- include "haptic.checks" . -}}
   {{- if .Values.config.create -}}
     {{- include "haptic.buildConfig" . -}}
@@ -18,6 +19,15 @@ Every template starts with this. It computes .haptic once:
   {{- end -}}
   {{- $webhook := .Values.controller.webhook -}}
   {{- $_ := set .haptic "webhook" (ternary (concat .haptic.webhook (default list $webhook.extraRules)) list $webhook.enabled) -}}
+{{- end -}}
+{{- end -}}
+
+{{/* The webhook's default port yields to the health and metrics ports. Its Service finds it by name. */}}
+{{- define "haptic.moveWebhookPort" -}}
+{{- $controller := .Values.controller -}}
+{{- if eq (int $controller.webhook.port) 9443 -}}
+  {{- $free := without (list 9443 9444 9445) (int $controller.healthPort) (int $controller.metricsPort) -}}
+  {{- $_ := set $controller.webhook "port" (first $free) -}}
 {{- end -}}
 {{- end -}}
 

@@ -62,6 +62,16 @@ test("durations at their bounds are taken", async () => {
   assert.is(await refusal(["haproxy.agent.reloadInterval=0.5m30s", "haproxy.drain.maxWait=1m60000ms"]), "");
 });
 
+test("the webhook's default port yields to the metrics and health ports", async () => {
+  const values = { controller: { metricsPort: 9443, healthPort: 9444 }, networkPolicy: { enabled: true } };
+  const { pod, get } = await renderChart(values);
+  const [{ args, ports }] = pod("controller").containers;
+  const byName = Object.fromEntries(ports.map(({ name, containerPort }) => [name, containerPort]));
+  assert.equal([byName.metrics, byName.webhook], [9443, 9445]);
+  assert.ok(args.includes("--metrics-port=9443") && args.includes("--webhook-port=9445"));
+  assert.match(JSON.stringify(get("NetworkPolicy", "haptic-controller").spec.ingress), '{"port":9445}');
+});
+
 test("one port of two may be disabled", async () => {
   assert.is(await refusal(["haproxy.service.http.enabled=false"]), "");
 });
