@@ -51,7 +51,7 @@ export async function startNode(folder: string): Promise<RealNode> {
 export async function install(node: RealNode, values: readonly string[]): Promise<void> {
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
   const settings = [
-    "image.repository=localhost/haptic,image.tag=test,controller.replicas=1,haproxy.replicas=1",
+    "image.repository=localhost/haptic,image.tag=test",
     // The suite creates about 100 Gateways, most of them one after another, and each needs a reload.
     "haproxy.agent.reloadInterval=500ms",
     ...values,

@@ -1,4 +1,4 @@
-/** npm run conformance -- [TEST...] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
+/** npm run conformance -- [TEST...] [--runs N] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -10,12 +10,15 @@ const { values, positionals } = parseArgs({
   options: {
     set: { type: "string", multiple: true, default: [] },
     flag: { type: "string", multiple: true, default: [] },
+    runs: { type: "string", default: "1" },
     output: { type: "string" },
   },
 });
+const runs = Number(values.runs);
+if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs must be a positive integer, not ${values.runs}`);
 const output = resolve(values.output ?? mkdtempSync(join(tmpdir(), "haptic-conformance-")));
 mkdirSync(output, { recursive: true });
 process.stdout.write(`Writing logs and the report to ${output}\n`);
-const passed = await runSuite({ output, tests: positionals, values: values.set, flags: values.flag });
+const passed = await runSuite({ output, runs, tests: positionals, values: values.set, flags: values.flag });
 process.stdout.write(passed ? "Passed\n" : "Failed, or no test matched. See suite.log and haptic.log.\n");
 process.exitCode = passed ? 0 : 1;

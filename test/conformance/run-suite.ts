@@ -11,6 +11,8 @@ import { install, provideSuite, startNode } from "./cluster.ts";
 interface Options {
   /** Receives report.yaml and the logs. */
   readonly output: string;
+  /** How often the suite runs against the same installation. The first failure ends the series. */
+  readonly runs?: number;
   /** Names or patterns of tests; all by default. */
   readonly tests?: readonly string[];
   /** Helm values, as for --set. */
@@ -22,6 +24,8 @@ interface Options {
 /** No features are named: the suite tests those in the status of the GatewayClass. */
 const FLAGS = [
   "-test.v",
+  // The tests that the suite marks as parallel mostly wait. Go's default is one for each core.
+  "-test.parallel=16",
   "-gateway-class=haptic",
   "-conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP",
   "-cleanup-base-resources=false",
@@ -43,8 +47,24 @@ async function saveLogs(node: RealNode, output: string): Promise<void> {
   writeFileSync(join(output, "haptic.log"), logs);
 }
 
-/** Resolves with whether tests ran and all of them passed. */
-export async function runSuite({ output, tests = [], values = [], flags = [] }: Options): Promise<boolean> {
+async function runOnce(node: RealNode, command: readonly string[], log: string): Promise<boolean> {
+  const child = node.spawn(command);
+  child.stdout!.pipe(createWriteStream(log));
+  child.stderr!.pipe(process.stderr);
+  let finished = 0;
+  createInterface(child.stdout!).on("line", (line) => {
+    const [, state, name] = /(RUN|PASS|FAIL):? +TestConformance\/(\w+)(?: |$)/.exec(line) ?? [];
+    if (state === undefined) return;
+    if (state !== "RUN") finished++;
+    process.stdout.write(`${state} ${name}\n`);
+  });
+  const [code] = await once(child, "close");
+  return code === 0 && finished > 0;
+}
+
+/** Resolves with whether tests ran and all of them passed, in every run. */
+export async function runSuite({ output, runs = 1, tests = [], values = [], flags = [] }: Options): Promise<boolean> {
+  const seconds = (): number => Math.round(process.uptime());
   const suite = await provideSuite();
   const images = mkdtempSync(join(tmpdir(), "haptic-images-"));
   const node = await startNode(images).finally(() => rmSync(images, { recursive: true }));
@@ -54,22 +74,19 @@ export async function runSuite({ output, tests = [], values = [], flags = [] }: 
   process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
   try {
     await install(node, values);
+    process.stdout.write(`Installed after ${seconds()} s\n`);
     const selection =
       tests.length > 0
         ? [`-test.run=TestConformance/^(${tests.join("|")})$`]
         : ["-test.run=TestConformance", `-report-output=${join(output, "report.yaml")}`];
-    const child = node.spawn([suite, ...FLAGS, ...selection, ...flags]);
-    child.stdout!.pipe(createWriteStream(join(output, "suite.log")));
-    child.stderr!.pipe(process.stderr);
-    let finished = 0;
-    createInterface(child.stdout!).on("line", (line) => {
-      const [, state, name] = /(RUN|PASS|FAIL):? +TestConformance\/(\w+)(?: |$)/.exec(line) ?? [];
-      if (state === undefined) return;
-      if (state !== "RUN") finished++;
-      process.stdout.write(`${state} ${name}\n`);
-    });
-    const [code] = await once(child, "close");
-    return code === 0 && finished > 0;
+    for (let run = 1; run <= runs; run++) {
+      const started = seconds();
+      const log = join(output, run === 1 ? "suite.log" : `suite-${run}.log`);
+      const passed = await runOnce(node, [suite, ...FLAGS, ...selection, ...flags], log);
+      process.stdout.write(`Run ${run} of ${runs} ${passed ? "passed" : "failed"} in ${seconds() - started} s\n`);
+      if (!passed) return false;
+    }
+    return true;
   } finally {
     await stop();
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
