@@ -27,11 +27,13 @@ export class StatusError extends Error {
   }
 }
 
-/** Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, if it sent one. */
+/** Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, and means a minute without it. */
 function parseRetryAfter({ "retry-after": value, date }: Dispatcher.ResponseData["headers"]): number {
   if (typeof value !== "string") return 0;
   if (/^\d+$/.test(value)) return Number(value) * 1_000;
-  return Math.max(0, Date.parse(value) - (Date.parse(String(date)) || Date.now())) || 0;
+  const [until, now] = [Date.parse(value), Date.parse(String(date))];
+  if (Number.isNaN(until)) return 0;
+  return Number.isNaN(now) ? 60_000 : Math.max(0, until - now);
 }
 
 export interface Download {
