@@ -88,6 +88,14 @@ export type EventRecorderEmitted =
   | { readonly type: "EVENTS.RECORDED"; readonly count: number }
   | { readonly type: "EVENTS.FAILED"; readonly message: string };
 
+export type RolloutMonitorEmitted = {
+  readonly type: "ROLLOUT.CHANGED";
+  /** The newest plan that every ready pod enforces. */
+  readonly enforced: string;
+  /** `namespace/name` of the ready pods that are stuck on an older plan. */
+  readonly lagging: readonly string[];
+};
+
 export type PublisherEmitted =
   | {
       readonly type: "PUBLICATION.WRITTEN";
@@ -239,6 +247,7 @@ export type BusEvent =
   | DriftMonitorEmitted
   | EventRecorderEmitted
   | PublisherEmitted
+  | RolloutMonitorEmitted
   | RenderGateEmitted
   | SchedulerEmitted
   | StatusWriterEmitted

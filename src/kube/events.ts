@@ -1,4 +1,5 @@
 /** Events on objects (core v1): one object for each story, counted up while the same thing goes on happening. */
+import { hash } from "node:crypto";
 import { KubeError } from "../errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
@@ -44,8 +45,8 @@ export interface EventWriterDeps {
 /** The API server refuses longer ones. */
 const LONGEST_MESSAGE = 1024;
 const LONGEST_NAME = 253;
-/** Stories remembered for counting; the oldest is forgotten first and would begin anew. */
-const REMEMBERED = 1_000;
+/** Events whose repeats increase a count. The least recently written is forgotten first, and its next repeat is a new Event. */
+const REMEMBERED = 20_000;
 
 interface Story {
   readonly name: string;
@@ -72,7 +73,7 @@ export class EventWriter {
     };
     const message =
       record.message.length > LONGEST_MESSAGE ? `${record.message.slice(0, LONGEST_MESSAGE - 1)}…` : record.message;
-    const key = JSON.stringify([
+    const identity = JSON.stringify([
       subject.apiVersion,
       subject.kind,
       subject.namespace,
@@ -82,6 +83,7 @@ export class EventWriter {
       record.reason,
       message,
     ]);
+    const key = hash("sha256", identity, "base64url");
     try {
       return (
         (await this.#count(target, key, signal)) ?? (await this.#create(target, key, { ...record, message }, signal))

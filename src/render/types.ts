@@ -52,7 +52,7 @@ export interface ObjectReference {
   readonly resourceVersion: string;
 }
 
-export type StatusVariant = "rendered" | "deployed" | "renderFailed" | "deployFailed";
+export type StatusVariant = "rendered" | "deployed" | "enforced" | "lagging" | "renderFailed" | "deployFailed";
 
 /** The merged `statusPatch` calls for one object. */
 export interface StatusPatch {
@@ -61,6 +61,8 @@ export interface StatusPatch {
   readonly variants: Readonly<Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>>>;
   /** The third argument of `statusPatch`: which list entries this controller owns. */
   readonly ownership?: Readonly<Record<string, unknown>>;
+  /** The fourth argument: how long a list keeps its entries after it becomes empty, by dotted path. */
+  readonly gracePeriodsMs?: Readonly<Record<string, number>>;
 }
 
 /** One document of a `k8sResources` template. */

@@ -7,6 +7,7 @@
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type {
+  BusEventOf,
   ConfigLoaderEmitted,
   ControllerEmitted,
   CoordinatorEmitted,
@@ -18,6 +19,7 @@ export type StatusWriterEvent =
   | Exclude<ConfigLoaderEmitted, { type: "CONFIG.MISSING" }>
   | ControllerEmitted
   | CoordinatorEmitted
+  | BusEventOf<"ISOLATION.FAILED">
   | Extract<RenderGateEmitted, { type: "PLAN.PASSED" | "PLAN.REFUSED" }>;
 
 export const statusWriterReads = [
@@ -28,6 +30,7 @@ export const statusWriterReads = [
   "ITERATION.REFUSED",
   "PLAN.RENDERED",
   "RENDER.FAILED",
+  "ISOLATION.FAILED",
   "PLAN.PASSED",
   "PLAN.REFUSED",
 ] as const;
@@ -71,6 +74,7 @@ export const statusWriterMachine = setup({
         "ITERATION.REFUSED": "looking",
         "PLAN.RENDERED": "looking",
         "RENDER.FAILED": "looking",
+        "ISOLATION.FAILED": "looking",
         "PLAN.PASSED": "looking",
         "PLAN.REFUSED": "looking",
       },

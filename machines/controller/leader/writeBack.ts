@@ -1,5 +1,5 @@
 /**
- * Works off a queue of writes to the cluster. Runs twice: as `statusPatcher` and as `resourceApplier`.
+ * Works off a queue of writes to the cluster. Runs as `statusPatcher`, `resourceApplier` and `endpointUpdater`.
  *
  * Lives with a term.
  * Reads: the outcomes of renders and deployments (writeBackReads); WORK.QUEUED from its own watches. Emits: nothing.
@@ -18,6 +18,8 @@ export const writeBackReads = [
   "DEPLOYMENT.COMPLETED",
   "POD.APPLIED",
   "POD.FAILED",
+  "PODS.LISTED",
+  "ROLLOUT.CHANGED",
 ] as const;
 
 export type WriteBackEvent = BusEventOf<(typeof writeBackReads)[number]> | { readonly type: "WORK.QUEUED" };
@@ -74,6 +76,8 @@ export const writeBackMachine = setup({
         "DEPLOYMENT.COMPLETED": { actions: "refresh" },
         "POD.APPLIED": { actions: "refresh" },
         "POD.FAILED": { actions: "refresh" },
+        "PODS.LISTED": { actions: "refresh" },
+        "ROLLOUT.CHANGED": { actions: "refresh" },
       },
       initial: "writing",
       states: {

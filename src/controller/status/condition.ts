@@ -1,5 +1,5 @@
 /** The `Validated` condition of the configuration object: what the events say of it, and the status that brings it there. Pure. */
-import type { BusEvent } from "../../../machines/controller/events.ts";
+import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
 
 type Reason = "ValidationSucceeded" | "ConfigInvalid" | "HAProxyValidationFailed" | "LoadGateFailed";
@@ -17,6 +17,8 @@ export interface ConditionState {
   readonly config: Verdict | undefined;
   /** The serving configuration does not render any more with what is watched now. */
   readonly render: string;
+  /** Set while that failure is not known to be the configuration's. */
+  readonly renderCause?: BusEventOf<"RENDER.FAILED">["cause"];
   /** HAProxy refused the newest render of the serving configuration. */
   readonly refusal: string;
 }
@@ -46,8 +48,13 @@ export function noteEvent(book: ConditionState, event: BusEvent): ConditionState
       return failed(event.generation, event.reason === "TestsFailed" ? "ConfigInvalid" : event.reason, event.message);
     case "ITERATION.ACCEPTED":
       return { generation: event.generation, config: PASSED, render: "", refusal: "" };
-    case "RENDER.FAILED":
-      return { ...book, render: event.message };
+    case "RENDER.FAILED": {
+      // Each change renders again and repeats a rejection that was already attributed to the configuration.
+      const isAttributed = event.cause === "validatorRejected" && book.render !== "" && book.renderCause === undefined;
+      return { ...book, render: event.message, renderCause: isAttributed ? undefined : event.cause };
+    }
+    case "ISOLATION.FAILED":
+      return book.renderCause === "validatorRejected" ? { ...book, renderCause: undefined } : book;
     case "PLAN.RENDERED":
       return book.render === "" ? book : { ...book, render: "" };
     case "PLAN.REFUSED":
@@ -62,8 +69,11 @@ export function noteEvent(book: ConditionState, event: BusEvent): ConditionState
 /** undefined = nothing can be said yet. */
 export function verdictOf(book: ConditionState): Verdict | undefined {
   if (book.config?.status !== "True") return book.config;
-  if (book.render !== "") return { status: "False", reason: "ConfigInvalid", message: book.render };
+  if (book.render !== "" && book.renderCause === undefined)
+    return { status: "False", reason: "ConfigInvalid", message: book.render };
   if (book.refusal !== "") return { status: "False", reason: "HAProxyValidationFailed", message: book.refusal };
+  if (book.render !== "" && book.renderCause === "validatorUnavailable")
+    return { ...PASSED, message: `${PASSED.message}, but changes wait for a validator that is down: ${book.render}` };
   return book.config;
 }
 

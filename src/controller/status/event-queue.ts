@@ -1,8 +1,9 @@
 /**
- * Kubernetes Events that are to be written: warnings that stand, each told once, and the answer when one does not stand any more.
- * Identical tuples (object, reason, message) are one Event. No I/O.
+ * The Kubernetes Events that are waiting to be written. A warning is written when it appears, repeated while it stands, and
+ * followed by a Normal Event when it is resolved. Warnings with the same object, reason and message are one Event. No I/O.
  */
 import type { EventSubject } from "../../kube/index.ts";
+import { FairQueue, type QueuePosition } from "./fair-queue.ts";
 
 export interface Warning {
   readonly object: EventSubject;
@@ -11,91 +12,110 @@ export interface Warning {
   readonly message: string;
 }
 
-export interface EventWrite extends Warning {
+export interface EventWrite extends Warning, QueuePosition {
+  /** A `note` reports something that happened once. */
+  readonly kind: "warning" | "repeat" | "resolution" | "note";
   readonly type: "Warning" | "Normal";
 }
 
-/** Bound of what may wait; more is dropped, the newest first, and counted. */
+/** A namespace with this many waiting Events gets no more Normal ones. Standing warnings are never dropped. */
 const MAX_WAITING = 1_000;
 
-const keyOf = ({ object, reason, message }: Warning): string =>
-  [object.apiVersion, object.kind, object.namespace, object.name, object.uid, reason, message].join("\u0000");
+const objectKey = ({ apiVersion, kind, namespace, name, uid }: EventSubject): string =>
+  [apiVersion, kind, namespace, name, uid].join("\0");
+const reasonKey = ({ object, reason }: Warning): string => `${objectKey(object)}\0${reason}`;
+const warningKey = (warning: Warning): string => `${reasonKey(warning)}\0${warning.message}`;
+
+function toWrite(kind: EventWrite["kind"], event: Warning): EventWrite {
+  const type = kind === "warning" || kind === "repeat" ? "Warning" : "Normal";
+  const key = `${type}\0${event.reason}\0${event.message}`;
+  return { ...event, kind, type, namespace: event.object.namespace, objectKey: objectKey(event.object), key };
+}
 
 export class EventQueue {
   readonly #standing = new Map<string, ReadonlyMap<string, Warning>>();
-  readonly #waiting: EventWrite[] = [];
-  /** What is said once, of what waits. */
-  readonly #notes = new WeakSet<EventWrite>();
-  readonly #answerReason: string;
-  dropped = 0;
+  readonly #waiting = new FairQueue<EventWrite>();
+  /** Written only while nothing else waits. */
+  readonly #repeats = new FairQueue<EventWrite>();
+  /** Called when an empty queue gets work. */
+  onQueued = (): void => {};
 
-  /** `answerReason` is the reason of the Normal Event that answers a warning. */
-  constructor(answerReason = "Resolved") {
-    this.#answerReason = answerReason;
-  }
-
-  /** All warnings of a source that stand now; those that it does not name again are answered. */
-  state(source: string, warnings: readonly Warning[], answerReason = this.#answerReason): void {
+  /** Sets all standing warnings of a source, and resolves its others with an Event of `resolvedReason`. */
+  state(source: string, warnings: readonly Warning[], resolvedReason = "Resolved"): void {
     const before = this.#standing.get(source);
     if (warnings.length === 0 && before === undefined) return;
-    const after = new Map(warnings.map((warning) => [keyOf(warning), warning]));
-    for (const [key, warning] of after) if (before?.has(key) !== true) this.#queue("Warning", warning);
-    const still = new Set(
-      [...after.values()].map(({ object, reason }) => `${object.uid} ${object.namespace}/${object.name} ${reason}`),
-    );
-    for (const [key, { object, reason, message }] of before ?? []) {
-      // A warning of the same reason with another text took its place: it is not mended.
-      if (after.has(key) || still.has(`${object.uid} ${object.namespace}/${object.name} ${reason}`)) continue;
-      this.#queue("Normal", { object, reason: answerReason, message: `${reason} is resolved: ${message}` });
-    }
+    const after = new Map(warnings.map((warning) => [warningKey(warning), warning]));
     if (after.size === 0) this.#standing.delete(source);
     else this.#standing.set(source, after);
+    for (const [key, warning] of after) if (before?.has(key) !== true) this.#add(toWrite("warning", warning));
+    const reasons = new Set(warnings.map(reasonKey));
+    for (const [key, warning] of before ?? []) {
+      if (after.has(key)) continue;
+      const write = toWrite("warning", warning);
+      this.#repeats.delete(write);
+      if (this.#isFull(write.namespace)) this.#waiting.delete(write);
+      // A warning that only changed its message is not resolved.
+      else if (!reasons.has(reasonKey(warning))) {
+        const message = `${warning.reason} is resolved: ${warning.message}`;
+        this.#add(toWrite("resolution", { object: warning.object, reason: resolvedReason, message }));
+      }
+    }
   }
 
-  /** Whether the source has a warning that stands. */
+  /** Whether the source has a standing warning. */
   stands(source: string): boolean {
     return this.#standing.has(source);
   }
 
-  /** Something that is said once. */
-  note(warning: Warning): void {
-    const write = this.#queue("Normal", warning);
-    if (write !== undefined) this.#notes.add(write);
+  /** Queues a Normal Event. */
+  note(event: Warning): void {
+    if (!this.#isFull(event.object.namespace)) this.#add(toWrite("note", event));
   }
 
   /**
-   * A term begins. What came and went before it was another's to tell; what stands now is told once more, as nobody knows whether it
-   * was. `keepNotes`: nobody else said what waits to be said once.
+   * Discards what the previous leader has reported, and queues the standing warnings, which it may not have reported.
+   * `keepNotes`: no other leader has seen the waiting notes.
    */
   beginTerm(keepNotes: boolean): void {
-    const notes = keepNotes ? this.#waiting.filter((write) => this.#notes.has(write)) : [];
-    this.#waiting.length = 0;
-    this.#waiting.push(...notes);
-    for (const warnings of this.#standing.values())
-      for (const warning of warnings.values()) this.#queue("Warning", warning);
+    this.#repeats.clear();
+    for (const write of this.#waiting.clear()) if (keepNotes && write.kind === "note") this.#add(write);
+    for (const warning of this.#allStanding()) this.#add(toWrite("warning", warning));
+  }
+
+  /** Queues every standing warning again, unless the previous round is still being written. */
+  repeat(): void {
+    if (!this.#repeats.isEmpty) return;
+    for (const warning of this.#allStanding()) this.#add(toWrite("repeat", warning));
   }
 
   get hasWork(): boolean {
-    return this.#waiting.length > 0;
+    return !this.#waiting.isEmpty || !this.#repeats.isEmpty;
   }
 
-  /** The oldest that waits; stays until `done`. */
+  /** The next Event to write. It stays in the queue until `done`. */
   next(): EventWrite | undefined {
-    return this.#waiting[0];
+    return this.#waiting.peek() ?? this.#repeats.peek();
   }
 
   done(write: EventWrite): void {
-    const index = this.#waiting.indexOf(write);
-    if (index >= 0) this.#waiting.splice(index, 1);
+    this.#queueFor(write).delete(write);
   }
 
-  #queue(type: EventWrite["type"], warning: Warning): EventWrite | undefined {
-    if (this.#waiting.length >= MAX_WAITING) {
-      this.dropped += 1;
-      return undefined;
-    }
-    const write = { ...warning, type };
-    this.#waiting.push(write);
-    return write;
+  #queueFor({ kind }: EventWrite): FairQueue<EventWrite> {
+    return kind === "repeat" ? this.#repeats : this.#waiting;
+  }
+
+  #allStanding(): Iterable<Warning> {
+    return this.#standing.values().flatMap((warnings) => warnings.values());
+  }
+
+  #isFull(namespace: string): boolean {
+    return this.#waiting.sizeOf(namespace) >= MAX_WAITING;
+  }
+
+  #add(write: EventWrite): void {
+    const { hasWork } = this;
+    this.#queueFor(write).add(write);
+    if (!hasWork) this.onQueued();
   }
 }

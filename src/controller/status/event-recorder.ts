@@ -1,23 +1,21 @@
 /** Writes queued Kubernetes Events, one at a time. */
-import { fromPromise } from "xstate";
-import { eventRecorderMachine, eventRecorderReads } from "../../../machines/controller/leader/eventRecorder.ts";
+import { fromCallback, fromPromise } from "xstate";
+import { type Batch, eventRecorderMachine } from "../../../machines/controller/leader/eventRecorder.ts";
 import { EventWriter } from "../../kube/index.ts";
-import { component } from "../runtime/feature.ts";
-import type { Feature } from "../runtime/feature.ts";
-import type { ControllerServices } from "../services.ts";
 import { onBus } from "../runtime/component.ts";
+import { component, type Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
 
-/** The object or its namespace is gone, the right is not given, the Event is refused as such: nobody can be told. */
+/** The namespace is gone, the permission is missing or the Event is invalid, so a retry would fail too. */
 const FINAL: ReadonlySet<number> = new Set([403, 404, 422]);
 const statusOf = (error: unknown): number => (error as { status?: number }).status ?? 0;
 
-export function eventRecorderFeature({
-  ports,
-  records: { ledger },
-  bus,
-  actors,
-  backoffMs,
-}: ControllerServices): Feature {
+/** The machine pauses for a second after a full batch. Five repeats a second keep 18,000 warnings from expiring. */
+const BATCH = 100;
+const REPEATS_PER_BATCH = 5;
+
+export function eventRecorderFeature({ ports, records, term, bus, actors, backoffMs }: ControllerServices): Feature {
+  const queue = records.ledger;
   const writer = new EventWriter({
     client: ports.kube,
     component: "haptic",
@@ -25,27 +23,42 @@ export function eventRecorderFeature({
     now: ports.wallClock,
     random: ports.random,
   });
-  const machine = onBus(
-    eventRecorderMachine.provide({
-      actors: {
-        record: fromPromise<number>(async ({ signal }) => {
-          let count = 0;
-          for (let write = ledger.next(); write !== undefined; write = ledger.next()) {
-            signal.throwIfAborted();
-            const { object: subject, type, reason, message } = write;
-            const outcome = await writer.write({ subject, type, reason, message }, signal);
-            if (outcome.written === "failed" && !FINAL.has(statusOf(outcome.error))) throw outcome.error;
-            ledger.done(write);
-            count += 1;
-          }
-          return count;
-        }),
-      },
-    }),
-    eventRecorderReads,
-    bus,
-    actors,
-    { atLeisure: eventRecorderReads },
-  );
-  return { components: [component("term", machine, () => ({ hasWork: () => ledger.hasWork, backoffMs }))] };
+  bus.observe("templateEvents", (event) => {
+    if (event.type === "PLAN.RENDERED" && term.lastRender !== undefined)
+      records.objects.setEvents(term.lastRender.effects.events);
+  });
+
+  async function recordBatch(signal: AbortSignal): Promise<Batch> {
+    // The deployment of the render that raised a warning goes first.
+    await ports.pause();
+    let count = 0;
+    for (let write = queue.next(); write !== undefined; write = queue.next()) {
+      if (count >= (write.kind === "repeat" ? REPEATS_PER_BATCH : BATCH)) return { count, isFull: true };
+      signal.throwIfAborted();
+      const { object: subject, reason, message } = write;
+      const outcome = await writer.write({ subject, type: write.type, reason, message }, signal);
+      if (outcome.written === "failed" && !FINAL.has(statusOf(outcome.error))) throw outcome.error;
+      queue.done(write);
+      count += 1;
+    }
+    return { count, isFull: false };
+  }
+
+  const machine = eventRecorderMachine.provide({
+    actors: {
+      queue: fromCallback(({ sendBack }) => {
+        queue.onQueued = () => sendBack({ type: "EVENTS.QUEUED" });
+        return () => {
+          queue.onQueued = () => {};
+        };
+      }),
+      record: fromPromise(({ signal }) => recordBatch(signal)),
+    },
+    actions: { queueStandingWarnings: () => queue.repeat() },
+  });
+  return {
+    components: [
+      component("term", onBus(machine, [], bus, actors), () => ({ hasWork: () => queue.hasWork, backoffMs })),
+    ],
+  };
 }

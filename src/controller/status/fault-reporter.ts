@@ -1,4 +1,4 @@
-/** Books that are kept beside the charts, from what the bus says: faults, the condition, Events, counts. */
+/** Derives faults, the Validated condition, Events and counters from the events on the bus. */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import { EMPTY_BOOK, noteEvent } from "./condition.ts";
 import type { ConditionState } from "./condition.ts";
@@ -9,7 +9,8 @@ import type { Warning } from "./event-queue.ts";
 import type { ApplyRecord } from "../deploy/pod-sessions.ts";
 import { joinedReasons } from "../deploy/reload-reasons.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
-import type { IsolatedFault, TemplateEvent } from "../../render/types.ts";
+import type { IsolatedFault } from "../../render/types.ts";
+import { ObjectWarnings } from "./object-warnings.ts";
 
 export interface FaultReporterDeps {
   readonly faults: FaultRegistry;
@@ -70,11 +71,15 @@ export class FaultReporter {
   #toldReload = "";
   #podNames = new Map<string, string>();
   readonly #faultedWatches = new Set<string>();
-  /** What the last render said of objects. */
-  #noted: { readonly isolated: number; readonly events: readonly TemplateEvent[] } | undefined;
+  readonly objects: ObjectWarnings;
 
   constructor(deps: FaultReporterDeps) {
     this.#deps = deps;
+    this.objects = new ObjectWarnings(deps.faults, this.ledger);
+  }
+
+  get configSubject(): EventSubject {
+    return this.#deps.subject();
   }
 
   get book(): ConditionState {
@@ -119,8 +124,9 @@ export class FaultReporter {
       }
       case "RENDER.FAILED":
         this.counters.renderFailures += 1;
-        faults.state("render", [{ object: config, reason: "RenderFailed", message: event.message }]);
-        return this.ledger.state("render", [this.#warning("RenderFailed", event.message)]);
+        return this.#reportRenderFailure();
+      case "ISOLATION.FAILED":
+        return this.#reportRenderFailure();
       case "PLAN.RENDERED":
         this.counters.renders += 1;
         this.renderedPlan = event.planId;
@@ -295,38 +301,16 @@ export class FaultReporter {
     if (!passed) this.counters.checksRefused += 1;
   }
 
-  /** What a render said of single objects: components that failed, and what templates recorded. */
-  noteObjects(isolated: readonly IsolatedFault[], events: readonly TemplateEvent[] = []): void {
-    // A render hands the same list on while no event came or went; with many standing warnings a comparison is not cheap.
-    if (isolated.length === 0 && this.#noted?.isolated === 0 && this.#noted.events === events) return;
-    this.#noted = { isolated: isolated.length, events };
-    const warnings: Warning[] = [];
-    this.#deps.faults.state("objects", [
-      ...isolated.map(({ object, problem }) => ({
-        object: `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`,
-        reason: "TemplateFailed",
-        message: problem.text,
-      })),
-      ...events.map(({ object, reason, message }) => ({
-        object: `${object.kind} ${object.namespace}/${object.name}`,
-        reason,
-        message,
-      })),
-    ]);
-    for (const { object, problem } of isolated) {
-      const {
-        apiVersion,
-        kind,
-        metadata: { name, namespace = "", uid = "" },
-      } = object;
-      warnings.push({
-        object: { apiVersion, kind, namespace, name, uid },
-        reason: "TemplateFailed",
-        message: problem.message,
-      });
-    }
-    warnings.push(...events);
-    this.ledger.state("objects", warnings);
+  /** Reports the objects for which a snippet failed in the latest render. */
+  noteObjects(isolated: readonly IsolatedFault[], _events?: unknown): void {
+    this.objects.setFailures(isolated);
+  }
+
+  /** A validator's outage has its own warning, and its rejection counts only once no object is to blame. */
+  #reportRenderFailure(): void {
+    const { render, renderCause } = this.#book;
+    const isReported = render !== "" && renderCause === undefined;
+    if (isReported) this.warnOnConfig("render", "RenderFailed", render);
   }
 
   #config(faultReason: string, eventReason: string, message: string): void {

@@ -75,7 +75,7 @@ export function livePanels({
     }),
     metrics: {
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
-      rejectedInputs: () => faults.count("quarantine") + faults.count("objects"),
+      rejectedInputs: () => faults.count("quarantine") + records.objects.size,
       retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
       validated: () => verdictOf(records.book),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),

@@ -1,28 +1,45 @@
-/** Wires the two `writeBack` actors: `statusPatcher` and `resourceApplier`. */
+/** Wires the `rolloutMonitor` and the three `writeBack` actors: `statusPatcher`, `resourceApplier` and `endpointUpdater`. */
 import { hash } from "node:crypto";
 import { writeBackMachine, writeBackReads } from "../../../machines/controller/leader/writeBack.ts";
 import type { WriteBackInput } from "../../../machines/controller/leader/writeBack.ts";
-import { FIELD_MANAGER } from "../../kube/index.ts";
+import { type EventSubject, FIELD_MANAGER } from "../../kube/index.ts";
 import { onBus } from "../runtime/component.ts";
 import { type Component, component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
+import { EndpointUpdater } from "./endpoint-updater.ts";
 import { Inventory } from "./inventory.ts";
-import { RenderProgress } from "./render-progress.ts";
-import { ResourceApplier } from "./resource-applier.ts";
+import { MANAGED_BY, ResourceApplier } from "./resource-applier.ts";
+import { createRolloutMonitor } from "./rollout-monitor.ts";
 import { StatusPatcher } from "./status-patcher.ts";
 import { Synchronizer } from "./synchronizer.ts";
 import type { WriteStrategy } from "./types.ts";
 import { WorkQueue } from "./work-queue.ts";
+import { ownerOf, WriteFailures } from "./write-failures.ts";
 
 const CONCURRENCY = 8;
-/** One missing RBAC rule fails every object of a kind; a few examples are enough. */
-const MAX_FAULTS = 20;
 
-interface Writer<Desired> {
+interface WriterContext {
+  readonly queue: WorkQueue;
+  readonly onError: (key: string, error: Error | undefined) => void;
+  readonly onWrite: (key: string, action: "applied" | "removed") => void;
+}
+
+/** Fills a work queue for the length of a term. */
+interface Writer {
+  readonly refresh: () => void;
+  readonly start: () => void;
+  readonly stop: () => void;
+  readonly size: () => number;
+  /** The object on which a failed write is reported; by default the configuration. */
+  readonly ownerOf?: (key: string) => EventSubject | undefined;
+}
+
+interface WriterDefinition {
   readonly name: string;
-  readonly inventoryField: "resources" | "statuses";
+  /** Prefix of the log's `event` key. */
+  readonly topic: "resources" | "statuses" | "endpoints";
   readonly faultReason: string;
-  readonly createStrategy: () => WriteStrategy<Desired> & { refresh(objects: Synchronizer<Desired>): void };
+  readonly create: (context: WriterContext) => Writer;
 }
 
 /** `NAMESPACE.NAME`, shortened with a hash to fit a label value. */
@@ -32,85 +49,136 @@ function instanceName(namespace: string, name: string): string {
 }
 
 export function writeBackFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, source, term, verdicts, iterations, pool, faults, backoffMs } = services;
+  const { ports, bus, actors, source, iterations, pool, records, backoffMs } = services;
   const { kube, namespace, log, wallClock, pause } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
+  const rollout = createRolloutMonitor(services);
+  let resourceKinds = new Inventory(kube, source, "resources");
+  let endpoints: EndpointUpdater | undefined;
 
-  let progress = new RenderProgress();
-  bus.observe("renderProgress", (event) => {
-    if (event.type === "TERM.ENDED") progress = new RenderProgress();
-    else if (event.type !== "PLAN.RENDERED") progress.observe(event);
-    else if (term.lastRender !== undefined)
-      progress.addRender(term.lastRender, verdicts.of(term.lastRender.planId)?.passed);
-  });
-  const isComplete = (): boolean =>
-    progress.validated?.isComplete === true &&
-    progress.failure !== "render" &&
-    progress.failure !== "validation" &&
-    iterations.serving?.watchIds.every((id) => pool.isCurrent(id)) === true;
+  function isComplete(): boolean {
+    const { validated, failure } = rollout.progress();
+    return (
+      validated?.isComplete === true &&
+      failure !== "render" &&
+      failure !== "validation" &&
+      iterations.serving?.watchIds.every((id) => pool.isCurrent(id)) === true
+    );
+  }
 
-  function createInput<Desired>({
-    name,
-    inventoryField,
-    faultReason,
-    createStrategy,
-  }: Writer<Desired>): WriteBackInput {
-    const errors = new Map<string, string>();
-    const onError = (key: string, message: string | undefined): void => {
-      if (message === undefined) errors.delete(key);
-      else errors.set(key, message);
-      const listed = errors.entries().take(MAX_FAULTS).toArray();
-      faults.state(
-        name,
-        listed.map(([object, text]) => ({ object, reason: faultReason, message: text })),
-      );
-    };
-    const counts = { applied: 0, removed: 0 };
-    const strategy = createStrategy();
-    const queue = new WorkQueue({ concurrency: CONCURRENCY, now, backoffMs, pause, onError });
+  function synchronize<Desired>(
+    strategy: WriteStrategy<Desired> & { refresh(objects: Synchronizer<Desired>): void },
+    inventory: Inventory,
+    context: WriterContext,
+  ): Writer & { readonly objects: Synchronizer<Desired> } {
     const refresh = (): void => strategy.refresh(objects);
     const objects: Synchronizer<Desired> = new Synchronizer({
+      ...context,
       kube,
       strategy,
-      queue,
-      inventory: new Inventory(kube, source, inventoryField),
+      inventory,
       now,
       isComplete: () => {
-        // The actor receives bus events later than `progress` does.
+        // The actor receives bus events later than the render progress does.
         refresh();
         return isComplete();
       },
       pollIntervalMs: () => iterations.serving?.driftIntervalMs ?? 60_000,
+    });
+    return { objects, refresh, start: () => objects.start(), stop: () => objects.stop(), size: () => objects.size };
+  }
+
+  function createStatusPatcher(context: WriterContext): Writer {
+    const patcher = new StatusPatcher({
+      kube,
+      progress: rollout.progress(),
+      events: records.ledger,
+      now,
+      wallClock,
+      fieldManager: `${FIELD_MANAGER}/${instance}`,
+    });
+    const writer = synchronize(patcher, new Inventory(kube, source, "statuses"), context);
+    const stop = (): void => {
+      writer.stop();
+      patcher.stop();
+    };
+    return { ...writer, stop };
+  }
+
+  function createResourceApplier(context: WriterContext): Writer {
+    const progress = rollout.progress();
+    const configMetadata = () => source.config?.metadata;
+    const applier = new ResourceApplier({ kube, progress, namespace, instance, configMetadata });
+    resourceKinds = new Inventory(kube, source, "resources");
+    const writer = synchronize(applier, resourceKinds, {
+      ...context,
+      onWrite: (key, action) => {
+        context.onWrite(key, action);
+        // This may be the first EndpointSlice.
+        endpoints?.refresh();
+      },
+    });
+    return { ...writer, ownerOf: (key) => ownerOf(writer.objects.desiredOf(key)?.object) };
+  }
+
+  function createEndpointUpdater({ queue, onWrite }: WriterContext): Writer {
+    const updater = new EndpointUpdater({
+      kube,
+      queue,
+      namespace,
+      managedBy: `${MANAGED_BY}=${instance}`,
+      scopes: () => resourceKinds.load(),
+      podSelector: () => {
+        const accepted = iterations.serving?.config.assembled.spec;
+        const labels = (accepted ?? source.config?.spec)?.podSelector?.matchLabels ?? {};
+        return { labels, isAccepted: accepted !== undefined };
+      },
+      onWrite: (key) => onWrite(key, "applied"),
+    });
+    endpoints = updater;
+    return {
+      refresh: () => updater.refresh(),
+      start: () => updater.start(),
+      stop: () => updater.stop(),
+      size: () => updater.size,
+      ownerOf: (key) => ownerOf(updater.sliceOf(key)),
+    };
+  }
+
+  function createInput({ name, topic, faultReason, create }: WriterDefinition): WriteBackInput {
+    const failures = new WriteFailures(services, name, faultReason);
+    const counts = { applied: 0, removed: 0 };
+    const onError: WriterContext["onError"] = (key, error) => failures.set(key, error, writer.ownerOf?.(key));
+    const queue = new WorkQueue({ concurrency: CONCURRENCY, now, backoffMs, pause, onError });
+    const writer = create({
+      queue,
       onError,
       onWrite: (object, action) => {
         counts[action] += 1;
-        log[inventoryField === "resources" ? "info" : "debug"](
-          { event: `${inventoryField}.${action}`, object },
-          "Wrote to the cluster",
-        );
+        log[topic === "resources" ? "info" : "debug"]({ event: `${topic}.${action}`, object }, "Wrote to the cluster");
       },
     });
     return {
-      refresh,
+      refresh: writer.refresh,
       dueInMs: () => queue.dueInMs(),
       drain: (signal) => queue.drain(signal),
       watch: (onQueued) => {
         queue.onQueued = onQueued;
-        objects.start();
-        statistics.set(name, () => ({ objects: objects.size, queued: queue.size, failing: errors.size, ...counts }));
+        writer.start();
+        statistics.set(name, () => ({ objects: writer.size(), queued: queue.size, failing: failures.size, ...counts }));
         return () => {
-          objects.stop();
+          writer.stop();
           statistics.delete(name);
-          faults.state(name, []);
+          failures.clear();
         };
       },
     };
   }
 
-  function createComponent<Desired>(writer: Writer<Desired>): Component {
-    const { name } = writer;
+  function createComponent(definition: WriterDefinition): Component {
+    const { name } = definition;
     const machine = writeBackMachine.provide({
       actions: {
         reportFailure: (_, { message }) =>
@@ -119,28 +187,18 @@ export function writeBackFeature(services: ControllerServices): Feature {
     });
     const options = { name: `writeBack:${name}`, atLeisure: writeBackReads };
     return {
-      ...component("term", onBus(machine, writeBackReads, bus, actors, options), () => createInput(writer)),
+      ...component("term", onBus(machine, writeBackReads, bus, actors, options), () => createInput(definition)),
       name: options.name,
     };
   }
 
+  const writers: readonly WriterDefinition[] = [
+    { name: "statusPatcher", topic: "statuses", faultReason: "StatusPatchFailed", create: createStatusPatcher },
+    { name: "resourceApplier", topic: "resources", faultReason: "ResourceApplyFailed", create: createResourceApplier },
+    { name: "endpointUpdater", topic: "endpoints", faultReason: "ResourceApplyFailed", create: createEndpointUpdater },
+  ];
   return {
-    components: [
-      createComponent({
-        name: "statusPatcher",
-        inventoryField: "statuses",
-        faultReason: "StatusPatchFailed",
-        createStrategy: () =>
-          new StatusPatcher({ kube, progress, wallClock, fieldManager: `${FIELD_MANAGER}/${instance}` }),
-      }),
-      createComponent({
-        name: "resourceApplier",
-        inventoryField: "resources",
-        faultReason: "ResourceApplyFailed",
-        createStrategy: () =>
-          new ResourceApplier({ kube, progress, namespace, instance, configMetadata: () => source.config?.metadata }),
-      }),
-    ],
+    components: [rollout.component, ...writers.map(createComponent)],
     variables: { writeBack: () => Object.fromEntries([...statistics].map(([name, read]) => [name, read()])) },
   };
 }

@@ -1,4 +1,4 @@
-/** Tracks which of a term's renders is the latest, which was last validated, and which was last deployed. */
+/** Tracks which of a term's renders is the latest, and which were last validated, deployed to a pod and enforced by all pods. */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { TermRender } from "../leader/term.ts";
 
@@ -9,6 +9,10 @@ export class RenderProgress {
   latest: TermRender | undefined;
   validated: TermRender | undefined;
   deployed: TermRender | undefined;
+  /** Every ready pod serves this render or a later one. */
+  enforced: TermRender | undefined;
+  /** The ready pods that hold `enforced` back for longer than a reload usually takes. */
+  lagging: readonly string[] = [];
   /** The newest render of each plan, oldest first. Different effects may come with the same plan. */
   readonly #history = new Map<string, TermRender>();
   readonly #failedPods = new Set<string>();
@@ -33,20 +37,29 @@ export class RenderProgress {
     this.#history.set(render.planId, render);
     if (passed === true) this.validated = render;
     if (render.planId === this.deployed?.planId) this.deployed = render;
-    const oldestNeeded = Math.min(this.validated?.seq ?? 0, this.deployed?.seq ?? 0);
+    const oldestNeeded = Math.min(this.validated?.seq ?? 0, this.deployed?.seq ?? 0, this.enforced?.seq ?? 0);
     for (const { planId, seq } of this.#history.values()) {
       if (seq >= oldestNeeded && this.#history.size <= MAX_HISTORY) break;
       this.#history.delete(planId);
     }
   }
 
+  /** Advances `enforced` to the oldest of the ready pods' plans. It never moves back for a pod that joins with an older one. */
+  noteServedPlans(planIds: readonly string[]): void {
+    const renders = planIds.map((planId) => this.#history.get(planId));
+    if (renders.every((render) => render !== undefined))
+      this.enforced = newer(this.enforced, renders.sort((a, b) => a.seq - b.seq)[0]);
+  }
+
   observe(event: BusEvent): void {
     if (event.type === "RENDER.FAILED") this.#renderFailed = true;
+    else if (event.type === "ROLLOUT.CHANGED") this.lagging = event.lagging;
     else if (event.type === "PLAN.PASSED") this.validated = newer(this.validated, this.#history.get(event.planId));
     else if (event.type === "PLAN.REFUSED") {
       this.#isRejected ||= event.planId === this.latest?.planId;
       // The check runs concurrently with the deployment, and pods revert a plan that fails it.
       if (event.planId === this.deployed?.planId) this.deployed = this.validated;
+      if (event.planId === this.enforced?.planId) this.enforced = this.validated;
       this.#history.delete(event.planId);
     } else this.#observeDeployment(event);
   }

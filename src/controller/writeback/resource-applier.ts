@@ -7,11 +7,12 @@ import { parseJsonPath } from "../../stores/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { API_VERSION } from "../ports.ts";
 import { appliedBy, asList, getPath, isApplied, withPath } from "./fields.ts";
+import { ENDPOINTS_LABEL, HAPROXY_PODS } from "./pod-endpoints.ts";
 import type { RenderProgress } from "./render-progress.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { ObjectAddress, Scope, WriteStrategy } from "./types.ts";
 
-const MANAGED_BY = "haproxy-haptic.org/managed-by";
+export const MANAGED_BY = "haproxy-haptic.org/managed-by";
 const OWNERSHIP = "haproxy-haptic.org/ownership";
 
 export interface ResourceApplierDeps {
@@ -69,6 +70,8 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
       );
     }
     for (const field of createOnlyFields) body = withLiveValue(body, live, field);
+    // The endpointUpdater's list is newer than that of a validated render.
+    if (object.metadata.labels?.[ENDPOINTS_LABEL] === HAPROXY_PODS) body = withLiveValue(body, live, "endpoints");
     // Identity fields never appear in managedFields.
     const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
     const { metadata: _metadata, ...content } = body;

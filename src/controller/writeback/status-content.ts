@@ -15,26 +15,64 @@ function overlay(layers: readonly (JsonObject | undefined)[]): JsonObject {
   };
 }
 
+/** The phases that a successful rollout passes through, in order. */
+const SUCCESS: readonly StatusVariant[] = ["rendered", "deployed", "enforced"];
+
 /**
- * The status for a phase: its variant over `rendered`. Undefined means "leave it as it is".
- * Fields that only `deployed` sets keep their live value in the other phases; the apply would remove them otherwise.
+ * The status for a phase: its variant over `rendered`, and `enforced` over both `rendered` and `deployed`. Undefined means "leave it
+ * as it is". Fields that only a later phase of a successful rollout sets keep their live value; the apply would remove them otherwise.
  */
 export function selectStatus(
   variants: StatusPatch["variants"],
-  phase: StatusVariant,
+  phase: Exclude<StatusVariant, "lagging">,
   live: unknown,
 ): JsonObject | undefined {
-  const { rendered, deployed = {}, [phase]: current } = variants;
-  if (phase === "deployed") return overlay([rendered, deployed]);
-  if (current === undefined) return undefined;
-  const types = new Set(asList(deployed["conditions"]).map((condition) => getPath(condition, "type")));
+  const position = SUCCESS.indexOf(phase);
+  const reached: readonly StatusVariant[] = position < 0 ? ["rendered", phase] : SUCCESS.slice(0, position + 1);
+  const layers = reached.map((name) => variants[name]);
+  const isFinal = phase === finalPhase(variants);
+  if (!isFinal && (position < 0 ? variants[phase] === undefined : !layers.some(isObject))) return undefined;
+  const later = overlay(SUCCESS.filter((name) => !reached.includes(name)).map((name) => variants[name]));
+  const types = new Set(asList(later["conditions"]).map((condition) => getPath(condition, "type")));
   const retained = Object.entries(isObject(live) ? live : {})
-    .filter(([field]) => Object.hasOwn(deployed, field))
+    .filter(([field]) => Object.hasOwn(later, field))
     .map(([field, value]): [string, unknown] => [
       field,
       field === "conditions" ? asList(value).filter((condition) => types.has(getPath(condition, "type"))) : value,
     ]);
-  return overlay([Object.fromEntries(retained), rendered, current]);
+  return overlay([Object.fromEntries(retained), ...layers]);
+}
+
+export const finalPhase = (variants: StatusPatch["variants"]): "deployed" | "enforced" =>
+  variants.enforced === undefined ? "deployed" : "enforced";
+
+/**
+ * The status while pods lag: the live values of the fields that the patch manages, with the conditions of `lagging` added at any depth.
+ * `suffix` is appended to their messages.
+ */
+export function laggingStatus(variants: StatusPatch["variants"], live: unknown, suffix: string): JsonObject {
+  const current = selectStatus({ ...variants, rendered: variants.rendered ?? {} }, "rendered", live);
+  return addConditions(variants.lagging, current, suffix) as JsonObject;
+}
+
+function addConditions(added: unknown, current: unknown, suffix: string): unknown {
+  if (isObject(added) && isCondition(added))
+    return { ...added, message: [added["message"], suffix].filter(Boolean).join(": ") };
+  if (isObject(added)) {
+    const fields = Object.entries(added).map(([key, value]) => [
+      key,
+      addConditions(value, getPath(current, key), suffix),
+    ]);
+    return { ...(isObject(current) && current), ...Object.fromEntries(fields) };
+  }
+  if (!Array.isArray(added) || !added.every(isObject)) return added;
+  const merged = [...asList(current)];
+  for (const item of added) {
+    const counterpart = findCounterpart(item, asList(current));
+    const index = counterpart === undefined ? merged.length : asList(current).indexOf(counterpart);
+    merged[index] = addConditions(item, counterpart, suffix);
+  }
+  return merged;
 }
 
 /** Keeps each condition's live `lastTransitionTime` while its status is unchanged, and sets it to `now` otherwise. */

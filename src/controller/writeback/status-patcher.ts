@@ -3,17 +3,24 @@ import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, StatusPatch, StatusVariant } from "../../render/types.ts";
 import { sameJson } from "../../stores/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
-import { appliedBy, getPath, isApplied } from "./fields.ts";
+import type { EventQueue } from "../status/event-queue.ts";
+import { appliedBy, asList, getPath, isApplied } from "./fields.ts";
+import { GracePeriods } from "./grace-periods.ts";
 import type { RenderProgress } from "./render-progress.ts";
 import {
   checkOwnership,
+  finalPhase,
   hasOwnedEntries,
+  laggingStatus,
   selectStatus,
   withForeignEntries,
   withTransitionTimes,
 } from "./status-content.ts";
 import type { Synchronizer } from "./synchronizer.ts";
 import type { JsonObject, ObjectAddress, Scope, WriteStrategy } from "./types.ts";
+
+/** Keeps a condition's message short in a large fleet. */
+const MAX_NAMED_PODS = 5;
 
 interface DesiredStatus {
   /** Key in the effect table. */
@@ -26,6 +33,8 @@ export interface StatusPatcherDeps {
   readonly progress: RenderProgress;
   /** Unique to the configuration: several installations may watch the same objects, and each cleans up only its own fields. */
   readonly fieldManager: string;
+  readonly events: EventQueue;
+  readonly now: () => number;
   readonly wallClock: () => number;
 }
 
@@ -43,32 +52,59 @@ function changedPatches(
   return table?.changesSince(previous).filter(({ before, after }) => !sameJson(content(before), content(after))) ?? [];
 }
 
+function listPods(names: readonly string[]): string {
+  const others = names.length - MAX_NAMED_PODS;
+  return names.slice(0, MAX_NAMED_PODS).join(", ") + (others > 0 ? ` and ${others} more` : "");
+}
+
 export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   readonly #deps: StatusPatcherDeps;
   #latest: EffectTable<StatusPatch> | undefined;
   #deployed: EffectTable<StatusPatch> | undefined;
+  #enforced: EffectTable<StatusPatch> | undefined;
   #failure: RenderProgress["failure"];
+  #lagging: readonly string[] = [];
+  #objects: Synchronizer<DesiredStatus> | undefined;
+  readonly #gracePeriods: GracePeriods;
+  /** Objects that have a PodLagging warning. */
+  readonly #warned = new Set<string>();
 
   constructor(deps: StatusPatcherDeps) {
     this.#deps = deps;
+    this.#gracePeriods = new GracePeriods(deps.now);
   }
 
   /** Queues the objects whose patch or phase has changed. */
   refresh(objects: Synchronizer<DesiredStatus>): void {
+    this.#objects = objects;
     const { progress } = this.#deps;
     const latest = progress.latest?.effects.statusPatches;
     const deployed = progress.deployed?.effects.statusPatches;
+    const enforced = progress.enforced?.effects.statusPatches;
     const changes = changedPatches(latest, this.#latest);
-    for (const { before, after } of changes)
-      if (before !== undefined && after === undefined) objects.remove(addressOf(before));
+    for (const { key, before, after } of changes) {
+      if (before === undefined || after !== undefined) continue;
+      objects.remove(addressOf(before));
+      this.#gracePeriods.forget(key);
+      this.#warnOfLag(key, undefined);
+    }
     for (const { key, after } of changes) if (after !== undefined) objects.set(addressOf(after), { key, patch: after });
-    for (const { before, after } of changedPatches(deployed, this.#deployed))
-      objects.requeue(addressOf((after ?? before)!));
+    const changedPhases = [
+      ...changedPatches(deployed, this.#deployed),
+      ...changedPatches(enforced, this.#enforced),
+      ...(sameJson(progress.lagging, this.#lagging) ? [] : changedPatches(latest, enforced)),
+    ];
+    for (const { before, after } of changedPhases) objects.requeue(addressOf((after ?? before)!));
     if (progress.failure !== this.#failure) {
       for (const patch of latest?.values() ?? [])
         if (patch.variants.renderFailed ?? patch.variants.deployFailed) objects.requeue(addressOf(patch));
     }
-    [this.#latest, this.#deployed, this.#failure] = [latest, deployed, progress.failure];
+    [this.#latest, this.#deployed, this.#enforced] = [latest, deployed, enforced];
+    [this.#failure, this.#lagging] = [progress.failure, progress.lagging];
+  }
+
+  stop(): void {
+    for (const key of this.#warned) this.#warnOfLag(key, undefined);
   }
 
   project(object: KubeObject): KubeObject {
@@ -78,17 +114,24 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
   }
 
   plan(desired: DesiredStatus, live: KubeObject | undefined): KubeObject | undefined {
-    const { patch } = desired;
+    const { key, patch } = desired;
     // The patch was rendered for an object that has since been deleted or replaced.
     if (live === undefined || (patch.object.uid !== "" && patch.object.uid !== live.metadata.uid)) return undefined;
     checkOwnership(patch);
-    const planPhase = (phase: StatusVariant): KubeObject | undefined => {
-      const status = selectStatus(patch.variants, phase, live["status"]);
-      return status && this.#planStatus(status, live, patch.ownership);
-    };
+    const planStatus = (status: JsonObject | undefined): KubeObject | undefined =>
+      status && this.#planStatus(status, live, patch.ownership);
     const phase = this.#phaseOf(desired);
-    // A new leader has deployed nothing yet, but must not set back what its predecessor deployed.
-    return phase === "rendered" && planPhase("deployed") === undefined ? undefined : planPhase(phase);
+    const final = finalPhase(patch.variants);
+    const hasFailed = phase === "renderFailed" || phase === "deployFailed";
+    const finalBody = hasFailed ? undefined : planStatus(this.#finalStatus(desired, live));
+    // A new leader has deployed nothing yet, but must not set back what its predecessor wrote.
+    const isWaiting = phase !== final && finalBody !== undefined;
+    const isLagging = isWaiting && final === "enforced" && this.#lagging.length > 0;
+    this.#warnOfLag(key, isLagging && patch.variants.lagging === undefined ? patch : undefined);
+    if (!hasFailed && !isWaiting) return finalBody;
+    if (isLagging && patch.variants.lagging !== undefined)
+      return planStatus(laggingStatus(patch.variants, live["status"], listPods(this.#lagging)));
+    return planStatus(selectStatus(patch.variants, phase, live["status"]) ?? this.#lastEnforcedStatus(desired, live));
   }
 
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
@@ -109,12 +152,43 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     return this.apply(target, statusBody(live, withForeignEntries({}, live["status"], ownership)), signal);
   }
 
-  #phaseOf({ key, patch: { variants } }: DesiredStatus): StatusVariant {
+  #phaseOf({ key, patch: { variants } }: DesiredStatus): Exclude<StatusVariant, "lagging"> {
     const isDeployed = sameJson(this.#deployed?.get(key)?.variants, variants);
     if (this.#failure === "render" && variants.renderFailed !== undefined) return "renderFailed";
     const hasFailed = this.#failure === "deployment" || (this.#failure === "validation" && !isDeployed);
     if (hasFailed && variants.deployFailed !== undefined) return "deployFailed";
+    if (variants.enforced !== undefined && sameJson(this.#enforced?.get(key)?.variants, variants)) return "enforced";
     return isDeployed ? "deployed" : "rendered";
+  }
+
+  /** An object that changes more often than pods reload would otherwise never get a status. */
+  #lastEnforcedStatus({ key, patch }: DesiredStatus, live: KubeObject): JsonObject | undefined {
+    const earlier = this.#enforced?.get(key);
+    if (earlier?.variants.enforced === undefined || earlier.object.uid !== patch.object.uid) return undefined;
+    const status = selectStatus(earlier.variants, "enforced", live["status"]) ?? {};
+    // Only the latest patch ends a grace period.
+    const hasEmptyList = (path: string): boolean => asList(getPath(status, ...path.split("."))).length === 0;
+    return Object.keys(earlier.gracePeriodsMs ?? {}).some(hasEmptyList) ? undefined : status;
+  }
+
+  #finalStatus({ key, patch }: DesiredStatus, live: KubeObject): JsonObject {
+    const status = selectStatus(patch.variants, finalPhase(patch.variants), live["status"]) ?? {};
+    const ours = { status: live["status"], fields: this.#ownedFields(live) };
+    const kept = this.#gracePeriods.apply(key, patch.gracePeriodsMs ?? {}, status, ours);
+    if (kept.expiresInMs !== undefined) this.#objects?.requeue(addressOf(patch), kept.expiresInMs);
+    return kept.status;
+  }
+
+  /** For objects whose status has no place for a condition. Without a patch, resolves the warning. */
+  #warnOfLag(key: string, patch: StatusPatch | undefined): void {
+    const source = `lagging:${key}`;
+    if (patch === undefined) {
+      if (this.#warned.delete(key)) this.#deps.events.state(source, []);
+      return;
+    }
+    this.#warned.add(key);
+    const message = `The status is waiting for HAProxy pods to enforce the latest configuration: ${listPods(this.#lagging)}`;
+    this.#deps.events.state(source, [{ object: patch.object, reason: "PodLagging", message }]);
   }
 
   #planStatus(ours: JsonObject, live: KubeObject, ownership: JsonObject = {}): KubeObject | undefined {

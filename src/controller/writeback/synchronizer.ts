@@ -18,7 +18,7 @@ export interface SynchronizerDeps<Desired> {
   /** Whether the desired state is known in full, so that an object missing from it is an orphan. */
   readonly isComplete: () => boolean;
   readonly pollIntervalMs: () => number;
-  readonly onError: (key: string, message: string | undefined) => void;
+  readonly onError: (key: string, error: Error | undefined) => void;
   readonly onWrite: (key: string, action: "applied" | "removed") => void;
 }
 
@@ -115,8 +115,13 @@ export class Synchronizer<Desired> {
     this.set(address, undefined);
   }
 
-  requeue(address: ObjectAddress): void {
-    this.#queueEntry(keyOf(address));
+  requeue(address: ObjectAddress, delayMs = 0): void {
+    this.#queueEntry(keyOf(address), delayMs);
+  }
+
+  /** `key` is as in `onError` and `onWrite`. */
+  desiredOf(key: string): Desired | undefined {
+    return this.#entries.get(key)?.desired;
   }
 
   #groupFor(scope: Scope, isPartial: boolean): Group {
@@ -222,7 +227,7 @@ export class Synchronizer<Desired> {
   }
 
   #reportWatch({ key, members, cache }: Group): void {
-    this.#deps.onError(`watch of ${key}`, members.size === 0 ? undefined : cache?.error?.message);
+    this.#deps.onError(`watch of ${key}`, members.size === 0 ? undefined : cache?.error);
   }
 
   /** Backs off, so that a dispute with another controller does not flood the API server. */

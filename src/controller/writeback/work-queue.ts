@@ -9,8 +9,8 @@ export interface WorkQueueOptions {
   readonly backoffMs: (attempt: number) => number;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
-  /** `message` is undefined when the key has recovered. */
-  readonly onError: (key: string, message: string | undefined) => void;
+  /** `error` is undefined when the key has recovered. */
+  readonly onError: (key: string, error: Error | undefined) => void;
 }
 
 /** A conflict only means that the cached object was stale. */
@@ -102,7 +102,7 @@ export class WorkQueue {
     this.#attempts.set(key, attempt);
     const { status, retryAfterMs = 0 } = error instanceof KubeError ? error : {};
     if (status !== 409 || attempt > SILENT_CONFLICTS)
-      this.#options.onError(key, error instanceof Error ? error.message : String(error));
+      this.#options.onError(key, error instanceof Error ? error : new Error(String(error)));
     const spacingMs = attempt > 1 ? this.#attempts.size * RETRY_SPACING_MS : 0;
     if (!this.#ready.has(key)) this.add(key, task, Math.max(this.#options.backoffMs(attempt), retryAfterMs, spacingMs));
   }

@@ -32,10 +32,20 @@ const STATUS_PATCHES: EffectKind<StatusPatch> = {
   key: ({ object }) => resourceKey(object),
   merge(earlier, later) {
     const variants = { ...earlier.variants };
+    // The later call wins, although `enforced` is laid over `deployed`.
+    const isReplaced = ([field]: [string, unknown]): boolean => Object.hasOwn(later.variants.deployed ?? {}, field);
+    if (variants.enforced !== undefined)
+      variants.enforced = Object.fromEntries(Object.entries(variants.enforced).filter((entry) => !isReplaced(entry)));
     for (const name of Object.keys(later.variants) as StatusVariant[])
       variants[name] = { ...variants[name], ...later.variants[name] };
     const ownership = { ...earlier.ownership, ...later.ownership };
-    return { object: later.object, variants, ...(Object.keys(ownership).length > 0 && { ownership }) };
+    const gracePeriodsMs = { ...earlier.gracePeriodsMs, ...later.gracePeriodsMs };
+    return {
+      object: later.object,
+      variants,
+      ...(Object.keys(ownership).length > 0 && { ownership }),
+      ...(Object.keys(gracePeriodsMs).length > 0 && { gracePeriodsMs }),
+    };
   },
 };
 

@@ -1,4 +1,5 @@
 /** Validates the arguments of `statusPatch` and `recordEvent`. */
+import { parseDuration } from "../../durations.ts";
 import { plainJson, TemplateFault } from "../../templating/index.ts";
 import type { ObjectReference, StatusPatch, StatusVariant, TemplateEvent } from "../types.ts";
 
@@ -32,9 +33,16 @@ export function resourceKey({
   return [apiVersion.slice(0, Math.max(0, apiVersion.indexOf("/"))), kind, namespace, name].join("/");
 }
 
-const VARIANTS: readonly StatusVariant[] = ["rendered", "deployed", "renderFailed", "deployFailed"];
+const VARIANTS: readonly StatusVariant[] = [
+  "rendered",
+  "deployed",
+  "renderFailed",
+  "deployFailed",
+  "enforced",
+  "lagging",
+];
 
-/** `statusPatch(resource, variants[, ownership])`. */
+/** `statusPatch(resource, variants[, ownership[, gracePeriods]])`. */
 export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
   if (!isMap(variants) || Object.keys(variants).length === 0)
@@ -57,9 +65,28 @@ export function parseStatusPatch(resource: unknown, variants: unknown, rest: rea
     contents[variant] = plainJson(content) as Readonly<Record<string, unknown>>;
   }
   const ownership = plainJson(rest[0] ?? null);
-  if (rest.length > 1 || (ownership !== null && !isMap(ownership)))
-    throw new TemplateFault("statusPatch takes a resource, variants and an optional map of owned list entries");
-  return { object, variants: contents, ...(ownership !== null && { ownership }) };
+  const gracePeriods = plainJson(rest[1] ?? null);
+  if (rest.length > 2 || [ownership, gracePeriods].some((argument) => argument !== null && !isMap(argument)))
+    throw new TemplateFault(
+      "statusPatch takes a resource, variants and an optional map of owned list entries, then one of grace periods",
+    );
+  return {
+    object,
+    variants: contents,
+    ...(isMap(ownership) && { ownership }),
+    ...(isMap(gracePeriods) && { gracePeriodsMs: parseGracePeriods(gracePeriods) }),
+  };
+}
+
+function parseGracePeriods(periods: Readonly<Record<string, unknown>>): Record<string, number> {
+  return Object.fromEntries(
+    Object.entries(periods).map(([path, period]) => {
+      const ms = parseDuration(period === 0 ? "0" : text(period));
+      if (ms === undefined || ms < 0)
+        throw new TemplateFault(`statusPatch: the grace period of ${path} must be a duration`, 'write it like "5m"');
+      return [path, Math.ceil(ms)];
+    }),
+  );
 }
 
 /** The Event API requires a CamelCase reason and limits a message to 1,024 bytes. */

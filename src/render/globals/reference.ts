@@ -295,7 +295,7 @@ const EFFECTS: readonly Provided[] = [
   {
     name: "statusPatch",
     where: "both",
-    doc: "Sets the object's status by outcome. The variants are rendered, deployed, renderFailed and deployFailed. The optional third argument selects the list entries that HAPTIC owns. Calls for one object merge by top-level status field; the later call wins, and roots come last.",
+    doc: "Sets the object's status by outcome. The variants are rendered, deployed, enforced, lagging, renderFailed and deployFailed. The optional third argument selects the list entries that HAPTIC owns, and the fourth sets grace periods for lists that become empty. See [Writing objects and status](../guides/writing-back.md). Calls for one object merge by top-level status field; the later call wins, and roots come last.",
     examples: [
       [`${ROUTE}{% statusPatch(route, map[string]any{"deployed": map[string]any{"ready": true}}) %}done`, "done\n"],
     ],

@@ -114,7 +114,7 @@ test("the status follows the load balancer Service in the controller's namespace
     ["tenant/edge", "other"].map((id) => balancer(id, "LoadBalancer", { ip: "192.0.2.9" })),
   );
   const addresses = async (...args) =>
-    (await live.put(balancer("edge", ...args)).render()).status("Ingress", "site")?.deployed.loadBalancer.ingress;
+    (await live.put(balancer("edge", ...args)).render()).status("Ingress", "site")?.enforced.loadBalancer?.ingress;
   const entries = [{ ip: "2001:db8::1" }, { hostname: "lb.example.test" }];
   assert.is(await addresses("LoadBalancer"), undefined);
   assert.equal(await addresses("LoadBalancer", ...entries), entries);

@@ -88,7 +88,7 @@ trafficSuite(
       await assertRoutes(proxy, { "foreign.test/": 404 });
       assert.is(rendered.status("Ingress", "foreign"), undefined);
       assert.equal(rendered.status("Ingress", "hosts"), {
-        deployed: { loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } },
+        enforced: { loadBalancer: { ingress: [{ ip: "192.0.2.1" }] } },
       });
     });
 

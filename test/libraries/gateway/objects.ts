@@ -69,8 +69,11 @@ export const serviceOf = ({ result }: Rendered, name: string) =>
 export const podPort = (rendered: Rendered, port = 80, name = "edge"): number =>
   serviceOf(rendered, name).spec.ports.find((each) => each.port === port).targetPort;
 
-export const statusOf = (rendered: Rendered, kind: string, name: string, namespace?: string) =>
-  rendered.status(kind, name, namespace)?.deployed;
+/** The status of an object once its render is in effect. */
+export function statusOf(rendered: Rendered, kind: string, name: string, namespace?: string) {
+  const variants = rendered.status(kind, name, namespace);
+  return variants?.enforced ?? variants?.deployed;
+}
 
 /** The conditions that are not simply true, as `Type=Status/Reason`. */
 export const problems = ({ conditions }): string =>

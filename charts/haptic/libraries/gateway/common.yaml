@@ -39,6 +39,10 @@ templateSnippets:
 
         var IsOurs = func(gateway any) bool {
           var class any = resources.gatewayClasses.GetSingle(tostring(gateway.spec.gatewayClassName))
+          // The controller creates its own class again at once, so deleting it must not interrupt traffic.
+          if isNil(class) and extraContext.gatewayClass.enabled {
+            return gateway.spec.gatewayClassName == extraContext.gatewayClass.name
+          }
           return class.spec.controllerName == extraContext.gatewayClass.controllerName
         }
 

@@ -12,6 +12,8 @@ templatingSettings:
     # Every GatewayClass with this controllerName is served. If enabled, the one named here is created.
     gatewayClass: {enabled: true, name: haptic, controllerName: haproxy-haptic.org/controller}
     gateway:
+      # How long a Gateway keeps reporting its addresses after its Service has lost them.
+      addressGracePeriod: 5m
       # The ports that HAProxy may bind for listeners.
       podPorts: {first: 20000, last: 29999}
       # The Service of each Gateway; spec is merged into it. If disabled, HAProxy binds the listeners' own ports.

@@ -1,3 +1,8 @@
+templatingSettings:
+  extraContext:
+    # How long Ingresses keep their address after the load balancer has lost it. DNS records follow this status.
+    addressGracePeriod: 5m
+
 templateSnippets:
   # Ingresses depend on the published addresses only, not on the rest of the Service.
   route-inputs-500-ingress-addresses:
@@ -31,9 +36,10 @@ templateSnippets:
           return regexp(` BACKEND:[^:]+:(\w+)/([^/]+)/([^/]+)/(\w+)`).FindSubmatch(line)
         }
 
-        var ReportConflict = func(ingress any, claim any, winner string) {
+        var ReportConflict = func(ingress resources.ingresses.T, claim any, winner string) {
           if claim.cell == "certificates.list" {
-            recordEvent(ingress, "CertificateConflict", "An older TLS entry already provides the certificate for " + toJSON(claim.key) + ". Remove one of the two.")
+            message := "An older TLS entry already provides the certificate for %s. Remove one of the two."
+            recordEvent(ingress, "CertificateConflict", sprintf(message, toJSON(claim.key)))
             return
           }
           owner := "Another route"
@@ -47,7 +53,8 @@ templateSnippets:
               owner = "The " + route[1] + " " + route[2] + "/" + route[3]
             }
           }
-          recordEvent(ingress, "RouteConflict", owner + " already serves " + toJSON(claim.key) + ", and the oldest rule wins. Remove one of the two.")
+          message := "%s already serves %s, and the oldest rule wins. Remove one of the two."
+          recordEvent(ingress, "RouteConflict", sprintf(message, owner, toJSON(claim.key)))
         }
       %%}
 
@@ -86,8 +93,11 @@ templateSnippets:
             entries = append(entries, map[string]any{"hostname": address})
           }
         }
-        // A failed deployment keeps the address: the pods still serve, and DNS records depend on it.
+        status := map[string]any{}
         if entries {
-          statusPatch(item, map[string]any{"deployed": map[string]any{"loadBalancer": map[string]any{"ingress": entries}}})
+          status["loadBalancer"] = map[string]any{"ingress": entries}
         }
+        // A failed deployment keeps the address: the pods still serve, and DNS records depend on it.
+        gracePeriods := map[string]any{"loadBalancer.ingress": extraContext.addressGracePeriod}
+        statusPatch(item, map[string]any{"enforced": status}, nil, gracePeriods)
       -%%}

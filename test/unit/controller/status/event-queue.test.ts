@@ -46,11 +46,49 @@ test("sources do not answer each other's warnings", () => {
   assert.is(ledger.stands("gate"), false);
 });
 
-test("what cannot wait any more is dropped and counted", () => {
+test("a flood of Normal Events is cut off in its own namespace only", () => {
   const ledger = new EventQueue();
   for (let count = 0; count < 1_002; count += 1) ledger.note({ ...bad, message: String(count) });
-  assert.is(ledger.dropped, 2);
-  assert.is(drain(ledger).length, 1_000);
+  ledger.note({ ...bad, object: { ...object, namespace: "other" } });
+  assert.is(drain(ledger).length, 1_001);
+});
+
+test("namespaces and objects take turns, and no standing warning is dropped", () => {
+  const ledger = new EventQueue();
+  const warnings = (namespace, name, length) =>
+    Array.from({ length }, (_, i) => ({ ...bad, object: { ...object, namespace, name }, message: `${name}${i}` }));
+  ledger.state("objects", [
+    ...warnings("noisy", "a", 1_500),
+    ...warnings("noisy", "b", 2),
+    ...warnings("quiet", "c", 2),
+  ]);
+  for (const round of ["first", "new term", "repeat"]) {
+    if (round === "new term") ledger.beginTerm(false);
+    if (round === "repeat") ledger.repeat();
+    const messages = drain(ledger).map((line) => line.split(" ").at(-1));
+    assert.equal(messages.slice(0, 6), ["a0", "c0", "b0", "c1", "a1", "b1"], round);
+    assert.is(messages.length, 1_504);
+  }
+});
+
+test("a new warning goes before repeats, and a resolved one is not repeated", () => {
+  const ledger = new EventQueue();
+  ledger.state("objects", [bad]);
+  ledger.state("gate", [{ ...bad, reason: "Standing" }]);
+  drain(ledger);
+  ledger.repeat();
+  ledger.state("objects", [{ ...bad, reason: "New" }]);
+  assert.equal(drain(ledger), [
+    "Warning New: port 0",
+    "Normal Resolved: BadPort is resolved: port 0",
+    "Warning Standing: port 0",
+  ]);
+});
+
+test("a warning that flaps while nothing is written ends in its last state", () => {
+  const ledger = new EventQueue();
+  for (const warnings of [[bad], [], [bad], [], [bad]]) ledger.state("objects", warnings);
+  assert.equal(drain(ledger), ["Normal Resolved: BadPort is resolved: port 0", "Warning BadPort: port 0"]);
 });
 
 test.run();

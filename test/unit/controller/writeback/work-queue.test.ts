@@ -11,7 +11,7 @@ function setUp() {
     now: () => state.now,
     backoffMs: (attempt) => attempt * 100,
     pause,
-    onError: (key, message) => state.errors.set(key, message),
+    onError: (key, error) => state.errors.set(key, error?.message),
   });
   return { state, queue, drain: () => queue.drain(state.abort.signal) };
 }

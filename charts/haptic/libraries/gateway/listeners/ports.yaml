@@ -11,17 +11,17 @@ templateSnippets:
         const agentMetricsPort = 5557
 
         // A Gateway has one Service for each address it requests, and at least one.
-        var ServiceName = func(gateway any, position int) string {
+        var ServiceName = func(gateway resources.gateways.T, position int) string {
           name := replace(gateway.metadata.name, ".", "-")
           hash := sha256(gateway.metadata.name + " " + extraContext.gatewayClass.controllerName + " " + position)
           return "gateway-" + name[:min(len(name), 40)] + "-" + hash[:8]
         }
 
-        var GatewayService = func(gateway any, position int) any {
+        var GatewayService = func(gateway resources.gateways.T, position int) any {
           return resources.services.GetSingle(gateway.metadata.namespace, ServiceName(gateway, position))
         }
 
-        var recordedPort = func(gateway any, port int) int {
+        var recordedPort = func(gateway resources.gateways.T, port int) int {
           for _, each := range GatewayService(gateway, 0).spec.ports {
             if each.port == port and isdigit(tostring(each.targetPort)) {
               return toint(each.targetPort)
@@ -31,7 +31,7 @@ templateSnippets:
         }
 
         // The pod ports that a listener port may use, best first.
-        var candidates = func(gateway any, port int) []int {
+        var candidates = func(gateway resources.gateways.T, port int) []int {
           first, last := toint(extraContext.gateway.podPorts.first), toint(extraContext.gateway.podPorts.last)
           proposed := []int{port}
           if extraContext.gateway.service.enabled {
@@ -52,21 +52,27 @@ templateSnippets:
           return proposed | filter(each => each >= first and each <= last and reserved not contains each)
         }
 
-        var ClaimPodPort = func(gateway any, port int) {
+        var claimant = func(gateway resources.gateways.T, port int) string {
+          return ObjectKey(gateway) + ":" + port
+        }
+
+        var ClaimPodPort = func(gateway resources.gateways.T, port int) {
           recorded := recordedPort(gateway, port)
           for i, candidate := range candidates(gateway, port) {
             preference := i + 1
             if candidate == recorded {
               preference = 0
             }
-            shared.PublishRanked("ports", tostring(candidate), preference + " " + AgeRank(gateway), ObjectKey(gateway) + ":" + port)
+            rank := preference + " " + AgeRank(gateway)
+            shared.PublishRanked("ports", tostring(candidate), rank, claimant(gateway, port))
           }
         }
 
         // The best candidate that this Gateway won, or 0.
-        var PodPort = func(gateway any, port int) int {
+        var PodPort = func(gateway resources.gateways.T, port int) int {
           for _, candidate := range candidates(gateway, port) {
-            if winner, _ := shared.Select("gateway-listeners", "ports", tostring(candidate)); winner == ObjectKey(gateway) + ":" + port {
+            winner, _ := shared.Select("gateway-listeners", "ports", tostring(candidate))
+            if winner == claimant(gateway, port) {
               return candidate
             }
           }

@@ -7,7 +7,9 @@ templateSnippets:
       {%- import "util-gateway-hostnames" for CoveringHostnames -%}
       {%%
         // Listeners of one transport can share a port.
-        var transports = map[string]string{"HTTP": "HTTP", "TCP": "TCP", "HTTPS": "TLS", "Terminate": "TLS", "Passthrough": "TLS"}
+        var transports = map[string]string{
+          "HTTP": "HTTP", "TCP": "TCP", "HTTPS": "TLS", "Terminate": "TLS", "Passthrough": "TLS",
+        }
 
         var IsValid = func(listener any) bool {
           return not listener.rejected and not listener.unusable
@@ -22,14 +24,15 @@ templateSnippets:
             return
           }
           if transports[other.mode] != transports[listener.mode] {
-            listener["conflict"] = Problem("ProtocolConflict", "Another listener uses this port with an incompatible protocol")
+            message := "Another listener uses this port with an incompatible protocol"
+            listener["conflict"] = Problem("ProtocolConflict", message)
           } else if other.hostname == listener.hostname {
             listener["conflict"] = Problem("HostnameConflict", "Another listener uses this port and hostname")
           }
         }
 
-        // Rejects the listeners of one owner that conflict with an earlier owner's or with each other, and adds the others
-        // to `taken` by port and by slot. Invalid listeners take no part.
+        // Rejects the listeners of one owner that conflict with an earlier owner's or with each other, and adds the
+        // others to `taken` by port and by slot. Invalid listeners take no part.
         var ResolveConflicts = func(listeners []any, taken map[string]any) {
           valid := listeners | filter(listener => IsValid(listener))
           for _, listener := range valid {
@@ -66,7 +69,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%%
-        var ClassProblem = func(class any) any {
+        var ClassProblem = func(class resources.gatewayClasses.T) any {
           if class.spec.parametersRef and class.spec.parametersRef.kind != "HAProxyTemplateConfig" {
             return Problem("InvalidParameters", "spec.parametersRef of the GatewayClass is not supported. Remove it.")
           }
@@ -88,7 +91,11 @@ templateSnippets:
 
   route-inputs-520-gateway-parents:
     requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {source: gateways, group: gateway-parents, consumes: [gateway-listeners], effects: [publishValue, registerFile]}
+    incremental:
+      source: gateways
+      group: gateway-parents
+      consumes: [gateway-listeners]
+      effects: [publishValue, registerFile]
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-acceptance" for GatewayProblem -%}
@@ -113,7 +120,8 @@ templateSnippets:
         allocate := func(listener map[string]any) {
           listener["podPort"] = PodPort(object, listener.port)
           if listener.podPort == 0 {
-            listener["rejected"] = Problem("PortUnavailable", "The HAProxy pods have no free port for this listener within extraContext.gateway.podPorts")
+            message := "The HAProxy pods have no free port for this listener within extraContext.gateway.podPorts"
+            listener["rejected"] = Problem("PortUnavailable", message)
           } else if gateway.rejected {
             listener["unusable"] = Problem("Invalid", "The Gateway is not accepted")
           }
@@ -121,7 +129,8 @@ templateSnippets:
 
         taken := map[string]any{}
         parents := []any{}
-        for _, owner := range shared.SelectValues("gateway-listeners", "owners/" + ObjectKey(object)) | sort_by([]string{"rank"}) {
+        owners := shared.SelectValues("gateway-listeners", "owners/" + ObjectKey(object))
+        for _, owner := range owners | sort_by([]string{"rank"}) {
           listeners := []any{}
           for _, published := range owner.listeners {
             listener := merge(published, map[string]any{})

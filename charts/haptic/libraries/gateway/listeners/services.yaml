@@ -1,4 +1,5 @@
 # A Service lives in its Gateway's namespace. Selectors cannot cross namespaces, so its EndpointSlices are rendered too.
+# Their label haproxy-haptic.org/endpoints makes the controller update their endpoints without a render.
 k8sResources:
   gateway:
     template: '{{ render_glob "gateway-resources-*" }}'
@@ -11,14 +12,14 @@ templateSnippets:
         var PodEndpoints = func() map[string][]any {
           endpoints := map[string][]any{}
           for _, pod := range toSlice(controller.haproxy_pods.List()) {
-            serving := len(toSlice(pod.status.conditions) | filter(c => c["type"] == "Ready" and c.status == "True")) > 0
+            readiness := toSlice(pod.status.conditions) | filter(each => each["type"] == "Ready")
+            serving := len(readiness) > 0 and readiness[0].status == "True"
             terminating := not isNil(pod.metadata.deletionTimestamp)
+            ready := serving and not terminating
+            conditions := map[string]any{"ready": ready, "serving": serving, "terminating": terminating}
+            target := map[string]any{"kind": "Pod", "namespace": pod.metadata.namespace, "name": pod.metadata.name}
             for _, address := range unique(append(map_extract(toSlice(pod.status.podIPs), "ip"), pod.status.podIP)) {
-              endpoint := map[string]any{
-                "addresses": []any{address},
-                "conditions": map[string]any{"ready": serving and not terminating, "serving": serving, "terminating": terminating},
-                "targetRef": map[string]any{"kind": "Pod", "namespace": pod.metadata.namespace, "name": pod.metadata.name},
-              }
+              endpoint := map[string]any{"addresses": []any{address}, "conditions": conditions, "targetRef": target}
               if pod.spec.nodeName {
                 endpoint["nodeName"] = pod.spec.nodeName
               }
@@ -38,11 +39,11 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Group -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-ports" for ServiceName -%}
+      {%- import "util-gateway-ports" for GatewayService, ServiceName -%}
       {%- import "util-names" for BoundedName -%}
       {%%
         // One entry for each Service: an IP address, or "" for any.
-        var RequestedAddresses = func(gateway any) []string {
+        var RequestedAddresses = func(gateway resources.gateways.T) []string {
           if not gateway.spec.addresses {
             return []string{""}
           }
@@ -60,40 +61,83 @@ templateSnippets:
           return kept
         }
 
-        var metadata = func(gateway any, name string, labels map[string]any) map[string]any {
+        var metadata = func(gateway resources.gateways.T, name string, labels map[string]any) map[string]any {
           labels[Group + "/gateway-name"] = BoundedName(gateway.metadata.name, 63)
           labels[Group + "/gateway-class-name"] = BoundedName(gateway.spec.gatewayClassName, 63)
-          owner := map[string]any{"apiVersion": gateway.apiVersion, "kind": "Gateway", "name": gateway.metadata.name, "uid": gateway.metadata.uid}
-          return map[string]any{"namespace": gateway.metadata.namespace, "name": name, "labels": labels, "ownerReferences": []any{owner}}
+          owner := map[string]any{
+            "apiVersion": gateway.apiVersion, "kind": "Gateway",
+            "name": gateway.metadata.name, "uid": gateway.metadata.uid,
+          }
+          return map[string]any{
+            "namespace": gateway.metadata.namespace, "name": name, "labels": labels, "ownerReferences": []any{owner},
+          }
         }
 
-        // Returns a Service and its EndpointSlices. podPorts maps listener ports to pod ports.
-        var ServiceObjects = func(gateway any, position int, address string, podPorts map[int]int) []any {
-          name := ServiceName(gateway, position)
-          servicePorts, slicePorts := []any{}, []any{}
-          for port, podPort := range podPorts {
-            servicePorts = append(servicePorts, map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": port, "targetPort": podPort})
-            slicePorts = append(slicePorts, map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": podPort})
+        // One Service of a Gateway. Address is the requested IP address or "". PodPorts is keyed by listener port.
+        type ServiceSettings struct {
+          Name, Address string
+          PodPorts map[int]int
+        }
+
+        // The settings of the Gateway's existing Service. Name is "" if there is none.
+        var ExistingService = func(gateway resources.gateways.T, position int) ServiceSettings {
+          existing := GatewayService(gateway, position)
+          podPorts := map[int]int{}
+          for _, each := range existing.spec.ports {
+            if isdigit(tostring(each.targetPort)) {
+              podPorts[toint(each.port)] = toint(each.targetPort)
+            }
           }
-          spec := merge(extraContext.gateway.service.spec, map[string]any{"ports": servicePorts})
-          if address != "" {
-            spec["loadBalancerIP"] = address
+          if not podPorts {
+            return ServiceSettings{}
           }
-          meta := metadata(gateway, name, propagated(gateway.spec.infrastructure.labels))
-          if annotations := merge(propagated(gateway.spec.infrastructure.annotations), extraContext.gateway.service.annotations); annotations {
+          return ServiceSettings{ServiceName(gateway, position), tostring(existing.spec.loadBalancerIP), podPorts}
+        }
+
+        var ServiceObject = func(gateway resources.gateways.T, service ServiceSettings) any {
+          ports := []any{}
+          for port, podPort := range service.PodPorts {
+            entry := map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": port, "targetPort": podPort}
+            ports = append(ports, entry)
+          }
+          settings := extraContext.gateway.service
+          spec := merge(settings.spec, map[string]any{"ports": ports})
+          if service.Address != "" {
+            spec["loadBalancerIP"] = service.Address
+          }
+          // Older CRD versions lack this field.
+          infrastructure := dig(gateway, "spec", "infrastructure")
+          meta := metadata(gateway, service.Name, propagated(infrastructure.labels))
+          if annotations := merge(propagated(infrastructure.annotations), settings.annotations); annotations {
             meta["annotations"] = annotations
           }
+          return map[string]any{"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}
+        }
 
-          objects := []any{map[string]any{"apiVersion": "v1", "kind": "Service", "metadata": meta, "spec": spec}}
-          for addressType, endpoints := range PodEndpoints() {
-            labels := map[string]any{"kubernetes.io/service-name": name, "endpointslice.kubernetes.io/managed-by": "haproxy-haptic.org"}
-            objects = append(objects, map[string]any{
+        var EndpointSlices = func(gateway resources.gateways.T, service ServiceSettings) []any {
+          ports := []any{}
+          for port, podPort := range service.PodPorts {
+            ports = append(ports, map[string]any{"name": "tcp-" + port, "protocol": "TCP", "port": podPort})
+          }
+          byType := PodEndpoints()
+          // The first pod must find a slice for its address type.
+          if not byType {
+            byType = map[string][]any{"IPv4": {}, "IPv6": {}}
+          }
+          slices := []any{}
+          for addressType, endpoints := range byType {
+            labels := map[string]any{
+              "kubernetes.io/service-name": service.Name,
+              "endpointslice.kubernetes.io/managed-by": "haproxy-haptic.org",
+              "haproxy-haptic.org/endpoints": "haproxy-pods",
+            }
+            slices = append(slices, map[string]any{
               "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice",
-              "metadata": metadata(gateway, name + "-" + toLower(addressType), labels),
-              "addressType": addressType, "ports": slicePorts, "endpoints": endpoints,
+              "metadata": metadata(gateway, service.Name + "-" + toLower(addressType), labels),
+              "addressType": addressType, "ports": ports, "endpoints": endpoints,
             })
           }
-          return objects
+          return slices
         }
       %%}
 
@@ -110,16 +154,22 @@ templateSnippets:
         controllerName: {{ toJSON(extraContext.gatewayClass.controllerName) }}
       {% end %}
 
+  # Deleting a Service releases its address, so no mistake may do that. A Service ends with its Gateway, with its entry
+  # in spec.addresses, or when the Gateway moves to another controller's class.
   gateway-resources-200-services:
     requires: [gatewayClasses, gateways, referenceGrants]
     incremental: {source: gateways, consumes: [gateway-parents]}
     template: |
       {%- import "util-gateway" for ObjectKey -%}
-      {%- import "util-gateway-ports" for GatewayService -%}
-      {%- import "util-gateway-services" for RequestedAddresses, ServiceObjects -%}
+      {%- import "util-gateway-ports" for ServiceName -%}
+      {%- import "util-gateway-services" -%}
       {%%-
-        parents, _ := shared.Select("gateway-parents", "gateways", ObjectKey(item))
-        // Invalid listeners keep their port and a rejected Gateway its Service: a mistake must not release the address.
+        parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
+        hasClass := not isNil(resources.gatewayClasses.GetSingle(tostring(item.spec.gatewayClassName)))
+        if hasClass and not ours or not extraContext.gateway.service.enabled {
+          return
+        }
+        // Invalid listeners keep their port.
         podPorts := map[int]int{}
         for _, parent := range parents {
           for _, listener := range parent.listeners {
@@ -128,19 +178,23 @@ templateSnippets:
             }
           }
         }
-        if not podPorts or not extraContext.gateway.service.enabled {
-          return
-        }
         for position, address := range RequestedAddresses(item) {
-          if parents[0].gateway.rejected {
-            existing := GatewayService(item, position)
-            if not existing {
-              continue
-            }
-            address = tostring(existing.spec.loadBalancerIP)
+          service := ServiceSettings{ServiceName(item, position), address, podPorts}
+          if not podPorts {
+            service = ExistingService(item, position)
+          } else if parents[0].gateway.rejected {
+            existing := ExistingService(item, position)
+            service = ServiceSettings{existing.Name, existing.Address, podPorts}
           }
-          for _, object := range ServiceObjects(item, position, address, podPorts) {
-            show "---\n", toJSON(object), "\n"
+          if service.Name == "" {
+            continue
+          }
+          show "---\n", toJSON(ServiceObject(item, service)), "\n"
+          // Without listeners the Service gets no endpoints, because another Gateway may take its pod ports.
+          if podPorts {
+            for _, slice := range EndpointSlices(item, service) {
+              show "---\n", toJSON(slice), "\n"
+            }
           }
         }
       -%%}

@@ -22,7 +22,8 @@ templateSnippets:
             if fallback(each.group, Group) == Group and supported contains tostring(each.kind) {
               kinds = append(kinds, tostring(each.kind))
             } else {
-              listener["unresolved"] = Problem("InvalidRouteKinds", "A " + spec.protocol + " listener supports only " + join(supported, " and "))
+              message := "A " + spec.protocol + " listener supports only " + join(supported, " and ")
+              listener["unresolved"] = Problem("InvalidRouteKinds", message)
             }
           }
           if not spec.allowedRoutes.kinds {
@@ -38,7 +39,8 @@ templateSnippets:
             if certificate, problem := ResolveCertificate(owner, ref, "InvalidCertificateRef"); problem {
               listener["unresolved"] = problem
             } else {
-              certificates = append(certificates, map[string]any{"namespace": certificate.Secret.metadata.namespace, "name": ref.name})
+              namespace := certificate.Secret.metadata.namespace
+              certificates = append(certificates, map[string]any{"namespace": namespace, "name": ref.name})
             }
           }
           listener["certificates"] = certificates
@@ -62,7 +64,8 @@ templateSnippets:
           listener["clientCA"] = caFile
           listener["insecureFallback"] = validation.mode == "AllowInsecureFallback"
           if caFile == "" {
-            listener["rejected"] = Problem("NoValidCACertificate", "spec.tls.frontend of the Gateway names no valid CA certificate for this port")
+            message := "spec.tls.frontend of the Gateway names no valid CA certificate for this port"
+            listener["rejected"] = Problem("NoValidCACertificate", message)
           }
         }
 
@@ -77,7 +80,8 @@ templateSnippets:
             "namespaces": spec.allowedRoutes.namespaces,
           }
           if routeKinds not contains tostring(spec.protocol) {
-            listener["rejected"] = Problem("UnsupportedProtocol", "Use one of the protocols " + join(keys(routeKinds), ", "))
+            message := "Use one of the protocols " + join(keys(routeKinds), ", ")
+            listener["rejected"] = Problem("UnsupportedProtocol", message)
             return listener
           }
           listener["mode"] = spec.protocol
@@ -109,7 +113,8 @@ templateSnippets:
           }
           // By kind first: the Gateway's own listeners precede those of its ListenerSets.
           shared.Publish("owners/" + ObjectKey(gateway), ObjectKey(owner), map[string]any{
-            "key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner), "rejected": rejected, "listeners": listeners,
+            "key": ObjectKey(owner), "rank": owner.kind + " " + AgeRank(owner),
+            "rejected": rejected, "listeners": listeners,
           })
         }
       %%}
@@ -137,7 +142,8 @@ templateSnippets:
         var gateway any = resources.gateways.GetSingle(parent.Namespace, parent.Name)
         if parent.Group == Group and parent.Kind == "Gateway" and IsOurs(gateway) {
           var rejected any
-          if not AllowsNamespace(gateway.spec.allowedListeners.namespaces, "None", parent.Namespace, item.metadata.namespace) {
+          allowed := gateway.spec.allowedListeners.namespaces
+          if not AllowsNamespace(allowed, "None", parent.Namespace, item.metadata.namespace) {
             rejected = Problem("NotAllowed", "spec.allowedListeners of the Gateway does not allow this namespace")
           }
           PublishListeners(gateway, item, rejected)

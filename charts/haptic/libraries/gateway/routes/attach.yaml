@@ -41,7 +41,8 @@ templateSnippets:
               continue
             }
             selected = true
-            if toSlice(listener.kinds) contains route.kind and AllowsNamespace(listener.namespaces, "Same", target.Namespace, route.metadata.namespace) {
+            allowsNamespace := AllowsNamespace(listener.namespaces, "Same", target.Namespace, route.metadata.namespace)
+            if toSlice(listener.kinds) contains route.kind and allowsNamespace {
               allowed = true
               if hostnames := commonHostnames(route, listener.hostname); hostnames {
                 parent.Attachments = append(parent.Attachments, Attachment{route, owner.gateway, listener, hostnames})
@@ -51,7 +52,8 @@ templateSnippets:
           if not selected {
             parent.Rejected = Problem("NoMatchingParent", "The parent has no listener with this sectionName and port")
           } else if not allowed {
-            parent.Rejected = Problem("NotAllowedByListeners", "No listener allows routes of this kind from this namespace")
+            message := "No listener allows routes of this kind from this namespace"
+            parent.Rejected = Problem("NotAllowedByListeners", message)
           } else if not parent.Attachments {
             parent.Rejected = Problem("NoMatchingListenerHostname", "No listener's hostname matches spec.hostnames")
           }
@@ -63,7 +65,8 @@ templateSnippets:
           parents := []Parent{}
           for _, ref := range route.spec.parentRefs {
             target := ReadReference(route, ref, Group, "Gateway")
-            if owner, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target)); ours and target.Group == Group {
+            owner, ours := shared.Select("gateway-parents", "parents", ReferenceKey(target))
+            if ours and target.Group == Group {
               parents = append(parents, attach(route, ref, target, owner))
             }
           }

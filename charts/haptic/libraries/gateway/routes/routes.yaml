@@ -9,6 +9,7 @@ templateSnippets:
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%- import "util-gateway-matches" for PublishMatch, ReadMatches -%}
+      {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-route-filters" for MaxChainLength -%}
@@ -65,8 +66,7 @@ templateSnippets:
             }
             entries = append(entries, map[string]any{"parentRef": parent.Ref, "controllerName": controllerName, "conditions": conditions})
           }
-          ours := map[string]any{"parents": map[string]any{"controllerName": controllerName}}
-          statusPatch(route, map[string]any{"deployed": map[string]any{"parents": entries}}, ours)
+          PatchStatusEntries(route, "parents", entries)
         }
 
         var PublishRoute = func(route any) {

@@ -9,13 +9,14 @@ templateSnippets:
         if item.spec.controllerName == extraContext.gatewayClass.controllerName {
           status := map[string]any{"conditions": []any{Condition(item, "Accepted", ClassProblem(item))}}
           if features := strip(render_glob "gateway-supported-features*"); features != "" {
-            status["supportedFeatures"] = sort_strings(split(features, "\n")) | map(name => map[string]any{"name": name})
+            names := sort_strings(split(features, "\n"))
+            status["supportedFeatures"] = names | map(name => map[string]any{"name": name})
           }
           statusPatch(item, map[string]any{"rendered": status})
         }
       -%%}
 
-  # The conformance suite tests what this list claims. It describes CRD versions that have ListenerSets (1.5 and later).
+  # The conformance suite tests what this list claims. It describes CRD versions with ListenerSets (1.5 and later).
   gateway-supported-features:
     requires: [listenerSets]
     template: |

@@ -4,6 +4,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-conflicts" for IsValid -%}
+      {%- import "util-gateway-status-entries" for LaggingConditions -%}
       {%%
         var InvalidListeners = func(parent any) []any {
           return toSlice(parent.listeners) | reject(listener => IsValid(listener)) | map_extract("name")
@@ -33,12 +34,13 @@ templateSnippets:
             Condition(object, "ResolvedRefs", listener.unresolved),
             Condition(object, "Programmed", unusable),
           }
-          if listener.conflict {
-            conditions = append(conditions, TrueCondition(object, "Conflicted", listener.conflict.reason, listener.conflict.message))
+          if conflict := listener.conflict; conflict {
+            conditions = append(conditions, TrueCondition(object, "Conflicted", conflict.reason, conflict.message))
           }
           if listener.overlaps {
             message := "The hostname overlaps with that of another listener on this port"
-            conditions = append(conditions, TrueCondition(object, "OverlappingTLSConfig", "OverlappingHostnames", message))
+            overlap := TrueCondition(object, "OverlappingTLSConfig", "OverlappingHostnames", message)
+            conditions = append(conditions, overlap)
           }
           return map[string]any{
             "name": listener.name,
@@ -55,8 +57,13 @@ templateSnippets:
             listeners = append(listeners, listenerStatus(object, listener))
           }
           status["listeners"] = listeners
-          failed := Condition(object, "Programmed", Problem("Pending", "The HAProxy pods did not accept the latest configuration"))
-          statusPatch(object, map[string]any{"deployed": status, "deployFailed": map[string]any{"conditions": []any{failed}}})
+          failed := Problem("Pending", "The HAProxy pods did not accept the latest configuration")
+          variants := map[string]any{
+            "enforced": status,
+            "lagging": map[string]any{"conditions": LaggingConditions(object)},
+            "deployFailed": map[string]any{"conditions": []any{Condition(object, "Programmed", failed)}},
+          }
+          statusPatch(object, variants, nil, map[string]any{"addresses": extraContext.gateway.addressGracePeriod})
         }
       %%}
 
@@ -65,13 +72,13 @@ templateSnippets:
     template: |
       {%- import "util-gateway" for Problem -%}
       {%- import "util-gateway-pods" for PodEndpoints -%}
-      {%- import "util-gateway-ports" for GatewayService -%}
+      {%- import "util-gateway-ports" for GatewayService, ServiceName -%}
       {%- import "util-gateway-services" for RequestedAddresses -%}
       {%- import "util-names" for IsIP -%}
       {%%
         const maxAddresses = 16
 
-        var assigned = func(gateway any, position int) []any {
+        var assigned = func(gateway resources.gateways.T, position int) []any {
           values := []any{}
           if not extraContext.gateway.service.enabled {
             for _, endpoints := range PodEndpoints() {
@@ -87,8 +94,16 @@ templateSnippets:
           return values | reject(value => not value)
         }
 
+        var unassigned = func(gateway resources.gateways.T, position int) any {
+          message := "Waiting for the Gateway's Service to get an address"
+          if extraContext.gateway.service.enabled and not GatewayService(gateway, position) {
+            message = "The Service " + ServiceName(gateway, position) + " does not exist yet. See the Gateway's Events."
+          }
+          return Problem("AddressNotAssigned", message)
+        }
+
         // Returns status.addresses, and a problem if a requested address is missing.
-        var Addresses = func(gateway any) ([]any, any) {
+        var Addresses = func(gateway resources.gateways.T) ([]any, any) {
           values := []any{}
           var problem any
           for position, requested := range RequestedAddresses(gateway) {
@@ -96,7 +111,7 @@ templateSnippets:
             if requested == "" and available {
               values = append(values, available...)
             } else if requested == "" {
-              problem = fallback(problem, Problem("AddressNotAssigned", "Waiting for the Gateway's Service to get an address"))
+              problem = fallback(problem, unassigned(gateway, position))
             } else if available contains requested {
               values = append(values, requested)
             } else {
@@ -104,7 +119,10 @@ templateSnippets:
             }
           }
           types := map[bool]string{true: "IPAddress", false: "Hostname"}
-          addresses := toSlice(unique(values) | map(value => map[string]any{"type": types[IsIP(value)], "value": value}))
+          addresses := []any{}
+          for _, value := range unique(values) {
+            addresses = append(addresses, map[string]any{"type": types[IsIP(value)], "value": value})
+          }
           return addresses[:min(len(addresses), maxAddresses)], problem
         }
       %%}
@@ -135,15 +153,21 @@ templateSnippets:
         insecure := false
         for _, listener := range own.listeners {
           if listener.unresolved and not unresolved {
-            unresolved = Problem("ListenersNotResolved", "Listener " + listener.name + ": " + listener.unresolved.message)
+            message := "Listener " + listener.name + ": " + listener.unresolved.message
+            unresolved = Problem("ListenersNotResolved", message)
           }
           insecure = insecure or listener.insecureFallback
         }
 
-        conditions := []any{AcceptedCondition(item, own, rejected), Condition(item, "Programmed", unusable), Condition(item, "ResolvedRefs", unresolved)}
+        conditions := []any{
+          AcceptedCondition(item, own, rejected),
+          Condition(item, "Programmed", unusable),
+          Condition(item, "ResolvedRefs", unresolved),
+        }
         if insecure {
           message := "Clients without a valid certificate are accepted"
-          conditions = append(conditions, TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message))
+          warning := TrueCondition(item, "InsecureFrontendValidationMode", "ConfigurationChanged", message)
+          conditions = append(conditions, warning)
         }
         status := map[string]any{"addresses": addresses, "conditions": conditions}
         // The field exists only in CRD versions that have ListenerSets.

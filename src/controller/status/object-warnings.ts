@@ -1,0 +1,64 @@
+/** Reports the warnings that renders raise on single objects as faults and Events. A render costs only the warnings it changed. */
+import type { EventSubject } from "../../kube/index.ts";
+import type { FaultRegistry } from "../../observe/index.ts";
+import type { EffectTable, IsolatedFault, TemplateEvent } from "../../render/types.ts";
+import type { EventQueue } from "./event-queue.ts";
+
+const describe = ({ kind, namespace, name }: EventSubject): string => `${kind} ${namespace}/${name}`;
+
+export class ObjectWarnings {
+  readonly #faults: FaultRegistry;
+  readonly #queue: EventQueue;
+  #table: EffectTable<TemplateEvent> | undefined;
+  /** The table's entries, by object. */
+  readonly #byObject = new Map<string, Map<string, TemplateEvent>>();
+
+  constructor(faults: FaultRegistry, queue: EventQueue) {
+    this.#faults = faults;
+    this.#queue = queue;
+  }
+
+  get size(): number {
+    return (this.#table?.size ?? 0) + this.#faults.count("objects");
+  }
+
+  /** The `recordEvent` calls of the latest render. */
+  setEvents(table: EffectTable<TemplateEvent>): void {
+    const changes = Map.groupBy(table.changesSince(this.#table), ({ before, after }) =>
+      describe((after ?? before)!.object),
+    );
+    this.#table = table;
+    for (const [object, changed] of changes) {
+      const events = this.#byObject.get(object) ?? new Map<string, TemplateEvent>();
+      for (const { key, after } of changed) {
+        if (after === undefined) events.delete(key);
+        else events.set(key, after);
+      }
+      if (events.size === 0) this.#byObject.delete(object);
+      else this.#byObject.set(object, events);
+      const warnings = [...events.values()];
+      this.#faults.state(
+        `object:${object}`,
+        warnings.map(({ reason, message }) => ({ object, reason, message })),
+      );
+      this.#queue.state(`object:${object}`, warnings);
+    }
+  }
+
+  /** The objects for which a snippet failed in the latest render. */
+  setFailures(isolated: readonly IsolatedFault[]): void {
+    const reason = "TemplateFailed";
+    const failures = isolated.map(({ object: { apiVersion, kind, metadata }, problem }) => ({
+      object: { apiVersion, kind, namespace: metadata.namespace ?? "", name: metadata.name, uid: metadata.uid ?? "" },
+      problem,
+    }));
+    this.#faults.state(
+      "objects",
+      failures.map(({ object, problem }) => ({ object: describe(object), reason, message: problem.text })),
+    );
+    this.#queue.state(
+      "objects",
+      failures.map(({ object, problem }) => ({ object, reason, message: problem.message })),
+    );
+  }
+}

@@ -1,0 +1,75 @@
+/** Reports the failed writes of one writer as faults, and those that need a person as Events on the object's owner. */
+import { ControllerError, KubeError } from "../../errors.ts";
+import type { EventSubject } from "../../kube/index.ts";
+import type { KubeObject } from "../../stores/types.ts";
+import type { ControllerServices } from "../services.ts";
+import { asList, getPath } from "./fields.ts";
+
+/** One missing RBAC rule fails every object of a kind; a few examples are enough. */
+const MAX_EXAMPLES = 20;
+/** The API server rejected the request itself, as with RBAC, a quota, a webhook or validation. */
+const LASTING: ReadonlySet<number | undefined> = new Set([400, 403, 404, 413, 422]);
+
+const isLasting = (error: Error): boolean =>
+  error instanceof ControllerError || (error instanceof KubeError && LASTING.has(error.status));
+
+/** The object's controller, or else its first owner. */
+export function ownerOf(object: KubeObject | undefined): EventSubject | undefined {
+  const owners = asList(object?.metadata["ownerReferences"]);
+  const owner = owners.find((each) => getPath(each, "controller") === true) ?? owners[0];
+  const [apiVersion, kind, name, uid] = ["apiVersion", "kind", "name", "uid"].map((field) => getPath(owner, field));
+  if (typeof apiVersion !== "string" || typeof kind !== "string" || typeof name !== "string") return undefined;
+  return {
+    apiVersion,
+    kind,
+    name,
+    namespace: object?.metadata.namespace ?? "",
+    uid: typeof uid === "string" ? uid : "",
+  };
+}
+
+export class WriteFailures {
+  readonly #services: Pick<ControllerServices, "faults" | "records">;
+  readonly #source: string;
+  readonly #reason: string;
+  readonly #errors = new Map<string, string>();
+  /** Keys that are reported on the configuration, for lack of another owner. */
+  readonly #unowned = new Set<string>();
+
+  constructor(services: Pick<ControllerServices, "faults" | "records">, source: string, reason: string) {
+    this.#services = services;
+    this.#source = source;
+    this.#reason = reason;
+  }
+
+  get size(): number {
+    return this.#errors.size;
+  }
+
+  /** Without an error, resolves the key's failure. */
+  set(key: string, error: Error | undefined, owner?: EventSubject): void {
+    const { faults, records } = this.#services;
+    const reason = this.#reason;
+    const source = `${this.#source}:${key}`;
+    if (error === undefined) {
+      this.#errors.delete(key);
+      this.#unowned.delete(key);
+      records.ledger.state(source, []);
+    } else {
+      this.#errors.set(key, error.message);
+      if (isLasting(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
+      const object = owner ?? (this.#unowned.has(key) ? records.configSubject : undefined);
+      if (isLasting(error) && object !== undefined)
+        records.ledger.state(source, [{ object, reason, message: `${key}: ${error.message}` }]);
+    }
+    const examples = this.#errors.entries().take(MAX_EXAMPLES);
+    faults.state(this.#source, examples.map(([object, message]) => ({ object, reason, message })).toArray());
+  }
+
+  clear(): void {
+    for (const key of this.#errors.keys()) this.#services.records.ledger.state(`${this.#source}:${key}`, []);
+    this.#errors.clear();
+    this.#unowned.clear();
+    this.#services.faults.state(this.#source, []);
+  }
+}

@@ -1,0 +1,214 @@
+// runner: tier ci
+// runner: beside
+// runner: open realm
+// runner: limit 300 s
+/** What the bundled libraries write back: status, a Gateway's Service and EndpointSlices, and Events. */
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { CONFIG } from "../../e2e/harness/configuration.ts";
+import { gateway, listener, problems, route, rule } from "../../libraries/gateway/objects.ts";
+import { ingress, service } from "../../libraries/harness/index.ts";
+import { type Stage, startStage } from "./harness.ts";
+
+let stage: Stage;
+test.after(() => stage?.close());
+
+const http = listener("http", "HTTP", 80);
+const serviceOf = (name) => stage.list("Service").find(({ metadata }) => metadata.name.startsWith(`gateway-${name}-`));
+const sliceOf = (name) => stage.get("EndpointSlice", `${serviceOf(name)?.metadata.name}-ipv4`);
+const readiness = () =>
+  sliceOf("edge")
+    .endpoints.map(({ targetRef, conditions }) => `${targetRef.name}=${conditions.ready}`)
+    .join();
+const setAddress = (name, ip) =>
+  stage.patch("Service", name, { status: { loadBalancer: { ingress: ip ? [{ ip }] : null } } }, "status");
+const addresses = () => [
+  stage.get("Ingress", "site").status?.loadBalancer?.ingress?.[0]?.ip,
+  stage.get("Gateway", "edge").status.addresses?.[0]?.value,
+];
+const condition = (status, type) => status?.conditions?.find((each) => each.type === type);
+const programmed = () => condition(stage.get("Gateway", "edge").status, "Programmed");
+const parentOf = (name) => stage.get("HTTPRoute", name).status?.parents?.[0];
+const site = (id, routes) => ingress(id, routes, { ingressClassName: "haptic" });
+
+// uvu hides errors that hooks throw, so the start is a test.
+test("an Ingress and a Gateway report the addresses of their Services", async () => {
+  stage = await startStage("127.41.7.1");
+  const ports = [{ name: "http", port: 80 }];
+  const labels = { "app.kubernetes.io/component": "loadbalancer" };
+  stage.put(service("web", { ports }), service("haproxy", { type: "LoadBalancer", ports }, { labels }));
+  stage.put(site("site", { "site.test/": "web" }), route("old", [rule("/old", "web")]));
+  await stage.until("the Gateway has a Service", () => serviceOf("edge"));
+  setAddress("haproxy", "192.0.2.1");
+  setAddress(serviceOf("edge").metadata.name, "192.0.2.2");
+  await stage.until("both have an address", () => addresses().join() === "192.0.2.1,192.0.2.2" && parentOf("old"));
+  assert.is(programmed().status, "True");
+});
+
+test("status waits for the last ready pod, and names it when it lags", async () => {
+  const { a, b } = stage.pods;
+  const before = (b.heldAt = b.applied);
+  stage.put(route("new", [rule("/new", "web")]), route("old", [rule("/edited", "web")]));
+  stage.put(site("late", { "late.test/": "web" }));
+  await stage.until("both pods have accepted the plan", () => a.applied !== before && b.applied === a.applied, {
+    limitMs: 3_000,
+  });
+  await stage.advance(3_000);
+  assert.is(parentOf("new"), undefined);
+  assert.is(condition(parentOf("old"), "Accepted").observedGeneration, 1);
+  assert.not(stage.get("Ingress", "late").status?.loadBalancer?.ingress);
+  assert.is(programmed().status, "True", "a reload within its interval is not a lag");
+
+  const names = () => [
+    condition(parentOf("new"), "Programmed"),
+    condition(parentOf("old"), "Programmed"),
+    programmed(),
+    stage.events("late", "PodLagging")[0],
+  ];
+  await stage.until("the pod is named", () => names().every((each) => each?.message.endsWith(": default/b")), {
+    stepMs: 100,
+  });
+  assert.is(problems(parentOf("new")), "Programmed=False/Pending");
+  assert.is(condition(parentOf("old"), "Accepted").status, "True");
+  assert.equal(addresses(), ["192.0.2.1", "192.0.2.2"]);
+  assert.equal(stage.events("site", "PodLagging"), [], "an unchanged object is not disturbed");
+  const event = await stage.until("the configuration has an Event", () => stage.events(CONFIG.name, "PodLagging")[0]);
+  assert.match(event.message, "default/b (its reload is pending)");
+
+  b.heldAt = undefined;
+  await stage.until("the reload is noticed", () =>
+    [parentOf("new"), parentOf("old")].every((each) => problems(each) === ""),
+  );
+  await stage.until(
+    "the others follow",
+    () => programmed().status === "True" && stage.events("late", "Resolved").length,
+  );
+  assert.is(condition(parentOf("old"), "Accepted").observedGeneration, 2);
+  assert.not(stage.controller.faults().some(({ reason }) => reason === "PodLagging"));
+});
+
+test("a pod that is not ready holds no status back, and its return clears none", async () => {
+  const { b } = stage.pods;
+  b.heldAt = b.applied;
+  stage.setReady("b", false);
+  stage.put(route("unready", [rule("/unready", "web")]));
+  await stage.until("the route is accepted", () => parentOf("unready"));
+  stage.setReady("b", true);
+  await stage.until(
+    "the pod is reported",
+    () => stage.controller.faults().some(({ reason }) => reason === "PodLagging"),
+    { stepMs: 200 },
+  );
+  assert.is(problems(parentOf("unready")), "");
+  b.heldAt = undefined;
+});
+
+test("a lost address is kept for five minutes, and a new one replaces it at once", async () => {
+  const services = ["haproxy", serviceOf("edge").metadata.name];
+  for (const name of services) setAddress(name, undefined);
+  await stage.until("the Gateway reports the loss", () => programmed().reason === "AddressNotAssigned");
+  await stage.advance(240_000);
+  assert.equal(addresses(), ["192.0.2.1", "192.0.2.2"]);
+  setAddress("haproxy", "192.0.2.3");
+  await stage.until("the new address is reported", () => addresses()[0] === "192.0.2.3", { limitMs: 10_000 });
+  setAddress("haproxy", undefined);
+  await stage.until("the Gateway's period ends", () => addresses()[1] === undefined, {
+    stepMs: 2_000,
+    limitMs: 70_000,
+  });
+  assert.is(addresses()[0], "192.0.2.3", "a second loss starts a new period");
+  await stage.until("the Ingress's period ends", () => addresses()[0] === undefined, { stepMs: 5_000 });
+});
+
+test("a Gateway keeps its Service without a class or a usable listener, until another controller takes it", async () => {
+  const gatewayClass = (controllerName) => ({
+    apiVersion: "gateway.networking.k8s.io/v1",
+    kind: "GatewayClass",
+    metadata: { name: "custom" },
+    spec: { controllerName },
+  });
+  const custom = (listeners) => gateway("custom", listeners, { gatewayClassName: "custom" });
+  const identity = (name) => [serviceOf(name)?.metadata.uid, serviceOf(name)?.spec.ports];
+  stage.put(gatewayClass("haproxy-haptic.org/controller"), custom([http]));
+  await stage.until("the Service has endpoints", () => sliceOf("custom"));
+  const before = [identity("custom"), identity("edge"), sliceOf("edge").metadata.uid];
+
+  for (const [mistake, fix] of [
+    [() => stage.put(custom([listener("http", "example.org/other", 80)])), () => stage.put(custom([http]))],
+    [() => stage.remove("GatewayClass", "custom"), () => stage.put(gatewayClass("haproxy-haptic.org/controller"))],
+  ]) {
+    mistake();
+    await stage.until("the released pod port gets no traffic", () => !sliceOf("custom"));
+    fix();
+    await stage.until("the endpoints are back", () => sliceOf("custom"));
+  }
+  stage.remove("GatewayClass", "haptic");
+  await stage.until("the installation's own class is back", () => stage.get("GatewayClass", "haptic")?.status);
+  await stage.advance(1_000);
+  assert.equal([identity("custom"), identity("edge"), sliceOf("edge").metadata.uid], before);
+
+  stage.remove("GatewayClass", "custom");
+  stage.put(gatewayClass("example.org/other"));
+  await stage.until("the Service is released", () => !serviceOf("custom"));
+});
+
+test("a denied Service is reported on its Gateway, and the warning returns after its Event is deleted", async () => {
+  const fault = { type: "status", code: 403, reason: "Forbidden", message: "exceeded quota: balancers" };
+  const quota = stage.api.faults.add({ fault, verbs: ["patch", "create"], resources: ["services"] });
+  stage.put(gateway("denied", [http]));
+  const failure = () => stage.events("denied", "ResourceApplyFailed")[0];
+  const { message, metadata, involvedObject } = await stage.until("the Gateway has an Event", failure);
+  assert.match(message, /^Service default\/gateway-denied-.*exceeded quota: balancers/);
+  assert.is(involvedObject.uid, stage.get("Gateway", "denied").metadata.uid);
+  await stage.until("the condition points to it", () =>
+    condition(stage.get("Gateway", "denied").status, "Programmed")?.message.includes("See the Gateway's Events"),
+  );
+
+  stage.remove("Event", metadata.name);
+  await stage.until("the Event is back", failure, { stepMs: 5_000 });
+  stage.api.faults.remove(quota);
+  await stage.until("the failure is resolved", () => serviceOf("denied") && stage.events("denied", "Resolved")[0], {
+    stepMs: 500,
+  });
+});
+
+test("EndpointSlices follow the pods while a check hangs", async () => {
+  const check = Promise.withResolvers();
+  stage.checkDone = check.promise;
+  stage.put(route("unchecked", [rule("/unchecked", "web")]));
+  for (const isReady of [false, true]) {
+    stage.setReady("a", isReady);
+    await stage.until("the slice follows", () => readiness() === `a=${isReady},b=true`, { stepMs: 1, limitMs: 100 });
+  }
+  check.resolve();
+});
+
+test("after a restart every one of 1,200 warnings is written, and a quiet namespace does not wait for them", async () => {
+  const paths = (name, length) =>
+    Object.fromEntries(Array.from({ length }, (_, i) => [`${name}.test/${i}`, `absent-${i}`]));
+  await stage.controller.close();
+  stage.put(...["noisy", "quiet"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })));
+  for (let i = 0; i < 30; i++) stage.put(site(`noisy/site-${i}`, paths(`site-${i}`, 40)));
+  stage.put(site("quiet/site", paths("quiet", 1)));
+  await stage.restart();
+  const written = (namespace) => stage.list("Event").filter(({ metadata }) => metadata.namespace === namespace);
+  await stage.until("the quiet namespace has its Event", () => written("quiet").length > 0);
+  assert.ok(written("noisy").length < 100);
+  await stage.until("all are written", () => written("noisy").length >= 1_200, { stepMs: 500 });
+  assert.is(new Set(written("noisy").map(({ involvedObject }) => involvedObject.name)).size, 30);
+});
+
+test("EndpointSlices follow the pods after a restart with an invalid configuration", async () => {
+  stage.patch("HAProxyTemplateConfig", CONFIG.name, { spec: { haproxyConfig: { template: "{{ typo }}" } } });
+  await stage.restart();
+  await stage.until(
+    "it is rejected",
+    () => stage.get("HAProxyTemplateConfig", CONFIG.name).status.validationStatus === "Invalid",
+  );
+  stage.addPod("c");
+  stage.remove("Pod", "a");
+  await stage.until("the slice follows", () => readiness().replace("a=false,", "") === "b=true,c=true");
+  assert.not(stage.controller.ready());
+});
+
+test.run();
