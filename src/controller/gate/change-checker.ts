@@ -63,12 +63,11 @@ export class ChangeChecker {
     const reduction = await reducePlan(plan, comparison, { hasPassed, pause: this.#pause });
     const checkAll = (): Promise<CheckVerdict> => this.#run([...plan.files.values()], run, signal, plan.id);
     if (reduction === undefined) return checkAll();
-    const verdict = await this.#run(reduction.files(false), run, signal);
-    if (verdict.passed) {
-      for (const digest of reduction.certificates) this.#certificates.set(digest, true);
-      return verdict;
-    }
-    return reduction.namesOmitted(verdict.message) ? checkAll() : this.#run(reduction.files(true), run, signal);
+    let verdict = await this.#run(reduction.compactFiles(), run, signal);
+    if (!verdict.passed && reduction.namesOmitted(verdict.message)) return checkAll();
+    if (!verdict.passed) verdict = await this.#run(reduction.paddedFiles(), run, signal);
+    if (verdict.passed) for (const digest of reduction.certificates) this.#certificates.set(digest, true);
+    return verdict;
   }
 
   /** A search that cannot reproduce the render gate's failure would never find its cause. */

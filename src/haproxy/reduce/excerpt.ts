@@ -15,17 +15,20 @@ export interface Excerpt {
   readonly pieces: readonly Piece[];
 }
 
-/** With `keepLineNumbers`, omitted lines become empty ones. */
-export function toFile({ file, pieces }: Excerpt, keepLineNumbers: boolean): PlanFile {
+const withText = (file: PlanFile, text: string): PlanFile =>
+  planFile(file.path, file.kind, [blockOf(Buffer.from(text, "latin1"))], file);
+
+export const compact = ({ file, pieces }: Excerpt, head: string): PlanFile =>
+  withText(file, head + pieces.map(({ text }) => text).join(""));
+
+/** Omitted lines become empty ones. */
+export function padded({ file, pieces }: Excerpt): PlanFile {
   let [text, lines] = ["", 0];
   for (const piece of pieces) {
-    if (keepLineNumbers) {
-      text += "\n".repeat(piece.line - lines);
-      lines = piece.line + countLines(piece.text);
-    }
-    text += piece.text;
+    text += "\n".repeat(piece.line - lines) + piece.text;
+    lines = piece.line + countLines(piece.text);
   }
-  return planFile(file.path, file.kind, [blockOf(Buffer.from(text, "latin1"))], file);
+  return withText(file, text);
 }
 
 const lineCount = cached((block: Block): number => countLines(textOf(block)));

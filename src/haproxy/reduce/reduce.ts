@@ -5,7 +5,8 @@
 import { fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import { selectCertificates, tlsSettings } from "./crt-lists.ts";
-import { type Excerpt, newEntries, type Piece, toFile } from "./excerpt.ts";
+import { compact, type Excerpt, newEntries, padded, type Piece } from "./excerpt.ts";
+import { fastStart } from "./fast-start.ts";
 import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
 import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
 import { selectSections } from "./select-sections.ts";
@@ -26,8 +27,10 @@ interface ReduceOptions {
 }
 
 interface Reduction {
-  /** `keepLineNumbers` pads the files with empty lines, so that HAProxy's alerts name the lines of the real files. */
-  files(keepLineNumbers: boolean): PlanFile[];
+  /** The fastest form to check. Only a pass counts. */
+  compactFiles(): PlanFile[];
+  /** Padded with empty lines, so that HAProxy's alerts name the lines of the real files. */
+  paddedFiles(): PlanFile[];
   /** Digests of the crt-list entries that these files validate. */
   readonly certificates: readonly string[];
   /** An alert names something that was left out, so it may be an effect of the reduction. */
@@ -84,13 +87,14 @@ export async function reducePlan(
 
   const whole = loadsDirectory(sections, index) ? [...plan.files.values()] : [...index.others, ...index.named(words)];
   const files = new Map(whole.map((file) => [file.path, file]));
+  const withExcerpts = (reduced: readonly PlanFile[]): PlanFile[] => [
+    ...new Map([...files, ...reduced.map((file) => [file.path, file] as const)]).values(),
+  ];
   return {
     certificates,
-    files(keepLineNumbers) {
-      const all = new Map(files);
-      for (const excerpt of excerpts) all.set(excerpt.file.path, toFile(excerpt, keepLineNumbers));
-      return [...all.values()];
-    },
+    compactFiles: () =>
+      withExcerpts(excerpts.map((each) => compact(each, each.file === config ? fastStart(sharedAfter) : ""))),
+    paddedFiles: () => withExcerpts(excerpts.map(padded)),
     namesOmitted(message) {
       const named = wordsOf(message);
       const kept = new Set([...sections].map(({ name }) => name));
