@@ -23,6 +23,8 @@ const send = async (...request) => (await open(...request)).json();
 const objectPath = (object) => `${collectionPath(object)}/${object.metadata.name}`;
 
 export const create = (object) => send("POST", collectionPath(object), object);
+export const read = (object) => send("GET", objectPath(object));
+export const dryRun = (object) => send("POST", `${collectionPath(object)}?dryRun=All`, object);
 export const replace = (object, subresource = "") => send("PUT", objectPath(object) + subresource, object);
 export const remove = (object) => send("DELETE", objectPath(object));
 /** A stream with one line for each later change of the object's collection. */

@@ -7,7 +7,7 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { packagePath } from "../../../src/package-path.ts";
 import { options } from "./options.ts";
 
-export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000, minimal: 8090 };
+export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000, minimal: 8090, webhook: 9443 };
 export const POD_IP = "10.123.0.2";
 const GATEWAY_API = "gateway.networking.k8s.io/v1";
 
@@ -21,7 +21,9 @@ const object = (apiVersion, kind, name, rest) => ({
 });
 
 export const authority = await createAuthority("bench", new Date());
-const template = await authority.issue([hostOf(0)], "server");
+// Certificates are valid for 30 days, and get a warning in their last 14.
+const issuer = options.expiring ? await createAuthority("old", new Date(Date.now() - 20 * 86_400_000)) : authority;
+const template = await issuer.issue([hostOf(0)], "server");
 const templateDer = new X509Certificate(template.certificate).raw.toString("latin1");
 
 /** Signing 10,000 certificates would take longer than the measurements. No proxy verifies its own, so only the name is replaced. */
@@ -60,6 +62,44 @@ export function ingress(id, tls) {
   });
 }
 
+/** The webhook is not called for such an object. */
+export const unchecked = (route) => ({ ...route, metadata: { ...route.metadata, labels: { unchecked: "true" } } });
+
+/** The chart's registration, with a URL in place of its Service. */
+export const webhookConfiguration = {
+  apiVersion: "admissionregistration.k8s.io/v1",
+  kind: "ValidatingWebhookConfiguration",
+  metadata: { name: "haptic" },
+  webhooks: [
+    {
+      name: "validate.haproxy-haptic.org",
+      admissionReviewVersions: ["v1"],
+      sideEffects: "None",
+      failurePolicy: "Fail",
+      timeoutSeconds: 10,
+      clientConfig: { url: `https://${POD_IP}:${PORTS.webhook}/validate`, caBundle: btoa(authority.certificate) },
+      objectSelector: { matchExpressions: [{ key: "unchecked", operator: "DoesNotExist" }] },
+      rules: [
+        {
+          apiGroups: ["networking.k8s.io", "gateway.networking.k8s.io"],
+          apiVersions: ["v1"],
+          resources: ["ingresses", "httproutes"],
+          operations: ["CREATE", "UPDATE"],
+        },
+      ],
+    },
+  ],
+};
+
+/** Routes report its address in their status. */
+export const loadBalancer = {
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: { name: "haproxy", namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
+  spec: { type: "LoadBalancer", ports: [{ name: "http", port: 80 }] },
+  status: { loadBalancer: { ingress: [{ ip: POD_IP }] } },
+};
+
 export const httpRoute = (id) =>
   object(GATEWAY_API, "HTTPRoute", nameOf(id), {
     spec: {
@@ -87,7 +127,7 @@ export const pod = {
   },
 };
 
-/** The bundled libraries without their tests, so that a cold start excludes the load gate, and the objects they need. */
+/** The bundled libraries with their tests, which the load gate runs, and the objects they need. */
 export function installation() {
   const catalog = parse(readFileSync(packagePath("charts/haptic/libraries/libraries.yaml"), "utf8")).libraries;
   const names = options.library.includes("all") ? catalog.map(({ name }) => name) : options.library;
@@ -99,7 +139,7 @@ export function installation() {
   const listeners = [{ name: "http", protocol: "HTTP", port: PORTS.gateway }];
   return [
     config,
-    ...libraries.map(({ object: library }) => ({ ...library, spec: { ...library.spec, validationTests: undefined } })),
+    ...libraries.map(({ object: library }) => library),
     object("v1", "ServiceAccount", "default"),
     { ...secret(999_999), metadata: { name: "default-certificate", namespace: "default" } },
     ...(options.gateway

@@ -6,6 +6,9 @@ const { values } = parseArgs({
     kind: { type: "string", default: "ingress" },
     library: { type: "string", multiple: true, default: [] },
     rounds: { type: "string", default: "15" },
+    replicas: { type: "string", default: "2" },
+    only: { type: "string" },
+    expiring: { type: "boolean", default: false },
     tls: { type: "boolean", default: true },
     traefik: { type: "boolean", default: true },
     json: { type: "string" },
@@ -23,9 +26,12 @@ export const options = {
     .map(Number)
     .sort((a, b) => a - b),
   rounds: Number(values.rounds),
+  replicas: Number(values.replicas),
+  onlyAdmission: values.only === "admission",
   gateway: values.kind === "httproute",
 };
 
 if (!["ingress", "httproute"].includes(options.kind)) throw new Error("--kind must be ingress or httproute");
-if (![...options.sizes, options.rounds].every((count) => Number.isInteger(count) && count > 0))
-  throw new Error("--sizes and --rounds must be positive integers");
+if (options.only !== undefined && !options.onlyAdmission) throw new Error("--only must be admission");
+if (![...options.sizes, options.rounds, options.replicas].every((count) => Number.isInteger(count) && count > 0))
+  throw new Error("--sizes, --rounds and --replicas must be positive integers");

@@ -35,14 +35,12 @@ export async function stop(processes) {
   for (const child of Object.values(processes)) if (child.kill()) await once(child, "exit");
 }
 
-function haptic(command, ...args) {
-  const profile = options.profile
-    ? ["--cpu-prof", `--cpu-prof-dir=${logs}`, `--cpu-prof-name=${command}.cpuprofile`]
-    : [];
+function haptic(name, command, ...args) {
+  const profile = options.profile ? ["--cpu-prof", `--cpu-prof-dir=${logs}`, `--cpu-prof-name=${name}.cpuprofile`] : [];
   return start(
-    command,
+    name,
     [process.execPath, ...nodeFlags(command), ...profile, bundle, command, ...args],
-    withMallocSettings(process.env),
+    withMallocSettings({ ...process.env, POD_NAME: name }),
   );
 }
 
@@ -72,8 +70,15 @@ export async function readMetric(port, name) {
 export async function startHaptic() {
   const base = mkdtempSync(join(folder, "pod-"));
   writeIdentity(`${base}-agent`, await authority.issue(["agent"], "server"), authority);
-  writeIdentity(`${base}-controller`, await authority.issue(["controller"], "client"), authority);
-  const agent = haptic("agent", `--base-dir=${base}`, `--tls-dir=${base}-agent`, "--tls-client-name=controller");
+  writeIdentity(join(folder, "controller-tls"), await authority.issue(["controller"], "client"), authority);
+  writeIdentity(join(folder, "webhook-tls"), await authority.issue([POD_IP], "server"), authority);
+  const agent = haptic(
+    "agent",
+    "agent",
+    `--base-dir=${base}`,
+    `--tls-dir=${base}-agent`,
+    "--tls-client-name=controller",
+  );
   const config = join(base, "current/haproxy.cfg");
   await timeUntil("the bootstrap configuration", async () => existsSync(config));
   const master = start(
@@ -84,14 +89,33 @@ export async function startHaptic() {
     },
   );
   await timeUntil("the agent", () => readMetric(9101, "haptic_agent_ready"));
-  const controller = haptic(
+  return { controller: startController(0), agent, master };
+}
+
+const DEBUG_PORT = 6060;
+
+const startController = (index) =>
+  haptic(
+    `controller-${index}`,
     "run",
     "--crd-name=haptic",
     "--namespace=default",
-    `--agent-tls-dir=${base}-controller`,
+    `--agent-tls-dir=${join(folder, "controller-tls")}`,
     "--agent-tls-name=agent",
+    `--debug-port=${DEBUG_PORT + index}`,
+    `--metrics-port=${9090 + index}`,
+    `--webhook-cert-dir=${join(folder, "webhook-tls")}`,
+    `--webhook-port=${PORTS.webhook + index}`,
   );
-  return { controller, agent, master };
+
+/** Starts the other replicas, and resolves when they are ready. */
+export async function startStandbys() {
+  const standbys = {};
+  for (let index = 1; index < options.replicas; index++) {
+    standbys[`standby ${index}`] = startController(index);
+    await timeUntil("a standby", async () => (await fetch(`http://127.0.0.1:${DEBUG_PORT + index}/readyz`)).ok);
+  }
+  return standbys;
 }
 
 export const startTraefik = () => ({
@@ -110,15 +134,17 @@ export const startTraefik = () => ({
 export const memoryMiB = ({ pid }, field) =>
   Number(new RegExp(`${field}:\\s+(\\d+)`).exec(readFileSync(`/proc/${pid}/status`, "utf8"))[1]) / 1024;
 
+/** CPU time of the process, without its children. */
+export function cpuMs({ pid }) {
+  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1].split(" ");
+  return 10 * (Number(fields[11]) + Number(fields[12]));
+}
+
 /** Waits, for at most a minute, until the process has used under 5% of a CPU for two seconds. */
-export async function untilIdle({ pid }) {
-  const cpuTicks = () => {
-    const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1].split(" ");
-    return Number(fields[11]) + Number(fields[12]);
-  };
+export async function untilIdle(child) {
   for (let attempt = 0; attempt < 30; attempt++) {
-    const before = cpuTicks();
+    const before = cpuMs(child);
     await sleep(2_000);
-    if (cpuTicks() - before < 10) return;
+    if (cpuMs(child) - before < 100) return;
   }
 }

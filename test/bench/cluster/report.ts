@@ -25,6 +25,9 @@ export function printTargets(results) {
         met: isMinimum ? value >= limit : value <= limit,
       };
     };
+    for (const name of ["new Ingress", "new TLS Ingress"])
+      add(`${name}, with / without webhook`, haptic[name] / haptic[`${name}, no webhook`], 2.5);
+    add("writes admitted in a burst", haptic["burst: admitted"], 100, true);
     add("TLS / plain Ingress", haptic["new TLS Ingress"] / haptic["new Ingress"], 2);
     add("HTTPRoute / Ingress", haptic["new HTTPRoute"] / haptic["new Ingress"], 2);
     add("endpoint change / write to watch", haptic["endpoint change"] / haptic["API write to watch"], 2);

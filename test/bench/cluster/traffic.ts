@@ -8,7 +8,7 @@ import { POD_IP, PORTS } from "./objects.ts";
 
 /** A new connection for each request: only a handshake shows a new certificate. */
 const TLS = { agent: false, rejectUnauthorized: false, secureContext: createSecureContext() };
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 600_000;
 
 /** One request to the proxy. Resolves with the endpoint that responded and the certificate's names. */
 export function request(host, port) {
