@@ -2,19 +2,12 @@
 import { joinBlocks, sectionKeyword } from "../plan/index.ts";
 import { objectId, type ObjectKey } from "../stores/index.ts";
 import type { Assembly } from "./assembly/assembler.ts";
-import type { Document } from "./assembly/documents.ts";
-import { fragmentEntry } from "./assembly/mounts.ts";
-import { resolveText } from "./assembly/segments.ts";
+import { type Line, readLines } from "./assembly/line-owners.ts";
 import { PODS } from "./globals/resources.ts";
 import { Dependency } from "./state/dependency-index.ts";
 import type { Graph } from "./state/graph.ts";
 import { type NodeId, NONE } from "./state/nodes.ts";
 import type { Attribution } from "./types.ts";
-
-interface Line {
-  text: string;
-  readonly owners: NodeId[];
-}
 
 export function uniqueKeys(keys: readonly ObjectKey[]): ObjectKey[] {
   return [...new Map(keys.map(({ alias, id }) => [`${alias}\0${id}`, { alias, id }])).values()];
@@ -62,12 +55,12 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   const document = assembly.files.documents.get(path);
   if (document === undefined) return assembly.files.registered.all(path).map(({ owner }) => owner);
   if (line === undefined) return [document.owner];
-  const lines = splitLines(pieces(graph, assembly, document));
   const file = assembly.files.trees().files.get(path);
   const processed = file !== undefined && "processing" in document.target && document.target.processing !== undefined;
+  const { lines, skipped } = readLines(graph, assembly, document, processed ? undefined : line);
   const index = processed
     ? unprocessedIndex(lines, joinBlocks(file.blocks).toString().split("\n"), line - 1)
-    : line - 1;
+    : line - 1 - skipped;
   const owners = lines[index]?.owners;
   if (owners === undefined) return [];
   const mounted = owners.filter((owner) => owner !== document.owner);
@@ -79,32 +72,6 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   const declarers =
     keyword === "defaults" ? graph.nodes().filter(({ output }) => output.declared.profiles.has(name)) : [];
   return declarers.length > 0 ? declarers.map(({ id }) => id) : [document.owner];
-}
-
-function* pieces(graph: Graph, assembly: Assembly, { owner, parts }: Document): Generator<[string, NodeId]> {
-  for (const part of parts) {
-    if (part.kind === "mount") {
-      for (const { id, output } of graph.instances(part.snippet))
-        yield [resolveText(output.segments, assembly.placeText), id];
-    } else if (part.kind === "fragment") {
-      const winners = graph.publications.byRank(part.cell);
-      for (const each of winners)
-        yield [fragmentEntry(each, each === winners.at(-1) ? "" : part.separator), each.owner];
-    } else yield [joinBlocks(part.kind === "text" ? part.blocks : assembly.profiles.groupBlocks()).toString(), owner];
-  }
-}
-
-function splitLines(texts: Iterable<[string, NodeId]>): Line[] {
-  const lines: Line[] = [{ text: "", owners: [] }];
-  for (const [text, owner] of texts) {
-    for (const [i, part] of text.split("\n").entries()) {
-      if (i > 0) lines.push({ text: "", owners: [] });
-      const last = lines.at(-1)!;
-      last.text += part;
-      if (part.trim() !== "") last.owners.push(owner);
-    }
-  }
-  return lines;
 }
 
 /** Post-processing can move lines. Finds the same occurrence of the line, or of one shortly before it. */

@@ -25,6 +25,7 @@ import {
   type Contribution,
   contribution,
   type Failure,
+  instanceId,
   type NodeChange,
   type NodeId,
   outputOf,
@@ -37,8 +38,9 @@ import { FileSet } from "./file-set.ts";
 import { Mounts } from "./mounts.ts";
 import { Profiles } from "./profiles.ts";
 import { ProvenanceIndex } from "./provenance.ts";
-import { type Place, resolveText } from "./segments.ts";
+import { type FragmentPlace, type MountPlace, type Place, resolveText } from "./segments.ts";
 import { SettingsMaps } from "./settings-maps.ts";
+import type { MountTree } from "./snippet-output.ts";
 import { ConfigStructure, type StructureChanges } from "./structure.ts";
 
 /** The agent's limits. An apply request may have 256 MiB, including the manifest and the plan. */
@@ -151,6 +153,22 @@ export class Assembly {
   plan(): RenderPlan {
     const trees = { ...this.#trees, ...this.files.trees(), profiles: this.profiles.tree };
     return { ...assemblePlan(trees), origins: this.#origins.origins };
+  }
+
+  /** The text of a mounted part, keyed by instance or by the order of a publication. */
+  mountedText(place: MountPlace | FragmentPlace): MountTree {
+    return this.#mounts.finalTree(place);
+  }
+
+  /** The instance behind a key of a snippet's mounted text. Its source has no kind. */
+  instanceAt(snippet: string, key: string): NodeId {
+    const { source } = this.#program.components.get(snippet)!;
+    const start = source === undefined ? key.indexOf(" ") + 1 : 0;
+    return instanceId(snippet, {
+      alias: source ?? key.slice(0, start - 1),
+      id: key.slice(start).replace("\0", "/"),
+      kind: "",
+    });
   }
 
   /** The text of a declaration; "" for a backend that lost. */

@@ -17,7 +17,7 @@ interface Mount {
 const EMPTY: Mount = { tree: emptyMount(), stale: true };
 
 /** A value that is not a string fails the root that mounts it. */
-export function fragmentEntry({ value }: Publication, separator: string): string {
+function fragmentEntry({ value }: Publication, separator: string): string {
   return (typeof value === "string" ? value : "") + separator;
 }
 
@@ -74,18 +74,19 @@ export class Mounts {
     return (this.#mounts.get(nameOf(place)) ?? EMPTY).tree;
   }
 
+  /** The text as it is written, without a separator at its end. */
+  finalTree(place: MountPlace | FragmentPlace): MountTree {
+    return withoutLastSeparator(this.tree(place), place.kind === "mount" ? "" : place.separator);
+  }
+
   text(place: FragmentPlace): string {
-    return [...withoutLastSeparator(this.tree(place), place.separator).values()].join("");
+    return [...this.finalTree(place).values()].join("");
   }
 
   async blocks(place: MountPlace | FragmentPlace, slices: Slices): Promise<MountBlocks> {
     const { tree, blocks: known, stale } = this.#mounts.get(nameOf(place)) ?? EMPTY;
     if (!stale) return known!;
-    const blocks = await mountBlocks(
-      withoutLastSeparator(tree, place.kind === "mount" ? "" : place.separator),
-      known,
-      slices,
-    );
+    const blocks = await mountBlocks(this.finalTree(place), known, slices);
     this.#mounts.set(nameOf(place), { tree, blocks, stale: false });
     return blocks;
   }

@@ -95,6 +95,11 @@ export class Publications {
     return this.#candidates.winners(cell).sort((a, b) => compareKeys(a.order, b.order));
   }
 
+  /** The owners of a cell's winners, by the winner's `order`. */
+  ownersByOrder(cell: string): Map<string, NodeId> {
+    return new Map(this.#candidates.winners(cell).map(({ order, owner }) => [order, owner]));
+  }
+
   /** Removes the unique texts and conditional backends that `owner` lost. */
   arbitrate(owner: NodeId, result: RunResult): RunResult {
     const { uniques, conditions, declared } = result;

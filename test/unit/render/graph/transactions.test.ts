@@ -146,6 +146,21 @@ for (const postProcessing of [[], [{ type: "template", params: { source: "# sect
   });
 }
 
+test("every line of a file with many chunks leads to its object", async () => {
+  const { propose } = await warm(200);
+  const trial = await propose(route("ns", "r7", "h7", "s7"));
+  for (const [path, pattern, prefix] of [
+    ["haproxy.cfg", /(?:backend ns_s|server e)(\d+)/, "s"],
+    ["general/https.list", /h(\d+)\.pem/, "r"],
+  ]) {
+    const lines = text(trial.outcome.result.plan, path).trimEnd().split("\n");
+    assert.equal(
+      lines.map((_, index) => trial.locate(path, index + 1)[0]?.source?.id).slice(-200),
+      lines.slice(-200).map((line) => `ns/${prefix}${pattern.exec(line)[1]}`),
+    );
+  }
+});
+
 test("failures name their source object or the stores they listed", async () => {
   const { propose } = await warm(2, {
     ...LIBRARY,
