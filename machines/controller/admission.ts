@@ -5,13 +5,16 @@
  * Reads nothing from the bus and emits nothing: the webhook server reports requests by id.
  *
  * A request that finds the queue full is turned away at once. One that is closed while it waits frees its place.
+ *
+ * A review that finds stored objects at fault asks for their isolation. It waits only briefly, since all other requests wait with it;
+ * a longer search continues in the background.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 
-export interface AdmissionEvent {
-  readonly type: "REQUEST.RECEIVED" | "REQUEST.CLOSED";
-  readonly id: number;
-}
+export type AdmissionEvent =
+  | { readonly type: "REQUEST.RECEIVED"; readonly id: number }
+  | { readonly type: "REQUEST.CLOSED"; readonly id: number }
+  | { readonly type: "ISOLATION.REQUESTED" };
 
 interface AdmissionInput {
   readonly maxQueued: number;
@@ -31,22 +34,25 @@ export const admissionMachine = setup({
   actors: {
     requests: fromCallback<AdmissionEvent>(() => {}),
     review: fromPromise<void, Batch>(() => Promise.reject(new Error("the review actor is provided by the wiring"))),
+    isolate: fromPromise<void>(() => Promise.reject(new Error("the isolate actor is provided by the wiring"))),
   },
   actions: {
-    enqueue: assign(({ context, event }) => ({ queue: [...context.queue, event.id] })),
-    dequeue: assign(({ context, event }) => ({ queue: context.queue.filter((id) => id !== event.id) })),
+    enqueue: assign(({ context }, { id }: { id: number }) => ({ queue: [...context.queue, id] })),
+    dequeue: assign(({ context }, { id }: { id: number }) => ({ queue: context.queue.filter((each) => each !== id) })),
     takeBatch: assign(({ context: { queue, maxBatch } }) => ({
       batch: queue.slice(0, maxBatch),
       queue: queue.slice(maxBatch),
     })),
     shed: (_args, _params: { id: number }) => {},
     failBatch: (_args, _params: Batch & { error: unknown }) => {},
+    resumeReview: () => {},
+    reportIsolationFailure: (_args, _params: { error: unknown }) => {},
   },
   guards: {
     isFull: ({ context }) => context.queue.length >= context.maxQueued,
     hasQueued: ({ context }) => context.queue.length > 0,
   },
-  delays: { retry: 1_000 },
+  delays: { retry: 1_000, isolationWait: 1_000 },
 }).createMachine({
   id: "admission",
   context: ({ input }) => ({ ...input, queue: [], batch: [] }),
@@ -57,25 +63,52 @@ export const admissionMachine = setup({
       on: {
         "REQUEST.RECEIVED": [
           { guard: "isFull", actions: { type: "shed", params: ({ event }) => ({ id: event.id }) } },
-          { actions: "enqueue" },
+          { actions: { type: "enqueue", params: ({ event }) => ({ id: event.id }) } },
         ],
-        "REQUEST.CLOSED": { actions: "dequeue" },
+        "REQUEST.CLOSED": { actions: { type: "dequeue", params: ({ event }) => ({ id: event.id }) } },
       },
-      initial: "idle",
+      type: "parallel",
       states: {
-        idle: { always: { guard: "hasQueued", target: "reviewing" } },
-        reviewing: {
-          entry: "takeBatch",
-          invoke: {
-            id: "review",
-            src: "review",
-            input: ({ context }) => ({ ids: context.batch }),
-            onDone: "idle",
-            onError: {
-              target: "idle",
-              actions: {
-                type: "failBatch",
-                params: ({ context, event }) => ({ ids: context.batch, error: event.error }),
+        queue: {
+          initial: "idle",
+          states: {
+            idle: { always: { guard: "hasQueued", target: "reviewing" } },
+            reviewing: {
+              entry: "takeBatch",
+              invoke: {
+                id: "review",
+                src: "review",
+                input: ({ context }) => ({ ids: context.batch }),
+                onDone: "idle",
+                onError: {
+                  target: "idle",
+                  actions: {
+                    type: "failBatch",
+                    params: ({ context, event }) => ({ ids: context.batch, error: event.error }),
+                  },
+                },
+              },
+            },
+          },
+        },
+        isolation: {
+          initial: "idle",
+          states: {
+            idle: { on: { "ISOLATION.REQUESTED": "searching" } },
+            searching: {
+              invoke: {
+                id: "isolate",
+                src: "isolate",
+                onDone: "idle",
+                onError: {
+                  target: "idle",
+                  actions: { type: "reportIsolationFailure", params: ({ event }) => ({ error: event.error }) },
+                },
+              },
+              initial: "awaited",
+              states: {
+                awaited: { after: { isolationWait: "background" }, exit: "resumeReview" },
+                background: { on: { "ISOLATION.REQUESTED": { actions: "resumeReview" } } },
               },
             },
           },

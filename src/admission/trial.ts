@@ -14,7 +14,7 @@ export interface ReviewScope {
   readonly context: () => RenderContext;
   /** Runs validator sidecars on a plan, and HAProxy on its difference from the baseline. */
   readonly check: (plan: RenderPlan, comparison: Comparison, signal: AbortSignal) => ReturnType<CheckPlan>;
-  /** Quarantines the stored objects that break the accepted inputs. */
+  /** Quarantines the stored objects that break the accepted inputs. It may return before it has finished. */
   readonly isolate: (signal: AbortSignal) => Promise<void>;
   /** The templates read `admissionSubject`, which can name only one object. */
   readonly needsSingleSubject: boolean;

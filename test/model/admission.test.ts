@@ -1,8 +1,9 @@
 import { admissionMachine } from "../../machines/controller/admission.ts";
-import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
+import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
 
 const received = (id) => ({ type: "REQUEST.RECEIVED", id });
 const closed = (id) => ({ type: "REQUEST.CLOSED", id });
+const isolationRequested = { type: "ISOLATION.REQUESTED" };
 
 modelTests({
   machine: admissionMachine,
@@ -14,35 +15,55 @@ modelTests({
     done("review"),
     failed("review"),
     failed("requests"),
+    isolationRequested,
+    done("isolate"),
+    failed("isolate"),
+    { type: "xstate.after.isolationWait.admission.serving.isolation.searching.awaited" },
     { type: "xstate.after.retry.admission.detached" },
   ],
   key: ({ queue }) => queue,
   invariants: {
     "only a full queue sheds requests": whenever("does shed", ({ before }) => before.context.queue.length === 3),
     "the queue is bounded": whenever("on REQUEST.RECEIVED", ({ after }) => after.context.queue.length <= 3),
-    "no request waits while idle": whenever("in serving.idle", ({ after }) => after.context.queue.length === 0),
+    "no request waits while idle": whenever("in serving.queue.idle", ({ after }) => after.context.queue.length === 0),
+    "a review never waits for a search in the background": whenever(
+      ["on ISOLATION.REQUESTED", "from serving.isolation.searching.background"],
+      "does resumeReview",
+    ),
+    "a review continues when its search ends or is overdue": whenever(
+      ["from serving.isolation.searching.awaited", not("in serving.isolation.searching.awaited")],
+      "does resumeReview",
+    ),
+    "a failed search is reported": exactlyWhen("failed isolate", "does reportIsolationFailure"),
     "a failed review is answered": exactlyWhen("failed review", "does failBatch"),
   },
   scenarios: {
     "requests that arrive during a review form the next batches": [
-      [received(1), "serving.reviewing", "starts review"],
-      [received(2), "serving.reviewing"],
-      [received(3), "serving.reviewing"],
-      [received(4), "serving.reviewing"],
-      [received(5), "serving.reviewing", "does shed id=5"],
-      [done("review"), "serving.reviewing", "starts review"],
-      [done("review"), "serving.reviewing", "starts review"],
-      [done("review"), "serving.idle"],
+      [received(1), "serving.queue.reviewing", "starts review"],
+      [received(2), "serving.queue.reviewing"],
+      [received(3), "serving.queue.reviewing"],
+      [received(4), "serving.queue.reviewing"],
+      [received(5), "serving.queue.reviewing", "does shed id=5"],
+      [done("review"), "serving.queue.reviewing", "starts review"],
+      [done("review"), "serving.queue.reviewing", "starts review"],
+      [done("review"), "serving.queue.idle"],
     ],
     "a request that closes in the queue is not reviewed": [
-      [received(1), "serving.reviewing", "starts review"],
-      [received(2), "serving.reviewing"],
-      [closed(2), "serving.reviewing"],
-      [failed("review"), "serving.idle", "does failBatch"],
+      [received(1), "serving.queue.reviewing", "starts review"],
+      [received(2), "serving.queue.reviewing"],
+      [closed(2), "serving.queue.reviewing"],
+      [failed("review"), "serving.queue.idle", "does failBatch"],
+    ],
+    "a search that takes over a second continues without the review": [
+      [isolationRequested, "serving.isolation.searching.awaited", "starts isolate"],
+      [999, "serving.isolation.searching.awaited"],
+      [1, "serving.isolation.searching.background", "does resumeReview"],
+      [isolationRequested, "serving.isolation.searching.background", "does resumeReview"],
+      [done("isolate"), "serving.isolation.idle"],
     ],
     "the server is attached again after a failure": [
       [failed("requests"), "detached"],
-      [1_000, "serving.idle", "starts requests"],
+      [1_000, "serving.queue.idle", "starts requests"],
     ],
   },
 });

@@ -30,6 +30,9 @@ export function admissionFeature(services: ControllerServices): Feature {
   const { server } = webhook;
   const pending = new Map<number, PendingReview>();
   let lastId = 0;
+  /** Resolves when the machine lets the waiting review continue. */
+  let awaitIsolation = (): Promise<void> => Promise.resolve();
+  const waitingReviews: (() => void)[] = [];
   const metrics = new AdmissionMetrics(services.observation.metrics.registry, {
     pending: () => pending.size,
     certificate: () => server.refreshCertificate(),
@@ -60,6 +63,11 @@ export function admissionFeature(services: ControllerServices): Feature {
   const machine = admissionMachine.provide({
     actors: {
       requests: fromCallback<AdmissionEvent>(({ sendBack }) => {
+        awaitIsolation = () =>
+          new Promise((resolve) => {
+            waitingReviews.push(resolve);
+            sendBack({ type: "ISOLATION.REQUESTED" });
+          });
         server.handler = (review) => {
           const id = ++lastId;
           pending.set(id, review);
@@ -78,12 +86,18 @@ export function admissionFeature(services: ControllerServices): Feature {
         if (scope === undefined) return decide(ids, NOT_READY);
         await reviewBatch(
           ids.flatMap((id) => pending.get(id) ?? []),
-          scope,
+          { ...scope, isolate: awaitIsolation },
         );
       }),
+      isolate: fromPromise<void>(async ({ signal }) => currentScope()?.isolate(signal)),
     },
     actions: {
       shed: (_, { id }) => decide([id], OVERLOADED),
+      resumeReview: () => {
+        for (const resume of waitingReviews.splice(0)) resume();
+      },
+      reportIsolationFailure: (_, { error }) =>
+        log.warn({ event: "webhook.error", err: error }, "Failed to isolate invalid stored objects"),
       failBatch: (_, { ids, error }) =>
         decide(ids, { result: "error", message: "Internal error.", detail: String(error) }),
     },

@@ -9,25 +9,33 @@ import { baseName, intersects, wordsOf, wordsOfBlock } from "./words.ts";
 /** Bind words that have no effect on how a certificate is loaded. */
 const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v6only|strict-sni)(?=\s|$)/g;
 
-/** The settings that the entries of a list are loaded with: global ones, certificate stores, and the lines that name the list. */
-export function tlsSettings(list: PlanFile, shared: readonly Section[]): string {
+/** The lines that name the list, and the conditionals around them. */
+function bindsOf(list: PlanFile, shared: readonly Section[]): string[] {
   const name = baseName(list.path);
-  const lines = shared.flatMap((section) => {
-    if (section.keyword === "global" || section.keyword === "crt-store")
-      return linesOf(section).filter((line) => !/^(?:tune\.)?lua\b/.test(line));
-    if (!referencesOf(section).has(name)) return [];
-    return linesOf(section).flatMap((line) =>
-      line.startsWith(".") || line.includes(name) ? line.replace(SOCKET_OPTIONS, "$1") : [],
-    );
-  });
-  return sha256([...new Set(lines)].join("\n"));
+  return shared
+    .filter((section) => referencesOf(section).has(name))
+    .flatMap((section) => linesOf(section).filter((line) => line.startsWith(".") || line.includes(name)));
 }
+
+/** Digest of the settings that the entries of a list are loaded with. */
+export function tlsSettings(list: PlanFile, shared: readonly Section[]): string {
+  const global = shared
+    .filter(({ keyword }) => keyword === "global" || keyword === "crt-store")
+    .flatMap((section) => linesOf(section).filter((line) => !/^(?:tune\.)?lua\b/.test(line)));
+  const binds = bindsOf(list, shared).map((line) => line.replace(SOCKET_OPTIONS, "$1"));
+  return sha256([...new Set([...global, ...binds])].join("\n"));
+}
+
+/** Only a bind with `strict-sni` accepts an empty list. */
+export const needsCertificate = (list: PlanFile, shared: readonly Section[]): boolean =>
+  bindsOf(list, shared).some((line) => !line.startsWith(".") && !/\sstrict-sni\b/.test(line));
 
 export interface CrtListChange {
   readonly list: PlanFile;
   /** Undefined when no earlier result applies. */
   readonly before: PlanFile | undefined;
   readonly settings: string;
+  readonly needsEntry: boolean;
   /** Base names. */
   readonly changedFiles: ReadonlySet<string>;
 }
@@ -39,7 +47,7 @@ export interface CrtListSelection {
 }
 
 export function selectCertificates(
-  { list, before, settings, changedFiles }: CrtListChange,
+  { list, before, settings, needsEntry, changedFiles }: CrtListChange,
   files: FileIndex,
   hasPassed: (digest: string) => boolean,
 ): CrtListSelection {
@@ -57,8 +65,7 @@ export function selectCertificates(
     pieces.set(piece.line, piece);
     digests.push(digest);
   }
-  // A bind needs at least one certificate, and the first entry is its default.
-  const first = firstEntry(list);
+  const first = needsEntry && pieces.size === 0 ? firstEntry(list) : undefined;
   if (first !== undefined) pieces.set(first.line, first);
   return { pieces: [...pieces.values()].sort((a, b) => a.line - b.line), digests };
 }

@@ -4,7 +4,7 @@
  */
 import { fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
-import { selectCertificates, tlsSettings } from "./crt-lists.ts";
+import { needsCertificate, selectCertificates, tlsSettings } from "./crt-lists.ts";
 import { compact, type Excerpt, newEntries, padded, type Piece } from "./excerpt.ts";
 import { fastStart } from "./fast-start.ts";
 import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
@@ -77,8 +77,13 @@ export async function reducePlan(
     if (file.kind !== "crtlist") continue;
     if (!isNameable(file)) return undefined;
     const settings = tlsSettings(file, sharedAfter);
-    const hasSameSettings = settings === tlsSettings(file, sharedBefore);
-    const change = { list: file, before: hasSameSettings ? previous : undefined, settings, changedFiles };
+    const change = {
+      list: file,
+      before: settings === tlsSettings(file, sharedBefore) ? previous : undefined,
+      settings,
+      needsEntry: needsCertificate(file, sharedAfter),
+      changedFiles,
+    };
     const { pieces, digests } = selectCertificates(change, index, hasPassed);
     excerpts.push({ file, pieces });
     for (const digest of digests) certificates.push(digest);

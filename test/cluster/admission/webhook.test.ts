@@ -7,6 +7,8 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
+import { weakAuthority } from "../../libraries/checks/changes.ts";
+import { issue, secret } from "../../libraries/harness/index.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { ingress, service, startCluster, until } from "./harness.ts";
 
@@ -143,6 +145,25 @@ test("a stored invalid object denies no other, and can be repaired", async () =>
   await expectCode(201, "create", ingress("after-quarantine"));
   await expectCode(403, "update", ingress("stored", BAD));
   await expectCode(200, "update", ingress("stored"));
+});
+
+test("certificates that HAProxy cannot load deny only the writes that add them", async () => {
+  const identity = await issue(["renewed.test"]);
+  const badChain = `${identity.certificate}\n${weakAuthority}`;
+  const withTls = (name) => {
+    const { spec, ...rest } = ingress(name);
+    return { ...rest, spec: { ...spec, tls: [{ hosts: [`${name}.test`], secretName: name }] } };
+  };
+  const putSecret = (name, certificate) =>
+    cluster.put({ ...secret(name, { ...identity, certificate }), metadata: { name, namespace: "default" } });
+  const names = Array.from({ length: 30 }, (_, index) => `renewed-${index}`);
+  await Promise.all(["healthy", ...names].map((name) => putSecret(name, identity.certificate)));
+  await Promise.all(names.map((name) => expectCode(201, "create", withTls(name))));
+  await Promise.all([...names, "unused"].map((name) => putSecret(name, badChain)));
+  assert.is((await expectCode(201, "create", withTls("healthy"))).warnings, "");
+  // The write is admitted with a warning until the watch delivers the Secret.
+  await until("it is denied", async () => (await cluster.send("create", withTls("unused"), "dryRun=All")).code === 403);
+  await Promise.all(names.map((name) => expectCode(200, "delete", withTls(name))));
 });
 
 test("a validator denies at admission, and quarantines what skipped admission", async () => {

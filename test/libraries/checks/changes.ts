@@ -1,4 +1,5 @@
 /** Generates valid and invalid changes to a cluster that runs the bundled libraries. */
+import { execFileSync } from "node:child_process";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { whole } from "../../support/random.ts";
 import { certificates, gateway, listener, route, rule } from "../gateway/objects.ts";
@@ -7,6 +8,13 @@ import { endpointSlice, ingress, secret, service } from "../harness/index.ts";
 const authority = await createAuthority("test-ca", new Date());
 const identities = await Promise.all(["a", "b", "c"].map((name) => authority.issue([`${name}.test`], "server")));
 const notACertificate = `-----BEGIN CERTIFICATE-----\n${btoa("not a certificate")}\n-----END CERTIFICATE-----\n`;
+
+/** Templates accept a chain with this CA, and HAProxy does not. */
+export const weakAuthority = execFileSync(
+  "openssl",
+  "req -x509 -nodes -newkey rsa:1024 -subj /CN=weak -keyout /dev/null".split(" "),
+  { encoding: "utf8", stdio: "pipe" },
+);
 
 /** A name is an Ingress, its Service and its Secret. */
 export const NAMES = Array.from({ length: 48 }, (_, index) => `app${index}`);
@@ -106,7 +114,12 @@ export function randomChange(random: () => number, backends: readonly string[]):
     () => ({ put: typed(name, pick(["10.0.0.0/8", "192.0.2.1", "not-an-address", "unclosed("])) }),
     () => ({ remove: pick([app(name), app(name), service(name), tlsSecret(name)]) }),
     () => ({ put: pick([service(name), endpoints(name, whole(random, 4))]) }),
-    () => ({ put: tlsSecret(name, whole(random, 3), pick(["", authority.certificate, notACertificate])) }),
+    () => ({ put: tlsSecret(name, whole(random, 3), pick(["", authority.certificate, weakAuthority])) }),
+    () =>
+      pick([
+        { put: tlsSecret("default-certificate", whole(random, 3), pick(["", "", weakAuthority])) },
+        { remove: tlsSecret("default-certificate") },
+      ]),
     () => ({
       put: caSecret("ca", {
         "ca.crt": pick([authority.certificate, identities[0].certificate]),

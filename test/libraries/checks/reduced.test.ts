@@ -1,3 +1,4 @@
+// runner: tier ci
 // runner: limit 1800 s
 /** The reduced check against the full check, with the bundled libraries and a real HAProxy. */
 import { test } from "uvu";
@@ -10,7 +11,7 @@ import { generator } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { service } from "../harness/index.ts";
-import { app, endpoints, initialObjects, randomChange, SNIPPETS, tlsSecret, typed } from "./changes.ts";
+import { app, endpoints, initialObjects, randomChange, SNIPPETS, tlsSecret, typed, weakAuthority } from "./changes.ts";
 
 const CHANGES = Number(process.env.HAPTIC_CHANGES ?? (isFullTier ? 2_000 : 40));
 
@@ -96,7 +97,7 @@ test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async 
     const world = await setUp(apps(count));
     const { passed } = await world.check(service("new"), endpoints("new"), tlsSecret("new"), app("new", {}, "new"));
     assert.equal([passed, world.runs.length], [true, 1]);
-    assert.equal(certificatesIn(world.runs[0]).length, 2, "the first entry of the list, and the new certificate");
+    assert.is(certificatesIn(world.runs[0]).length, 1);
     sizes.push(world.runs[0].reduce((sum, { size }) => sum + size, 0));
   }
   assert.is(sizes[1], sizes[0]);
@@ -110,6 +111,17 @@ test("a certificate that has passed is not loaded again", async () => {
   await world.check();
   assert.ok((await world.check(app("app4", { retries: "1" }, "app4"))).passed);
   assert.not.match(certificatesIn(world.runs[0]).join(), "app4");
+});
+
+test("a renewal that HAProxy cannot load is rejected at its real line, and does not fail other changes", async () => {
+  const world = await setUp(apps(60));
+  const { message } = await world.check(tlsSecret("app50", 0, weakAuthority));
+  assert.match(message, "app50");
+  assert.is(message, (await whole.check(world.plan.files.values(), signal)).message);
+  const baseline = world.plan;
+  world.apply({ put: app("app3", {}, "app3") });
+  const run = (files) => reduced.check(files, signal);
+  assert.ok((await world.checker.checkDifference(await world.render(), { baseline }, run, signal)).passed);
 });
 
 const raw = (name, line) => app(name, { "config-backend": line });
