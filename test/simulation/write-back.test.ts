@@ -68,6 +68,35 @@ test("status follows the phases, and fields that only `deployed` sets survive a 
   await world.close();
 });
 
+test("`deployed` applies with the first pod and `enforced` with the last, and a later call still wins", async () => {
+  const { world, status } = await setUp();
+  world.setConfig(`global
+{% for _, thing := range resources.things.List() %}
+  maxconn {{ thing.spec.value }}
+  {{- statusPatch(thing, map[string]any{
+    "deployed": map[string]any{"phase": "deployed", "value": thing.spec.value},
+    "enforced": map[string]any{"phase": "enforced", "address": "library"},
+  }) }}
+  {{- statusPatch(thing, map[string]any{"deployed": map[string]any{"address": "user"}}) }}
+{% end %}`);
+  const [, slow] = ["one", "two"].map((name) => {
+    const agent = world.addPod(name);
+    const pod = world.api.at("pods", name);
+    world.api.put("pods", { ...pod, status: { ...pod.status, conditions: [{ type: "Ready", status: "True" }] } });
+    return agent;
+  });
+  await world.advance(2_000);
+  assert.equal(status("a"), { phase: "enforced", value: 1, address: "user" });
+  slow.silent = Infinity;
+  world.setObject("a", 2);
+  await world.advance(2_000);
+  assert.equal(status("a"), { phase: "deployed", value: 2, address: "user" });
+  slow.silent = 0;
+  await world.advance(5_000);
+  assert.is(status("a").phase, "enforced");
+  await world.close();
+});
+
 test("status writes that never return do not delay deployments", async () => {
   const { world, status } = await setUp();
   const agent = world.addPod("one");

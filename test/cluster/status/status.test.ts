@@ -131,6 +131,9 @@ test("a Gateway keeps its Service without a class or a usable listener, until an
   const identity = (name) => [serviceOf(name)?.metadata.uid, serviceOf(name)?.spec.ports];
   stage.put(gatewayClass("haproxy-haptic.org/controller"), custom([http]));
   await stage.until("the Service has endpoints", () => sliceOf("custom"));
+  setAddress(serviceOf("custom").metadata.name, "192.0.2.4");
+  const status = () => stage.get("Gateway", "custom").status;
+  await stage.until("the Gateway has an address", () => status()?.addresses?.length);
   const before = [identity("custom"), identity("edge"), sliceOf("edge").metadata.uid];
 
   for (const [mistake, fix] of [
@@ -139,7 +142,10 @@ test("a Gateway keeps its Service without a class or a usable listener, until an
   ]) {
     mistake();
     await stage.until("the released pod port gets no traffic", () => !sliceOf("custom"));
+    await stage.until("the mistake is reported", () => condition(status(), "Accepted")?.status !== "True");
+    assert.equal(status().addresses, [{ type: "IPAddress", value: "192.0.2.4" }]);
     fix();
+    await stage.until("the Gateway is accepted again", () => condition(status(), "Accepted")?.status === "True");
     await stage.until("the endpoints are back", () => sliceOf("custom"));
   }
   stage.remove("GatewayClass", "haptic");

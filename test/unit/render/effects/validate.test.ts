@@ -71,6 +71,10 @@ const refusals: readonly (readonly [template: string, problem: RegExp])[] = [
     `${ROUTE}{% statusPatch(r, map[string]any{"done": map[string]any{}}) %}`,
     /unknown variant "done"; use one of rendered, deployed, renderFailed, deployFailed/,
   ],
+  [
+    `${ROUTE}{% statusPatch(r, map[string]any{"enforced": map[string]any{}}, nil, map[string]any{"addresses": "soon"}) %}`,
+    /the grace period of addresses must be a duration/,
+  ],
   [`${ROUTE}{% statusPatch(r, map[string]any{}) %}`, /requires a map of variants/],
   [`${ROUTE}{% statusPatch(r, map[string]any{"rendered": 5}) %}`, /the variant rendered must be a map/],
   [

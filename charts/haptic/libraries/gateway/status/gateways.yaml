@@ -125,6 +125,22 @@ templateSnippets:
           }
           return addresses[:min(len(addresses), maxAddresses)], problem
         }
+
+        // A Gateway that has lost its class keeps its Service, so it keeps reporting that Service's addresses.
+        var PatchStatusWithoutClass = func(gateway resources.gateways.T) {
+          class := tostring(gateway.spec.gatewayClassName)
+          if resources.gatewayClasses.GetSingle(class) or not GatewayService(gateway, 0) {
+            return
+          }
+          message := "The GatewayClass " + class + " does not exist. Create it, or change spec.gatewayClassName."
+          addresses, _ := Addresses(gateway)
+          conditions := []any{
+            condition("Accepted", "Unknown", "Pending", message, gateway.metadata.generation, ""),
+            condition("Programmed", "False", "Pending", message, gateway.metadata.generation, ""),
+          }
+          status := map[string]any{"addresses": addresses, "conditions": conditions}
+          statusPatch(gateway, map[string]any{"rendered": status})
+        }
       %%}
 
   status-patches-510-gateways:
@@ -132,11 +148,12 @@ templateSnippets:
     incremental: {source: gateways, consumes: [gateway-parents, routes], effects: [statusPatch]}
     template: |
       {%- import "util-gateway" -%}
-      {%- import "util-gateway-addresses" for Addresses -%}
+      {%- import "util-gateway-addresses" for Addresses, PatchStatusWithoutClass -%}
       {%- import "util-gateway-status" -%}
       {%%-
         parents, ours := shared.Select("gateway-parents", "gateways", ObjectKey(item))
         if not ours {
+          PatchStatusWithoutClass(item)
           return
         }
         own := parents[0]
