@@ -50,5 +50,6 @@ export function agentOpsBeside(version: string): readonly OpKind[] {
  * `file_patch`: splices of blocks. `worker_fence`: operations only onto the expected baseline of the worker. `runtime_batches`: more than
  * one batch of operations in an apply.
  * `large_sets`: more than 4,096 files and 64 MiB in one request.
+ * `in_place_files`: `in_place_ops` may fill all batches and may hold any operation; `map_replace` takes `overrides`.
  */
-export const FEATURES = ["file_patch", "worker_fence", "runtime_batches", "large_sets"] as const;
+export const FEATURES = ["file_patch", "worker_fence", "runtime_batches", "large_sets", "in_place_files"] as const;

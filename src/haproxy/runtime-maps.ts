@@ -1,4 +1,5 @@
 /** Maps on the runtime CLI. Adding does not look for duplicates; a lookup returns the first of them. */
+import type { Op } from "../plan/ops.ts";
 import { LINE_LIMIT, safePayloadKey, safePayloadText, type OpOutcome, type RuntimeReply } from "./runtime-protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
@@ -101,14 +102,26 @@ export function parseMapFile(text: string): Entry[] {
   return entries;
 }
 
+/** An override keeps the position of its key. One whose key is not in the file goes to the end. */
+function withOverrides(entries: Entry[], overrides: NonNullable<Op["overrides"]>): Entry[] {
+  if (overrides.length === 0) return entries;
+  const values = new Map(overrides.map(({ key, value }) => [safePayloadKey(key), value]));
+  const keys = new Set(entries.map(({ key }) => key));
+  return [...entries, ...overrides.filter(({ key }) => !keys.has(key))].flatMap(({ key, value }) => {
+    const chosen = values.has(key) ? values.get(key) : value;
+    return typeof chosen === "string" ? [{ key, value: safePayloadText("value", chosen) }] : [];
+  });
+}
+
 /** All entries at once: a new version is prepared aside, filled, and put in force by one command. */
 export async function replaceMap(
   session: RuntimeSession,
   map: string,
   content: Uint8Array | undefined,
+  overrides: Op["overrides"] = [],
 ): Promise<OpOutcome> {
   if (content === undefined) return { ok: true, output: "superseded" };
-  const entries = parseMapFile(Buffer.from(content).toString("utf8"));
+  const entries = withOverrides(parseMapFile(Buffer.from(content).toString("utf8")), overrides);
   const prepared = await session.command(`prepare map ${map}`);
   const version = /New version created: (\d+)/.exec(prepared.text)?.[1];
   if (version === undefined) return refused(prepared);

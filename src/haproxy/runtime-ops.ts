@@ -18,6 +18,8 @@ export interface OpsContext {
   readonly content: (path: string) => Promise<Uint8Array | undefined>;
   /** The operations may have run before. */
   readonly redo: boolean;
+  /** A reload is pending anyway, so a rejected certificate does not stop the other operations. */
+  readonly isInPlace?: boolean;
   /** Backends that may still exist, with the wanted definition. */
   readonly revived?: ReadonlySet<string>;
 }
@@ -313,7 +315,7 @@ function compile(op: Op, context: OpsContext): Step {
     }
     case "map_replace": {
       const name = file();
-      return { talk: async (session) => replaceMap(session, name, await context.content(op.path ?? "")) };
+      return { talk: async (session) => replaceMap(session, name, await context.content(op.path ?? ""), op.overrides) };
     }
     case "acl_add":
       return { lines: [`add acl ${file()} ${escapePattern(op.value)}`], judge: silent };
@@ -377,7 +379,8 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
     const hasBadCertificate = outcomes
       .slice(checked)
       .some(({ ok }, index) => !ok && LOADS_CERTIFICATE.test(ops[checked + index]!.kind));
-    if (hasBadCertificate && !context.redo) return ops.map((_, index) => outcomes[index] ?? SKIPPED);
+    if (hasBadCertificate && !context.redo && context.isInPlace !== true)
+      return ops.map((_, index) => outcomes[index] ?? SKIPPED);
     checked = at;
     const step = steps[at]!;
     if ("talk" in step) {

@@ -35,6 +35,50 @@ export function diffBackends(next: RenderPlan, baseline: RenderPlan, makers: Mak
   }
 }
 
+/** Single changes to a worker that has loaded `running`. Each adds its operations, or returns false if it needs a reload. */
+export class BackendEditor {
+  readonly #scene: Scene;
+
+  constructor(
+    next: RenderPlan,
+    running: RenderPlan,
+    differences: readonly TreeDifference<PlanBackend>[],
+    ledger: Ledger,
+  ) {
+    this.#scene = {
+      next,
+      baseline: running,
+      notes: new BackendNotes("", () => "", ledger),
+      guids: heldGuids(differences),
+    };
+  }
+
+  add(record: BackendRecord): boolean {
+    return this.#scene.notes.ledger.attempt(() => added(record, this.#scene));
+  }
+
+  addServer(record: BackendRecord, server: ServerRecord): boolean {
+    const ops = newServer(record, server, this.#profileText(record), this.#scene);
+    if (Array.isArray(ops)) this.#scene.notes.ledger.add("servers", ops);
+    return Array.isArray(ops);
+  }
+
+  changeServer(record: BackendRecord, was: ServerRecord, now: ServerRecord): boolean {
+    const { notes } = this.#scene;
+    return notes.ledger.attempt(() => changedServer(record, was, now, this.#profileText(record), notes));
+  }
+
+  removeServer(record: BackendRecord, { name }: ServerRecord): boolean {
+    const { ledger } = this.#scene.notes;
+    if (isPlainName(name)) ledger.add("remove", removeServerOps(record.name, name, ledger.waitMs));
+    return isPlainName(name);
+  }
+
+  #profileText({ profile = "", body = "" }: BackendRecord): string {
+    return `${this.#scene.baseline.profiles.get(profile)?.text ?? ""}\n${body}`;
+  }
+}
+
 /** What a change of one backend is judged by. */
 interface Scene {
   readonly next: RenderPlan;

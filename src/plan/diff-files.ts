@@ -1,34 +1,17 @@
 /** What changed files ask of a running HAProxy: map entries, certificates, crt-list entries. */
 import { deafTo } from "./authorities.ts";
-import { splices } from "./chunks.ts";
 import { changedCrtList } from "./diff-crt-lists.ts";
+import { changedMap } from "./diff-maps.ts";
 import { changedPatterns } from "./diff-patterns.ts";
 import { isReferenced } from "./file-references.ts";
 import { treeDifferences } from "./keyed-tree.ts";
-import type { Ledger, LoadedFiles, Stage } from "./ledger.ts";
-import {
-  type BlockIndex,
-  blockIndex,
-  countKeys,
-  isLineSafe,
-  isPayloadSafe,
-  ownEntries,
-  parseMapText,
-  textOf,
-  valuesIn,
-  valuesOf,
-} from "./maps.ts";
-import type { Op } from "./ops.ts";
+import type { Ledger, LoadedFiles } from "./ledger.ts";
 import { fileDigest } from "./plan.ts";
 import type { Makers } from "./makers.ts";
 import { changeOf, type ReasonDetails } from "./reasons.ts";
-import { hasLongLine, isTooLong, oversized } from "./payloads.ts";
+import { oversized } from "./payloads.ts";
 import { namedByServers } from "./server-files.ts";
-import { isSettingsMap } from "./settings.ts";
 import type { PlanFile, RenderPlan } from "./types.ts";
-
-/** Single entries are changed up to this many; above, the whole map is replaced when that is the smaller part of it. */
-const ENTRY_OPS = 500;
 
 /** First version that takes the new content of a CA file at run time. */
 const AUTHORITIES = 3002;
@@ -49,12 +32,16 @@ export function diffFiles(next: RenderPlan, baseline: RenderPlan, makers: Makers
       removedFile(before, makers, ledger);
       if (before.kind === "cert" || before.kind === "ca") unloaded.push(before);
     }
-    if (after === undefined) continue;
-    if (before === undefined || before.kind !== after.kind) newFile(after, makers, ledger);
-    else if (before.digest !== after.digest) changedFile(before, after, { next, baseline, makers, ledger });
+    if (after !== undefined) diffFile(before, after, { next, baseline, makers, ledger });
   }
   unload(unloaded, next, baseline, ledger);
   return { changed, removed };
+}
+
+/** One new or changed file. */
+export function diffFile(before: PlanFile | undefined, after: PlanFile, context: FileContext): void {
+  if (before === undefined || before.kind !== after.kind) newFile(after, context.makers, context.ledger);
+  else if (before.digest !== after.digest) changedFile(before, after, context);
 }
 
 /** What is told of a file: its path, who registered it, and how its size changed; never content. */
@@ -177,101 +164,4 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
     case "config":
       return undefined;
   }
-}
-
-/** What a backend's rules read is there before the backend, and goes after it. */
-const SETTINGS_STAGES = { add: "settings", del: "settingsDel" } as const;
-const MAP_STAGES = { add: "mapAdd", del: "mapDel" } as const;
-
-function changedMap(
-  before: PlanFile,
-  after: PlanFile,
-  ordered: boolean,
-  ledger: Ledger,
-  details: () => ReasonDetails,
-): void {
-  const stages = isSettingsMap(after.path) ? SETTINGS_STAGES : MAP_STAGES;
-  const reload = (): void => ledger.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
-  const replace = (): void =>
-    hasLongLine(after) ? reload() : ledger.add(stages.add, [{ kind: "map_replace", path: after.path }]);
-  const old = before.blocks;
-  const now = after.blocks;
-  if (old.some((block) => block.bytes.length !== block.size)) return replace();
-  const keys = new Set<string>();
-  const [oldOnly, nowOnly]: [BlockIndex[], BlockIndex[]] = [[], []];
-  for (const splice of splices(old, now)) {
-    const gone = old.slice(splice.index, splice.index + splice.remove);
-    const atEnd = splice.index + splice.remove === old.length;
-    if (ordered && !keepsOrder(gone, splice.insert, atEnd, old)) return replace();
-    const [lost, come] = ownEntries(gone, splice.insert);
-    differingKeys(lost, come, keys);
-    oldOnly.push(...lost);
-    nowOnly.push(...come);
-  }
-  const counts = countKeys(old, now, oldOnly, nowOnly, keys);
-  const edits: [Stage, Op][] = [];
-  for (const key of keys) {
-    let [was, is] = [valuesIn(oldOnly, key), valuesIn(nowOnly, key)];
-    // Blocks that both have are looked at where they hold the key, which is seldom.
-    if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
-    if (was.length === is.length && was.every((value, index) => value === is[index])) continue;
-    // Duplicates have an order, and a single-entry command may touch the wrong one of them.
-    if (was.length > 1 || is.length > 1 || !isLineSafe(key)) return replace();
-    const value = is[0];
-    if (isTooLong(`${key} ${value ?? ""}`)) return reload();
-    if (value === undefined) edits.push([stages.del, { kind: "map_del", path: after.path, key }]);
-    else if (was.length === 0 && isPayloadSafe(value))
-      edits.push([stages.add, { kind: "map_add", path: after.path, key, value }]);
-    else if (was.length === 1 && isLineSafe(value))
-      edits.push([stages.add, { kind: "map_set", path: after.path, key, value }]);
-    else return replace();
-  }
-  if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();
-  for (const [stage, op] of edits) ledger.add(stage, [op]);
-}
-
-/** Keys that do not have the same values in both. */
-function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[], into: Set<string>): void {
-  const single = gone.length === 1 && come.length === 1 ? come[0] : undefined;
-  for (const index of gone) {
-    for (const [key, values] of index) {
-      const others = single?.get(key);
-      if (others === undefined || others.length !== values.length || values.some((value, i) => value !== others[i]))
-        into.add(key);
-    }
-  }
-  for (const index of come)
-    for (const key of index.keys()) if (!into.has(key) && !gone.some((each) => each.has(key))) into.add(key);
-}
-
-/**
- * Whether single entries can turn the one list into the other although their order matters: what stays keeps its order,
- * and what is new comes last in the file, where the runtime puts it.
- */
-function keepsOrder(
-  gone: PlanFile["blocks"],
-  inserted: PlanFile["blocks"],
-  atEnd: boolean,
-  old: PlanFile["blocks"],
-): boolean {
-  const before = entryKeys(gone);
-  const after = entryKeys(inserted);
-  const was = new Set(before);
-  const is = new Set(after);
-  if (was.size !== before.length || is.size !== after.length) return before.join("\n") === after.join("\n");
-  const kept = after.filter((key) => was.has(key));
-  const fresh = after.slice(kept.length);
-  if (kept.some((key, i) => key !== after[i])) return false;
-  if (before.filter((key) => is.has(key)).some((key, i) => key !== kept[i])) return false;
-  return fresh.length === 0 || (atEnd && fresh.every((key) => valuesOf(old, key).length === 0));
-}
-
-function entryKeys(blocks: PlanFile["blocks"]): string[] {
-  return blocks.flatMap((block) => parseMapText(textOf(block)).map((entry) => entry.key));
-}
-
-function entryCount(file: PlanFile): number {
-  let count = 0;
-  for (const block of file.blocks) count += blockIndex(block).size;
-  return count;
 }

@@ -39,12 +39,7 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
   }
   if (baseline.id === next.id) return verdict("noop");
 
-  const ledger = new Ledger({
-    version: versionNumber(options.haproxyVersion),
-    supported: options.agentOps,
-    loaded: options.loaded,
-    waitMs: options.waitMs ?? 10_000,
-  });
+  const ledger = createLedger(options);
   const makers = new Makers(next, baseline);
   changedText(next, baseline, makers, ledger);
   changedProfiles(next, baseline, makers, ledger);
@@ -61,6 +56,15 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
   if (ledger.reasons.length > 0) return { ...verdict("reload", ledger.reasons), inPlaceOps, changed, removed };
   const ops = ledger.ops();
   return { ...verdict(ops.length > 0 ? "runtime" : "file_only"), ops, inPlaceOps, changed, removed };
+}
+
+export function createLedger(options: DiffOptions): Ledger {
+  return new Ledger({
+    version: versionNumber(options.haproxyVersion),
+    supported: options.agentOps,
+    loaded: options.loaded,
+    waitMs: options.waitMs ?? 10_000,
+  });
 }
 
 function verdict(word: PlanDiff["verdict"], reloads: readonly ReloadReason[] = []): PlanDiff {

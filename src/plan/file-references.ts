@@ -2,6 +2,7 @@
 import type { RenderPlan } from "./types.ts";
 
 const NAME_CHARACTER = /[\w.-]/;
+const MAP_CONVERTER = /\bmap\w*\([^\s,()]*$/;
 
 /**
  * Whether haproxy.cfg names the file outside comments. A plan that was read back from a pod has no text, so it may
@@ -21,8 +22,11 @@ export function isReferenced(path: string, plan: RenderPlan): boolean {
   return false;
 }
 
+/** A map converter does not count: the inventory lists its file if the worker has loaded that rule. */
 function namesFile(line: string, path: string): boolean {
   if (line.trimStart().startsWith("#")) return false;
-  const [, ...following] = line.split(path);
-  return following.some((rest) => !NAME_CHARACTER.test(rest.charAt(0)));
+  const parts = line.split(path);
+  return parts
+    .slice(1)
+    .some((rest, index) => !NAME_CHARACTER.test(rest.charAt(0)) && !MAP_CONVERTER.test(parts[index]!));
 }

@@ -14,6 +14,7 @@ export {
 export { definitionsOf } from "./definitions.ts";
 export { canonicalJson, sha256 } from "./digest.ts";
 export { type DiffOptions, diffPlans } from "./diff.ts";
+export { diffInPlace, type InPlaceDiff, type WorkerView, workerView } from "./in-place/index.ts";
 export { formatProof, planProof, proofTerm, type ProvenFile } from "./set-proof.ts";
 export { ChunkedTree, compareKeys, isBorder, treeDifferences, type TreeDifference } from "./keyed-tree.ts";
 export type { LoadedFiles } from "./ledger.ts";

@@ -58,6 +58,7 @@ export class Ledger {
   readonly #loading = new Set<string>();
   readonly #stopped: Op[] = [];
   #count = 0;
+  #obstacles = 0;
 
   constructor({ version, supported, loaded, waitMs }: LedgerOptions) {
     this.version = version;
@@ -68,6 +69,7 @@ export class Ledger {
 
   /** Notes why a reload is needed. The text names a section, backend or file, never content; `details` are asked of what is told. */
   reload(rule: ReloadRuleName, text: string, details: () => ReasonDetails = () => ({})): void {
+    this.#obstacles += 1;
     if (this.#reasonTexts.has(text)) return;
     this.#reasonTexts.add(text);
     const told = this.#reasons.get(rule) ?? [];
@@ -82,6 +84,18 @@ export class Ledger {
     }
     (this.#stages.get(stage) as Op[]).push(...ops);
     this.#count += ops.length;
+  }
+
+  /** Runs a part of the diff. If it needs a reload, its operations are dropped and the result is false. */
+  attempt(diff: () => void): boolean {
+    const lengths = Array.from(this.#stages.values(), (ops) => [ops, ops.length] as const);
+    const [count, obstacles, loading] = [this.#count, this.#obstacles, this.#loading.size];
+    diff();
+    if (this.#obstacles === obstacles) return true;
+    for (const [ops, length] of lengths) ops.length = length;
+    if (this.#loading.size > loading) for (const path of [...this.#loading].slice(loading)) this.#loading.delete(path);
+    this.#count = count;
+    return false;
   }
 
   supports(kind: OpKind): boolean {
@@ -126,8 +140,8 @@ export class Ledger {
   }
 
   /**
-   * What may run while a reload is awaited: servers of backends that are there before and after it. The reload makes up for
-   * what cannot be done, and for the order in which this comes to a worker that is behind.
+   * The server operations on backends that exist before and after a reload. They are safe on any worker that waits for
+   * it, and are used where `diffInPlace` cannot be.
    */
   inPlace(): Op[] {
     const servers = this.#stages.get("servers") as Op[];

@@ -53,6 +53,8 @@ export interface Op {
   key?: string;
   /** acl_*: the pattern. */
   value?: string;
+  /** map_replace: entries that get another value than the file has; null leaves one out. */
+  overrides?: { key: string; value: string | null }[];
   /** crtlist_*: path of the certificate. */
   cert?: string;
   options?: { name: string; args: string[] }[];

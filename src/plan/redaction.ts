@@ -26,8 +26,8 @@ export function redactSecrets(message: string, files: Iterable<PlanFile>): strin
 export function redactOperations(ops: readonly Op[], files: readonly PlanFile[]): Op[] {
   const paths = new Set(files.filter(({ secret }) => secret).map(({ path }) => path));
   return ops.map((op) =>
-    op.key === undefined || !paths.has(op.path ?? "")
+    (op.key ?? op.value) === undefined || !paths.has(op.path ?? "")
       ? op
-      : { ...op, key: MASK, ...(op.value !== undefined && { value: MASK }) },
+      : { ...op, ...(op.key !== undefined && { key: MASK }), ...(op.value !== undefined && { value: MASK }) },
   );
 }

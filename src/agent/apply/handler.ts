@@ -5,6 +5,7 @@
 import { rmSync } from "node:fs";
 import { AgentRequestError } from "../../errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
+import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
 import * as changes from "./steps.ts";
 import { admit } from "./fencing.ts";
@@ -16,7 +17,7 @@ import { RecoveryReloads } from "../reload/recovery-reloads.ts";
 import type { PlanStore } from "../state/plan-store.ts";
 import { readFile } from "node:fs/promises";
 import { proofOf } from "../state/plan-checksums.ts";
-import { reclaimNames } from "../worker/removals.ts";
+import { reclaimNames, withoutDraining } from "../worker/removals.ts";
 import { answerOf } from "../http/server.ts";
 import { resultOf, type Answer, type ApplyContext } from "./context.ts";
 
@@ -121,7 +122,7 @@ export class ApplyHandler {
   /** Runs before the entry is written, so that a redo after a crash never adopts an object with another definition. */
   async #reclaimNames(ticket: ApplyContext): Promise<"operate" | "reload"> {
     const { ops, in_place_ops: inPlace, op_batches: batches = [], definitions } = ticket.manifest;
-    ticket.nameInUse = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], definitions);
+    [ticket.nameInUse] = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], definitions);
     return ticket.nameInUse === undefined ? "operate" : "reload";
   }
 
@@ -176,14 +177,17 @@ export class ApplyHandler {
     if (ticket.taken !== true) {
       const set = ticket.set!;
       if (this.#holding.model.owed === null) await this.#holding.fold();
-      ticket.entry = changes.entryOf(this.#holding, ticket.manifest, set, "scheduled", this.#planId(ticket));
+      const manifest = { ...ticket.manifest, in_place_ops: await this.#inPlaceOps(ticket.manifest) };
+      ticket.entry = changes.entryOf(this.#holding, manifest, set, "scheduled", this.#planId(ticket));
       ticket.ops = ticket.entry.ops;
       await changes.writeEntry(this.#holding, ticket.entry, set);
       ticket.marks.written = this.#options.monotonic();
-      const { ok, outcomes } = await changes.operateEntry(this.#holding, ticket.entry, set);
+      const { outcomes } = await changes.operateEntry(this.#holding, ticket.entry, set);
       ticket.outcomes = outcomes;
       changes.commitEntry(this.#holding, ticket.entry, set);
-      if (!ok)
+      if (this.#holding.removals.add(ticket.ops, manifest.definitions)) this.#options.onRemovals();
+      // A missing server or certificate affects only itself. A missing map entry may be the guard of a later route.
+      if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(ticket.ops[index]!.kind)))
         this.#holding.append({
           type: "owed",
           seq: this.#holding.number(),
@@ -195,6 +199,12 @@ export class ApplyHandler {
     this.reloadPendingAt ??= this.#options.nextReloadAt();
     this.ownReloads.toldOwed(this.#holding.model);
     this.#finish(ticket, "scheduled", undefined, this.reloadPendingAt);
+  }
+
+  async #inPlaceOps(manifest: Manifest): Promise<Op[]> {
+    if (!changes.fitsWorker(this.#holding, manifest)) return [];
+    await reclaimNames(this.#holding, manifest.in_place_ops, manifest.definitions);
+    return withoutDraining(this.#holding, manifest.in_place_ops);
   }
 
   /** False when nothing is owed any more (the pod went back to its last known good set meanwhile). */

@@ -104,7 +104,7 @@ function differenceTo(holding: StateStore, files: ReadonlyMap<string, StoredFile
 }
 
 /** Operations in place are a difference to what the worker has: to anything else they could do the wrong thing. */
-function fitsWorker(holding: StateStore, manifest: Manifest): boolean {
+export function fitsWorker(holding: StateStore, manifest: Manifest): boolean {
   const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: proof } = manifest;
   const { model } = holding;
   if (expected !== undefined && expected !== model.workerOpsPlanId) return false;
@@ -186,7 +186,8 @@ export async function operateEntry(
     for (let at = 0; at < entry.ops.length; at += LIMITS.opsPerBatch) {
       const batch = entry.ops.slice(at, at + LIMITS.opsPerBatch);
       // A reload follows: what comes after would be in vain.
-      if (outcomes.every((outcome) => outcome.ok)) outcomes.push(...(await holding.operate(batch, set?.changes, redo)));
+      if (entry.scheduled || outcomes.every((outcome) => outcome.ok))
+        outcomes.push(...(await holding.operate(batch, set?.changes, redo, entry.scheduled)));
       else
         outcomes.push(
           ...batch.map(() => ({ ok: false, output: "skipped: an operation in an earlier batch was rejected" })),

@@ -68,6 +68,9 @@ const isWords = (value: unknown): boolean =>
       word.args.every(isText),
   );
 
+const isOverride = (entry: { key?: unknown; value?: unknown } | null): boolean =>
+  isText(entry?.key) && (entry.value === null || isText(entry.value));
+
 /** @throws AgentRequestError naming the operation and its field. */
 export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
   if (typeof op !== "object" || op === null || Array.isArray(op)) throw refusal("an operation is not an object");
@@ -95,6 +98,11 @@ export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
     op.timeout_ms === undefined || isWhole(op.timeout_ms, LIMITS.waitBudgetMs),
     "timeout_ms",
     `is not a whole number to ${LIMITS.waitBudgetMs}`,
+  );
+  need(
+    op.overrides === undefined || (Array.isArray(op.overrides) && op.overrides.every(isOverride)),
+    "overrides",
+    "is not a list of key and value",
   );
   if (op.path !== undefined) checkPath(op.path, reserved);
   if (op.cert !== undefined) checkPath(op.cert, reserved);

@@ -41,10 +41,8 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   for (const field of ["expected_worker_ops_plan_id", "worker_ops_plan_id", "validated_plan_id"] as const)
     need(manifest[field] === undefined || isPlanId(manifest[field]), `${field} is not a printable string`);
   need(Array.isArray(manifest.ops) && Array.isArray(manifest.in_place_ops), "ops and in_place_ops are not lists");
-  need(
-    manifest.ops.length + manifest.in_place_ops.length <= LIMITS.opsPerBatch,
-    `more than ${LIMITS.opsPerBatch} operations`,
-  );
+  const maxOps = manifest.mode === "reload" ? LIMITS.opsPerBatch * LIMITS.opBatches : LIMITS.opsPerBatch;
+  need(manifest.ops.length + manifest.in_place_ops.length <= maxOps, `more than ${maxOps} operations`);
   checkBatches(manifest.op_batches);
   checkProofs(manifest);
   const { definitions = {} } = manifest;

@@ -350,6 +350,7 @@ export class StateStore {
     ops: readonly Op[],
     changes: ReadonlyMap<string, StoredFile | null> | undefined,
     redo: boolean,
+    isInPlace = false,
   ): Promise<OpOutcome[]> {
     if (ops.length === 0) return [];
     void this.worker;
@@ -358,6 +359,7 @@ export class StateStore {
       nameOf: this.nameOf,
       content,
       redo,
+      isInPlace,
       revived: this.removals.revived,
     }).catch((error: unknown) => {
       // What came through the manifest's checks can be written as a command.

@@ -50,16 +50,17 @@ function noteRemoval(store: StateStore, name: string, outcome: "done" | "superse
 /**
  * Prepares the draining names that these operations add again. An object with the same definition returns to service
  * with its streams. Any other must be deleted first.
- * @returns the first name whose old object still has streams. Only a reload can replace it without ending them.
+ * @returns the names whose old object still has streams. Only a reload can replace it without ending them.
  */
 export async function reclaimNames(
   store: StateStore,
   ops: readonly Op[],
   definitions: Readonly<Record<string, string>> = {},
-): Promise<string | undefined> {
+): Promise<string[]> {
+  const inUse: string[] = [];
   const { session, model, removals } = store;
   removals.revived.clear();
-  if (session === undefined || model.pendingServers.size + model.pendingBackends.size === 0) return undefined;
+  if (session === undefined || model.pendingServers.size + model.pendingBackends.size === 0) return inUse;
   for (const op of ops) {
     const name = op.kind.endsWith("_add") ? subjectOf(op) : undefined;
     if (name === undefined || !isPending(model, name)) continue;
@@ -73,7 +74,15 @@ export async function reclaimNames(
     const names = [...servers, name];
     const results = await Promise.all(names.map((each) => remove(session, each, false)));
     record(store, names, results, "superseded");
-    if (results.at(-1) !== "gone") return name;
+    if (results.at(-1) !== "gone") inUse.push(name);
   }
-  return undefined;
+  return inUse;
+}
+
+/** Leaves out the operations that would put a draining object back into traffic, unless it was reclaimed. */
+export function withoutDraining(store: StateStore, ops: readonly Op[]): Op[] {
+  const isDraining = (name: string): boolean => isPending(store.model, name) && !store.removals.revived.has(name);
+  return ops.filter(
+    ({ backend, server }) => backend === undefined || !(isDraining(backend) || isDraining(`${backend}/${server}`)),
+  );
 }

@@ -2,11 +2,12 @@
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../errors.ts";
-import { definitionsOf, diffPlans, planProof, sha256, splices, WORKER_BEHIND } from "../../plan/index.ts";
+import { diffPlans, planProof, splices, WORKER_BEHIND } from "../../plan/index.ts";
 import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { ApplyPart } from "../agents/port.ts";
+import { definitionsBetween, inPlaceChange, type KnownWorker, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, tellReasons } from "./reload-reasons.ts";
 
@@ -40,6 +41,8 @@ export interface Delivery {
   readonly parts: readonly ApplyPart[];
   readonly verdict: PlanDiff["verdict"];
   readonly reasons: readonly string[];
+  /** What the worker can be after this request, if the reload is deferred. */
+  readonly workers?: readonly KnownWorker[];
 }
 
 function skewOf({ api_version: version, features }: AgentState): string | undefined {
@@ -52,9 +55,6 @@ export const proofsOf = (told: AgentState | ApplyResult): PodState["proofs"] => 
   workerOps: told.worker_ops_plan_proof ?? "",
   lastGood: told.lkg_plan_proof ?? "",
 });
-
-/** A name for what a worker amounts to that has a plan's operations in place and waits for its reload. */
-const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place ${plan.id}`);
 
 /** The pod's state as the agent tells it. */
 export function podStateOf(state: AgentState): PodState {
@@ -136,9 +136,16 @@ export const diffOptionsOf = (pod: PodState): DiffOptions => ({
   ...(pod.loaded !== undefined && { loaded: pod.loaded }),
 });
 
-/** The difference to `baseline`, which must be the pod's applied plan. */
-export function deltaDelivery(plan: RenderPlan, baseline: RenderPlan, pod: PodState, token: Token): Delivery {
-  const diff = diffPlans(plan, baseline, diffOptionsOf(pod));
+/** The difference to `baseline`, which must be the pod's applied plan. `known` describes a worker that is behind it. */
+export function deltaDelivery(
+  plan: RenderPlan,
+  baseline: RenderPlan,
+  pod: PodState,
+  token: Token,
+  known: readonly KnownWorker[] = [],
+): Delivery {
+  const options = diffOptionsOf(pod);
+  const diff = diffPlans(plan, baseline, options);
   const changed: ManifestFile[] = [];
   const parts: ApplyPart[] = [];
   for (const file of diff.changed) {
@@ -162,34 +169,33 @@ export function deltaDelivery(plan: RenderPlan, baseline: RenderPlan, pod: PodSt
   const behind = pod.owed === "" ? WORKER_BEHIND : agentReload(pod.owed);
   const worker = pod.workerOps === pod.applied ? [] : [behind];
   const reload = diff.verdict === "reload" || worker.length > 0;
-  // Where the reload has to wait for its interval, endpoints do not wait for it; what the worker has must be known, though.
-  const inPlace = reload && pod.workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  const inPlace = reload
+    ? inPlaceChange({ plan, baseline, diff, options, workerOps: pod.workerOps, known })
+    : undefined;
+  const inPlaceOps = inPlace?.ops ?? [];
   const [ops = [], ...batches] = reload ? [] : inBatches(diff.ops);
-  const definitions = definitionsOf(
-    reload ? inPlace : diff.ops,
-    (name) => baseline.backends.get(name)?.record,
-    (name) => plan.backends.get(name)?.record,
-  );
+  const definitions = inPlace?.definitions ?? definitionsBetween(diff.ops, baseline, plan);
   return {
     manifest: {
       ...common(plan, pod, token),
       ...(Object.keys(definitions).length > 0 && { definitions }),
       // Its reload may come before this does; the agent then says so, and nobody asks for one more.
-      ...((!reload || inPlace.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
+      ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
         expected_worker_ops_plan_id: pod.workerOps,
         expected_worker_ops_plan_proof: pod.proofs.workerOps,
       }),
-      ...(inPlace.length > 0 && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planProof(plan) }),
+      ...(inPlaceOps.length > 0 && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planProof(plan) }),
       changed,
       removed: [...diff.removed],
       ops,
       ...(batches.length > 0 && { op_batches: batches }),
-      in_place_ops: [...inPlace],
+      in_place_ops: [...inPlaceOps],
       mode: reload ? "reload" : "auto",
     },
     parts,
     verdict: reload ? "reload" : diff.verdict,
     reasons: tellReasons([...diff.reloads, ...worker]),
+    workers: inPlace?.workers ?? [],
   };
 }
 

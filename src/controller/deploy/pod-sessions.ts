@@ -26,6 +26,7 @@ import {
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
+import type { KnownWorker } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { refusalOf } from "./apply-error.ts";
 import { agentReasons, agentReload, tellReasons } from "./reload-reasons.ts";
@@ -65,6 +66,8 @@ interface Session {
   state: PodState | undefined;
   /** When the agent last reloaded by itself; "" = never, undefined = it was not asked yet. */
   heardReload: string | undefined;
+  /** The possible states of a worker that waits for a reload. */
+  workers: readonly KnownWorker[];
 }
 
 export interface PodView {
@@ -107,6 +110,7 @@ export class PodSessions {
         port: this.#deps.connect(pod.address),
         state: undefined,
         heardReload: undefined,
+        workers: [],
       });
     }
   }
@@ -272,6 +276,9 @@ export class PodSessions {
   /** What the pod holds is the baseline of its next change. */
   #learn(session: Session, state: PodState | undefined): void {
     session.state = state;
+    // The old plans need not stay in memory after the reload.
+    if (state !== undefined && state.workerOps === state.applied && state.running === state.applied)
+      session.workers = [];
     if (state !== undefined) this.#deps.plans.hold(`pod:${session.pod.id}`, state.applied);
   }
 
@@ -297,7 +304,9 @@ export class PodSessions {
     if (state.skew !== undefined) return fullDelivery(plan, state, token, tellReasons([agentVersion(state.skew)]));
     const baseline = await this.#baseline(session, state, signal);
     if (baseline === undefined) return fullDelivery(plan, state, token, tellReasons([UNKNOWN_BASELINE]));
-    return deltaDelivery(plan, baseline, state, token);
+    const delivery = deltaDelivery(plan, baseline, state, token, session.workers);
+    session.workers = delivery.workers ?? [];
+    return delivery;
   }
 
   /** The pod's applied plan: held, or read back from the pod. */

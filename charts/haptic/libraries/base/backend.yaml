@@ -25,6 +25,9 @@ templateSnippets:
           if mode == "http" {
             common := render_glob "backend-profile-*"
             body = common + "\n" + body
+          } else {
+            common := render_glob "tcp-backend-profile-*"
+            body = common + "\n" + body
           }
           name := planRegistry.Profile(map[string]any{
             "mode": mode,

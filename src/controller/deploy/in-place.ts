@@ -1,0 +1,69 @@
+/** Chooses the operations that a pod runs at once if it has to defer its reload. Pure. */
+import { LIMITS } from "../../agent/api.ts";
+import {
+  definitionsOf,
+  diffInPlace,
+  type DiffOptions,
+  type InPlaceDiff,
+  type Op,
+  type PlanDiff,
+  type RenderPlan,
+  sha256,
+  type WorkerView,
+  workerView,
+} from "../../plan/index.ts";
+
+/** The state of a worker whose agent reports `id` as its `worker_ops_plan_id`. */
+export interface KnownWorker {
+  readonly id: string;
+  readonly view: WorkerView;
+}
+
+interface InPlaceRequest {
+  readonly plan: RenderPlan;
+  /** The pod's applied plan, and the difference to it. */
+  readonly baseline: RenderPlan;
+  readonly diff: PlanDiff;
+  readonly options: DiffOptions;
+  readonly workerOps: string;
+  readonly known: readonly KnownWorker[];
+}
+
+interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
+  /** The worker if the operations run, and if they do not. */
+  readonly workers: readonly KnownWorker[];
+}
+
+/** The id of a worker that has run a plan's in-place operations. */
+export const partialId = (plan: RenderPlan): string => sha256(`haptic-in-place ${plan.id}`);
+
+export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after: RenderPlan): Record<string, string> =>
+  definitionsOf(
+    ops,
+    (name) => before.backends.get(name)?.record,
+    (name) => after.backends.get(name)?.record,
+  );
+
+/** Undefined if the agent does not know the state of its worker. */
+export function inPlaceChange({
+  plan,
+  baseline,
+  diff,
+  options,
+  workerOps,
+  known,
+}: InPlaceRequest): InPlaceChange | undefined {
+  if (workerOps === "") return undefined;
+  const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
+  if (options.features?.has("in_place_files") === true && !isLarge) {
+    const before = known.find(({ id }) => id === workerOps)?.view ?? workerView(baseline, workerOps !== baseline.id);
+    const { ops, definitions, view } = diffInPlace(plan, before, options);
+    const workers = [
+      { id: ops.length > 0 ? partialId(plan) : workerOps, view },
+      { id: workerOps, view: before },
+    ];
+    if (ops.length <= LIMITS.opsPerBatch * LIMITS.opBatches) return { ops, definitions, workers };
+  }
+  const ops = diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  return { ops, definitions: definitionsBetween(ops, baseline, plan), workers: [] };
+}

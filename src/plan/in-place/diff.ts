@@ -1,0 +1,102 @@
+/**
+ * The operations for a worker whose reload is deferred. Endpoints, maps and certificates change at once. A route whose
+ * backend is not loaded keeps its previous one if that is safe, and is closed otherwise.
+ */
+import { definitionsOf } from "../definitions.ts";
+import { createLedger, type DiffOptions } from "../diff.ts";
+import { diffFile } from "../diff-files.ts";
+import { treeDifferences } from "../keyed-tree.ts";
+import type { Ledger } from "../ledger.ts";
+import { Makers } from "../makers.ts";
+import type { Op } from "../ops.ts";
+import { fileDigest } from "../plan.ts";
+import { isSettingsMap } from "../settings.ts";
+import type { PlanFile, RenderPlan } from "../types.ts";
+import { InPlaceBackends } from "./backends.ts";
+import { InPlaceMap } from "./maps.ts";
+import { InPlaceRoutes } from "./routes.ts";
+import { hasChangedRules } from "./sections.ts";
+import { backendOf, type EntryOverride, type WorkerView } from "./worker-view.ts";
+
+export interface InPlaceDiff {
+  readonly ops: readonly Op[];
+  readonly definitions: Record<string, string>;
+  /** The worker after the operations. */
+  readonly view: WorkerView;
+}
+
+/** Costs what changed since `view.base`, plus the exceptions in the view. */
+export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions): InPlaceDiff {
+  const ledger = createLedger(options);
+  const { files, maps, hasPendingFile } = diffFilesInPlace(next, view, options, ledger);
+  const backends = new InPlaceBackends(next, view, ledger);
+  const hasPendingRules = view.isAssumed || hasPendingFile || hasChangedRules(next, view.running);
+  const routes = new InPlaceRoutes(next, view, backends, hasPendingRules);
+
+  const changes = new Map<string, number>();
+  for (const map of maps.values()) map.countChanges(changes);
+  const entries = new Map<string, ReadonlyMap<string, EntryOverride>>(view.entries);
+  for (const [path, map] of maps) {
+    const overrides = map.apply((key, entry) => routes.valueFor(key, entry), changes, ledger);
+    if (overrides === undefined) files.set(path, map.before);
+    else if (overrides.size > 0) entries.set(path, overrides);
+    else entries.delete(path);
+  }
+  routes.followSuccessors();
+
+  const ops = ledger.ops();
+  return {
+    ops,
+    definitions: definitionsOf(
+      ops,
+      (name) => backendOf(view, name),
+      (name) => backends.get(name),
+    ),
+    view: { ...view, base: next, backends: backends.overrides, files, entries },
+  };
+}
+
+/** Adds the operations for all files except loaded maps, which depend on the backends and are only prepared. */
+function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions, ledger: Ledger) {
+  const context = { next, baseline: view.running, makers: new Makers(next, view.base), ledger };
+  const changed = Array.from(treeDifferences(view.base.files, next.files, fileDigest), ({ key }) => key);
+  const files = new Map<string, PlanFile | undefined>();
+  const maps = new Map<string, InPlaceMap>();
+  let hasPendingFile = false;
+  const holdsMaps = mayHaveNewEncoding(next, view.running);
+  // As without a pending reload, templates can rely on maps changing in the order of their paths.
+  for (const path of [...new Set([...changed, ...view.files.keys(), ...view.entries.keys()])].toSorted()) {
+    const before = view.files.has(path) ? view.files.get(path) : view.base.files.get(path);
+    const after = next.files.get(path);
+    if (after === undefined) {
+      // Nothing is unloaded before the reload.
+      if (before !== undefined) files.set(path, before);
+    } else if (holdsMaps && after.kind === "map") {
+      files.set(path, before);
+    } else if (before?.kind === "map" && after.kind === "map" && ledger.holds("maps", path) !== false) {
+      const ordered = next.maps.get(path)?.ordered ?? true;
+      const map = new InPlaceMap(before, after, view.entries.get(path), ordered, createLedger(options));
+      maps.set(path, map);
+      hasPendingFile ||= map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest);
+    } else if (!ledger.attempt(() => diffFile(before, after, context))) {
+      files.set(path, before);
+      hasPendingFile = true;
+    }
+  }
+  return { files, maps, hasPendingFile };
+}
+
+/**
+ * New templates can encode their maps in another way, which the loaded Lua code and rules cannot read. The signs are a
+ * changed general file or another set of maps. Objects alone cause both too, but without changing the encoding.
+ */
+function mayHaveNewEncoding(next: RenderPlan, running: RenderPlan): boolean {
+  const configuration = running.origins?.configuration.id;
+  if (configuration !== undefined && configuration === next.origins?.configuration.id) return false;
+  for (const { before, after } of treeDifferences(running.files, next.files, fileDigest)) {
+    const { kind, path } = (after ?? before)!;
+    const isInBoth = before !== undefined && after !== undefined;
+    if (isInBoth ? kind === "general" && after.reloadOnChange : kind === "map" && !isSettingsMap(path)) return true;
+  }
+  return false;
+}

@@ -1,0 +1,105 @@
+/** Updates one loaded map of a worker that waits for a reload. Entries can get other values than the file has. */
+import { changedEntries, changedMap, stagesOf } from "../diff-maps.ts";
+import { compareKeys } from "../keyed-tree.ts";
+import type { Ledger, Stage } from "../ledger.ts";
+import { isLineSafe, isPayloadSafe } from "../maps.ts";
+import type { Op } from "../ops.ts";
+import { hasLongLine, isTooLong } from "../payloads.ts";
+import type { PlanFile } from "../types.ts";
+import type { EntryOverride } from "./worker-view.ts";
+
+/** Identifiers in a key or value. Slashes are part of them, as in `namespace/name`. */
+const identifiers = (text: string): string[] => text.match(/[\w./-]+/g) ?? [];
+
+const isOversized = (key: string, value: string | undefined): boolean => isTooLong(`${key} ${value ?? ""}`);
+
+export class InPlaceMap {
+  readonly before: PlanFile;
+  /** Whether a changed entry is too long for the runtime API. */
+  readonly hasOversizedEntry: boolean;
+  readonly #after: PlanFile;
+  readonly #changedKeys: readonly string[];
+  /** The entries to decide, with `actual` as the worker has it before the operations. */
+  readonly #entries: Map<string, EntryOverride>;
+  readonly #mustReplace: boolean;
+
+  /** `trial` is an empty ledger, for finding out how the map would change without a pending reload. */
+  constructor(
+    before: PlanFile,
+    after: PlanFile,
+    overrides: ReadonlyMap<string, EntryOverride> | undefined,
+    ordered: boolean,
+    trial: Ledger,
+  ) {
+    this.before = before;
+    this.#after = after;
+    this.#entries = new Map(overrides);
+    // An added entry goes to the end, so one that the worker lacks or keeps would end up in the wrong place.
+    const isDisordered = [...this.#entries.values()].some(
+      (each) => (each.actual === undefined) !== (each.planned === undefined),
+    );
+    const changes = changedEntries(before, after);
+    for (const [key, { was, is }] of changes) {
+      const known = this.#entries.get(key) ?? { original: was, actual: was, hasRelatedChange: false };
+      this.#entries.set(key, { ...known, planned: is });
+    }
+    this.#changedKeys = [...changes.keys()];
+    this.hasOversizedEntry = [...this.#entries].some(([key, { planned }]) => isOversized(key, planned));
+    const isSendable = trial.attempt(() => changedMap(before, after, ordered, trial, () => ({})));
+    this.#mustReplace =
+      trial.ops().some(({ kind }) => kind === "map_replace") ||
+      (!isSendable && !this.hasOversizedEntry) ||
+      (ordered && (!isSendable || (isDisordered && changes.size > 0)));
+  }
+
+  /** Counts the identifiers in the keys of changed entries. */
+  countChanges(counts: Map<string, number>): void {
+    for (const word of this.#changedKeys.flatMap(identifiers)) counts.set(word, (counts.get(word) ?? 0) + 1);
+  }
+
+  /**
+   * Adds the operations. `changes` has the counts of all maps.
+   * @returns the entries that differ from the file afterwards, or undefined if the map cannot be changed.
+   */
+  apply(
+    valueFor: (key: string, entry: EntryOverride) => string | undefined,
+    changes: ReadonlyMap<string, number>,
+    ledger: Ledger,
+  ): Map<string, EntryOverride> | undefined {
+    const { path } = this.#after;
+    const stages = stagesOf(path);
+    const changedHere = new Set(this.#changedKeys);
+    const overrides = new Map<string, EntryOverride>();
+    const edits: [Stage, Op][] = [];
+    let mustReplace = this.#mustReplace;
+    for (const [key, known] of [...this.#entries].toSorted(([a], [b]) => compareKeys(a, b))) {
+      const own = changedHere.has(key) ? identifiers(key) : [];
+      // A route's other entries are keyed by its key, by its host, or by an identifier in its value.
+      const links = [...identifiers(key), key.split("/", 1)[0]!, ...identifiers(known.original ?? "")];
+      const isRelated = links.some((word) => (changes.get(word) ?? 0) > own.filter((each) => each === word).length);
+      const entry = { ...known, hasRelatedChange: known.hasRelatedChange || isRelated };
+      const chosen = valueFor(key, entry);
+      const value = isOversized(key, chosen) ? known.actual : chosen;
+      if (value !== entry.planned) overrides.set(key, { ...entry, actual: value });
+      if (value === known.actual) continue;
+      const op = entryOp(path, key, known.actual, value);
+      if (op === undefined) mustReplace = true;
+      else edits.push([value === undefined ? stages.del : stages.add, op]);
+    }
+    if (!mustReplace) {
+      for (const [stage, op] of edits) ledger.add(stage, [op]);
+      return overrides;
+    }
+    if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
+    const entries = [...overrides].map(([key, { actual }]) => ({ key, value: actual ?? null }));
+    ledger.add(stages.add, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
+    return overrides;
+  }
+}
+
+function entryOp(path: string, key: string, was: string | undefined, value: string | undefined): Op | undefined {
+  if (!isLineSafe(key)) return undefined;
+  if (value === undefined) return { kind: "map_del", path, key };
+  if (was === undefined) return isPayloadSafe(value) ? { kind: "map_add", path, key, value } : undefined;
+  return isLineSafe(value) ? { kind: "map_set", path, key, value } : undefined;
+}

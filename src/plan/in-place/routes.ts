@@ -1,0 +1,115 @@
+/** Chooses the value of a map entry that names a backend, for a worker that waits for a reload. */
+import type { BackendRecord, RenderPlan } from "../types.ts";
+import type { InPlaceBackends } from "./backends.ts";
+import { sectionNames } from "./sections.ts";
+import type { EntryOverride, WorkerView } from "./worker-view.ts";
+
+/** The base library answers 503 here. Without a backend of this name, HAProxy uses the frontend's default. */
+const CLOSED = "haptic-reload-pending";
+
+const WORD = /[\w.:-]+/g;
+
+/** Replaces each backend name in the text. A name may contain colons, and colons may also separate it from other fields. */
+function replaceNames(text: string, isBackend: (name: string) => boolean, replace: (name: string) => string): string {
+  return text.replaceAll(WORD, (word) => {
+    const parts = word.split(":");
+    const replaced: string[] = [];
+    for (let start = 0; start < parts.length;) {
+      let end = Math.min(parts.length, start + 8);
+      while (end > start && !isBackend(parts.slice(start, end).join(":"))) end--;
+      replaced.push(end > start ? replace(parts.slice(start, end).join(":")) : parts[start]!);
+      start = Math.max(end, start + 1);
+    }
+    return replaced.join(":");
+  });
+}
+
+function namesIn(text: string, isBackend: (name: string) => boolean): string[] {
+  const names: string[] = [];
+  replaceNames(text, isBackend, (name) => (names.push(name), name));
+  return names;
+}
+
+const endpointsOf = (backend: BackendRecord | undefined): string =>
+  (backend?.servers ?? [])
+    .map(({ address, port }) => `${address} ${port}`)
+    .toSorted()
+    .join();
+
+export class InPlaceRoutes {
+  readonly #next: RenderPlan;
+  readonly #view: WorkerView;
+  readonly #backends: InPlaceBackends;
+  readonly #hasPendingRules: boolean;
+  /** The planned backends that each loaded one stands in for, because it has their endpoints. */
+  readonly #successors = new Map<string, BackendRecord[]>();
+
+  /** With `hasPendingRules`, the reload may bring a guard for any new route. */
+  constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends, hasPendingRules: boolean) {
+    this.#next = next;
+    this.#view = view;
+    this.#backends = backends;
+    this.#hasPendingRules = hasPendingRules;
+  }
+
+  valueFor(key: string, { original, actual, planned, hasRelatedChange }: EntryOverride): string | undefined {
+    // A removed backend may still serve, so the entries under its name stay.
+    if (planned === undefined) return namesIn(key, this.#isRemoved).length > 0 ? actual : undefined;
+    const previous = namesIn(original ?? "", this.#isLoaded);
+    const isMoveOnly =
+      !hasRelatedChange &&
+      replaceNames(original ?? "", this.#isLoaded, () => CLOSED) ===
+        replaceNames(planned, this.#isPlanned, () => CLOSED);
+    let position = -1;
+    return replaceNames(planned, this.#isPlanned, (name) => {
+      position += 1;
+      if (this.#mayServe(name, previous)) return name;
+      return this.#standIn(name, previous, isMoveOnly ? previous[position] : undefined) ?? CLOSED;
+    });
+  }
+
+  /** Gives the removed backends that stand in for others the endpoints of those. Call it after all `valueFor`. */
+  followSuccessors(): void {
+    for (const [name, [first, ...others]] of this.#successors) {
+      if (this.#isRemoved(name) && others.every((other) => endpointsOf(other) === endpointsOf(first)))
+        this.#backends.follow(this.#backends.get(name)!, first!);
+    }
+  }
+
+  #mayServe(name: string, previous: readonly string[]): boolean {
+    if (!this.#isLoaded(name)) return false;
+    if (!this.#hasPendingRules || previous.includes(name)) return true;
+    // A route that was absent, or led to an error page, is new. Error pages are not declared backends.
+    const isDeclared = (each: string): boolean => this.#backends.get(each) !== undefined;
+    return isDeclared(name) ? previous.some(isDeclared) : previous.length > 0;
+  }
+
+  /**
+   * A backend with the same endpoints can always stand in. One with other endpoints (`replaced`) can only while nothing
+   * else of the route has changed: the guards that were removed along with the move were there for those endpoints.
+   */
+  #standIn(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
+    const planned = this.#next.backends.get(name)?.record;
+    if (planned === undefined) return replaced;
+    const covers = (candidate: string): boolean =>
+      this.#backends.protections.covers(
+        this.#backends.get(candidate) ?? { name: candidate, servers: [], shape: "structural" },
+        planned,
+      );
+    // A stand-in that is only followed has the endpoints of the previous plan.
+    const endpoints = new Set([planned, this.#view.base.backends.get(name)?.record].map(endpointsOf).filter(Boolean));
+    const twin = previous.find((each) => endpoints.has(endpointsOf(this.#backends.get(each))) && covers(each));
+    if (twin === undefined) return replaced !== undefined && covers(replaced) ? replaced : undefined;
+    this.#successors.set(twin, [...(this.#successors.get(twin) ?? []), planned]);
+    return twin;
+  }
+
+  readonly #isPlanned = (name: string): boolean =>
+    this.#next.backends.get(name) !== undefined || sectionNames(this.#next).has(`backend ${name}`);
+
+  readonly #isLoaded = (name: string): boolean =>
+    this.#backends.get(name) !== undefined || sectionNames(this.#view.running).has(`backend ${name}`);
+
+  readonly #isRemoved = (name: string): boolean =>
+    this.#backends.overrides.get(name) !== undefined && this.#next.backends.get(name) === undefined;
+}

@@ -1,0 +1,31 @@
+/** The sections of haproxy.cfg that are not declared backends or profiles. */
+import { treeDifferences } from "../keyed-tree.ts";
+import { structureDigest } from "../plan.ts";
+import { POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
+import type { RenderPlan } from "../types.ts";
+
+/** Sections whose text can guard a route. */
+const GUARDING = new Set(["frontend", "listen", "backend", "defaults", "userlist"]);
+
+const names = new WeakMap<RenderPlan["structure"], ReadonlySet<string>>();
+
+/** `backend web from base` is named `backend web`. */
+const nameOf = (key: string): string => sectionOf(key).split(" ", 2).join(" ");
+
+export function sectionNames({ structure }: RenderPlan): ReadonlySet<string> {
+  let found = names.get(structure);
+  if (found === undefined)
+    names.set(structure, (found = new Set(Array.from(structure.entries(), ([key]) => nameOf(key)))));
+  return found;
+}
+
+/** New sections do not count: traffic reaches them only through a changed section or a map entry. */
+export function hasChangedRules(next: RenderPlan, running: RenderPlan): boolean {
+  for (const { key } of treeDifferences(running.structure, next.structure, structureDigest)) {
+    if (sectionOf(key) === POST_PROCESSING) return true;
+    const name = nameOf(key);
+    if (GUARDING.has(sectionKeyword(name) ?? "") && [running, next].every((plan) => sectionNames(plan).has(name)))
+      return true;
+  }
+  return false;
+}
