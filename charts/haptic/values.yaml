@@ -42,6 +42,8 @@ controller:
   healthPort: 8080
   # Port of /metrics.
   metricsPort: 9090
+  # Watch namespaced resources only here and in the release's namespace, with Roles instead of the ClusterRole. If empty: everywhere.
+  watchNamespaces: []
   httpFetch:
     # Hosts (`*.example.com:443`) and CIDR ranges that templates may fetch from. If empty: all but loopback, link-local and metadata addresses.
     allow: []

@@ -36,5 +36,6 @@ export { type ApiCatalog, candidateVersions, type Resolution, resolveConfig, typ
 export { checkStructure } from "./structure.ts";
 export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
-export { debounceMs, type WatchSpec, watchSpecs } from "./watches.ts";
+export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
+export { readRenamedSettings, RENAMED_SETTINGS } from "./renamed-settings.ts";

@@ -100,6 +100,12 @@ function checkWatch(
       at("indexBy"),
       "for example metadata.namespace and metadata.name",
     );
+  if ((entry.namespaces ?? []).length > 0 && indexBy[0] !== "metadata.namespace")
+    reject(
+      "requires metadata.namespace as the first entry of indexBy",
+      at("namespaces"),
+      "a cluster-scoped resource has no namespaces",
+    );
   checkPaths(indexBy, at("indexBy"), reject);
   checkPaths(entry.ignoreFields, at("ignoreFields"), reject);
   for (const [index, expression] of indexBy.entries()) {

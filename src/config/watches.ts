@@ -14,6 +14,8 @@ export interface WatchSpec {
   readonly labelSelector: string;
   /** `path=value`; "" = every object. The store applies it. */
   readonly fieldSelector: string;
+  /** Sorted; absent = all namespaces. */
+  readonly namespaces?: readonly string[];
   /** Refractory window after a change; 0 = none. */
   readonly debounceMs: number;
   readonly onDemand?: boolean;
@@ -31,6 +33,7 @@ export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[
       ignoreFields: [...everywhere, ...(entry.ignoreFields ?? [])],
       labelSelector: entry.labelSelector ?? "",
       fieldSelector: entry.fieldSelector ?? "",
+      ...((entry.namespaces ?? []).length > 0 && { namespaces: [...new Set(entry.namespaces)].sort() }),
       debounceMs: debounceMs(entry.debounceInterval),
       ...(entry.store === "on-demand" && { onDemand: true }),
     }));
@@ -40,4 +43,17 @@ export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[
 export function debounceMs(text: string | undefined): number {
   const parsed = text === undefined ? undefined : parseDuration(text);
   return parsed === undefined || parsed < 0 ? DEBOUNCE_DEFAULT_MS : parsed;
+}
+
+/** The namespaces in which a resource is watched; undefined when some entry watches all, or none watches it. */
+export function watchedNamespaces(
+  spec: HAProxyTemplateConfigSpec,
+  target: WatchSpec["target"],
+): readonly string[] | undefined {
+  const groupOf = ({ apiVersion }: WatchSpec["target"]): string => apiVersion.replace(/[^/]*$/, "");
+  const watches = watchSpecs(spec).filter(
+    (watch) => watch.target.resource === target.resource && groupOf(watch.target) === groupOf(target),
+  );
+  if (watches.length === 0 || watches.some(({ namespaces }) => namespaces === undefined)) return undefined;
+  return [...new Set(watches.flatMap(({ namespaces }) => namespaces!))].sort();
 }

@@ -7,6 +7,7 @@ import type { KubeConnection } from "./connection/connection.ts";
 import { discover, discoverGroupVersion } from "./discovery.ts";
 import { readPages } from "./list.ts";
 import { listWatch } from "./list-watch.ts";
+import { watchNamespaces } from "./namespaced-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
 import { KubeTransport, type KubeRequest } from "./http/transport.ts";
@@ -77,9 +78,12 @@ class Client implements KubeClient {
   ): Promise<{ items: KubeObject[]; resourceVersion: string }> {
     const items: KubeObject[] = [];
     let resourceVersion = "";
-    for await (const page of readPages(this.#transport, target, options, signal, () => this.#count("list"))) {
-      items.push(...page.items.filter(options.filter ?? (() => true)));
-      resourceVersion = page.resourceVersion;
+    const namespaces = target.namespace === undefined ? options.namespaces : undefined;
+    for (const each of namespaces?.map((namespace) => ({ ...target, namespace })) ?? [target]) {
+      for await (const page of readPages(this.#transport, each, options, signal, () => this.#count("list"))) {
+        items.push(...page.items.filter(options.filter ?? (() => true)));
+        resourceVersion = page.resourceVersion;
+      }
     }
     return { items, resourceVersion };
   }
@@ -135,6 +139,8 @@ class Client implements KubeClient {
   }
 
   listWatch(target: ResourceTarget, options: WatchOptions = {}): Observable<WatchSignal> {
+    if (options.namespaces !== undefined && target.namespace === undefined)
+      return watchNamespaces(options.namespaces, (namespace) => this.listWatch({ ...target, namespace }, options));
     return listWatch(
       {
         transport: this.#transport,

@@ -21,6 +21,7 @@ export async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefi
 export interface Collection {
   readonly target: ResourceTarget;
   readonly labelSelector: string;
+  readonly namespaces?: readonly string[] | undefined;
   /** Number of objects in it. */
   readonly size: number;
 }
@@ -28,13 +29,17 @@ export interface Collection {
 /** The current version of each object, or undefined. Uses one paged list when that is cheaper than a GET for each. */
 export async function readObjects(
   kube: KubeClient,
-  { target, labelSelector, size }: Collection,
+  { target, labelSelector, namespaces, size }: Collection,
   wanted: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<(KubeObject | undefined)[]> {
   if (wanted.length > 4 * CONCURRENCY && wanted.length * OBJECTS_PER_GET > size) {
     const ids = new Set(wanted.map(objectId));
-    const { items } = await kube.list(target, { labelSelector, filter: (object) => ids.has(objectId(object)) }, signal);
+    const { items } = await kube.list(
+      target,
+      { labelSelector, namespaces, filter: (object) => ids.has(objectId(object)) },
+      signal,
+    );
     const found = new Map(items.map((object) => [objectId(object), object]));
     return wanted.map((object) => found.get(objectId(object)));
   }

@@ -14,6 +14,8 @@ export interface ResourceTarget {
 export interface WatchOptions {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  /** Read these namespaces one by one, instead of the whole cluster. Ignored when the target has a namespace. */
+  readonly namespaces?: readonly string[] | undefined;
   /** Objects a page; default 100, with a yield between pages. */
   readonly pageSize?: number;
   /** Watch considered dead when nothing (not even a bookmark) came for so long; default 90 s (bookmarks come each 60 s). */

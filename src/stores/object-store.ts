@@ -113,6 +113,7 @@ export class ObjectStore {
   loader: ObjectLoader | undefined;
   readonly #index: readonly JsonPath[];
   readonly #ignored: readonly JsonPath[];
+  readonly #namespaces: ReadonlySet<string> | undefined;
   readonly #selector: FieldSelector;
   /** By id. Keys and places are read from them: kept for each of 30,000 objects they are megabytes. */
   readonly #objects = new Map<string, KubeObject>();
@@ -130,6 +131,7 @@ export class ObjectStore {
     this.indexBy = options.indexBy;
     this.#index = options.indexBy.map(parseJsonPath);
     this.#ignored = options.ignoreFields.map(parseJsonPath);
+    this.#namespaces = options.namespaces && new Set(options.namespaces);
     this.#selector = parseFieldSelector(options.fieldSelector);
   }
 
@@ -223,8 +225,9 @@ export class ObjectStore {
     return changes;
   }
 
-  /** The object without its ignored fields; undefined when the field selector excludes it. */
+  /** The object without its ignored fields; undefined when its namespace or the field selector excludes it. */
   admit(object: KubeObject): KubeObject | undefined {
+    if (this.#namespaces?.has(object.metadata.namespace ?? "") === false) return undefined;
     if (!this.#selector.matches(object)) return undefined;
     let kept = object;
     for (const path of this.#ignored) kept = withoutPath(kept, path);

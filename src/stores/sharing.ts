@@ -6,12 +6,19 @@ export interface StreamIdentity {
   readonly apiVersion: string;
   readonly resource: string;
   readonly namespace?: string;
+  readonly namespaces?: readonly string[];
   readonly labelSelector?: string;
 }
 
 /** The key of a stream: what has the same one may read the same stream. */
-export function streamKey({ apiVersion, resource, namespace = "", labelSelector = "" }: StreamIdentity): string {
-  return JSON.stringify([apiVersion, resource, namespace, labelSelector]);
+export function streamKey({
+  apiVersion,
+  resource,
+  namespace = "",
+  namespaces,
+  labelSelector = "",
+}: StreamIdentity): string {
+  return JSON.stringify([apiVersion, resource, namespaces ?? namespace, labelSelector]);
 }
 
 /** The key of a store among those that one stream fills. Order matters in `indexBy` only; the alias is not part of it. */

@@ -26,6 +26,8 @@ export interface StoreOptions {
   readonly ignoreFields: readonly string[];
   /** Client-side equality `path=value`; "" = everything. */
   readonly fieldSelector: string;
+  /** Objects of other namespaces are not stored. Default: all namespaces. */
+  readonly namespaces?: readonly string[] | undefined;
   /** `store: on-demand` */
   readonly onDemand?: boolean;
 }

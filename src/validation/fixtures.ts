@@ -24,7 +24,7 @@ export function createFixtureLoader(spec: HAProxyTemplateConfigSpec, schemas: Sc
   const watches = [...watchSpecs(spec), ...watchSpecs({ watchedResources: { [PODS_ALIAS]: PODS } })].map((watch) => {
     const { apiVersion, resource } = watch.target;
     const kind = schemas?.resource(apiVersion, resource, "fixture")?.resource?.kind ?? guessKind(resource);
-    return { ...watch, fieldSelector: "", apiVersion, kind };
+    return { ...watch, fieldSelector: "", namespaces: undefined, apiVersion, kind };
   });
   return (layers) => {
     const stores = new Map(watches.map((watch) => [watch.alias, new ObjectStore(watch, watch.apiVersion)]));

@@ -5,6 +5,7 @@ Every template starts with this. It computes .haptic once:
   spec       the HAProxyTemplateConfig's spec
   context    the effective extraContext
   rules      ClusterRole rules that follow from the above
+  roles      Role rules by namespace, for resources that are not watched everywhere
   webhook    webhook rules; empty if there is no webhook
 */}}
 {{- define "haptic.init" -}}
@@ -123,7 +124,9 @@ templatingSettings:
 {{- $settings := default dict $spec.templatingSettings -}}
 {{- $context := default dict $settings.extraContext -}}
 {{- $_ := mustMergeOverwrite .haptic.context (deepCopy $context) -}}
+{{- include "haptic.limitNamespaces" . -}}
 {{- include "haptic.addWatchRules" . -}}
+{{- include "haptic.splitRules" . -}}
 {{- include "haptic.configureSpoa" . -}}
 {{- include "haptic.addObject" (list . "HAProxyTemplateConfig" (include "haptic.configName" .) $spec) -}}
 {{- end -}}

@@ -77,12 +77,15 @@ export class ClusterSides {
   }
 
   /** The store applies `fieldSelector`: it may name fields that the API server cannot select by. */
-  async #list({ alias, target, labelSelector }: WatchSpec): Promise<readonly KubeObject[]> {
+  async #list({ alias, target, labelSelector, namespaces }: WatchSpec): Promise<readonly KubeObject[]> {
     const { kube, namespace } = this.#cluster;
     const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;
-    const key = JSON.stringify([scoped, labelSelector]);
+    const key = JSON.stringify([scoped, labelSelector, namespaces]);
     if (!this.#lists.has(key))
-      this.#lists.set(key, (await kube.list(scoped, labelSelector === "" ? {} : { labelSelector })).items);
+      this.#lists.set(
+        key,
+        (await kube.list(scoped, { namespaces, ...(labelSelector !== "" && { labelSelector }) })).items,
+      );
     return this.#lists.get(key)!;
   }
 }

@@ -74,6 +74,7 @@ function insert(object: KubeObject, watch: WatchSpec, store: ObjectStore): strin
     return `${entry} watches ${watch.target.apiVersion} ${watch.target.resource}`;
   if (!matchesLabels(object, watch.labelSelector))
     return `does not match ${watch.alias === PODS_ALIAS ? "spec.podSelector" : `${entry}.labelSelector`}`;
+  if (watch.namespaces?.includes(object.metadata.namespace ?? "") === false) return `is not in ${entry}.namespaces`;
   if (store.admit(object) === undefined) return `does not match ${entry}.fieldSelector`;
   store.upsert(object);
   const missing = store.unindexed.get(objectId(object));

@@ -23,6 +23,7 @@ export interface WatchRequest {
   readonly resource: string;
   /** Absent = all namespaces, or a cluster-scoped resource. */
   readonly namespace?: string;
+  readonly namespaces?: readonly string[];
   readonly labelSelector: string;
   readonly fieldSelector: string;
   readonly indexBy: readonly string[];
@@ -152,7 +153,7 @@ function openWatch(
   { kube, bus, registry, clock }: WatchPoolDeps,
 ): OpenWatch {
   const [first] = requests.values();
-  const { alias, apiVersion, resource, namespace, windowMs } = first!;
+  const { alias, apiVersion, resource, namespace, namespaces, windowMs } = first!;
   const target = { apiVersion, resource, ...(namespace !== undefined && { namespace }) };
   // Published objects must not come back as input: a template that copies every Secret would never stop.
   const labelSelector = [first!.labelSelector, `!${CFG_LABEL}`].filter((part) => part !== "").join(",");
@@ -160,10 +161,12 @@ function openWatch(
   const createStore = (request: WatchRequest): ObjectStore => {
     if (request.onDemand !== true) return new ObjectStore(request, apiVersion);
     const store: ObjectStore = new OnDemandStore(request, apiVersion, (stubs, signal) =>
-      readObjects(kube, { target, labelSelector, size: store.size }, stubs, signal).catch((error: unknown) => {
-        if (!signal.aborted) failedReads.next();
-        throw error;
-      }),
+      readObjects(kube, { target, labelSelector, namespaces, size: store.size }, stubs, signal).catch(
+        (error: unknown) => {
+          if (!signal.aborted) failedReads.next();
+          throw error;
+        },
+      ),
     );
     return store;
   };
@@ -202,7 +205,7 @@ function openWatch(
       tell({ type: "STREAM.DIRTY" });
     };
     const subscription = kube
-      .listWatch(target, { labelSelector, ...serverSideSelector([...requests.values()]) })
+      .listWatch(target, { labelSelector, namespaces, ...serverSideSelector([...requests.values()]) })
       .subscribe({
         next: (signal) => {
           if (signal.type === "FAULT") {

@@ -18,6 +18,8 @@ const KEY_PREFIX = "EndpointSlice.discovery.k8s.io ";
 
 export interface EndpointUpdaterDeps {
   readonly kube: KubeClient;
+  /** Watches the slices. Default: `kube`. */
+  readonly watcher?: Pick<KubeClient, "listWatch">;
   readonly queue: WorkQueue;
   /** Namespace of the HAProxy pods. */
   readonly namespace: string;
@@ -82,7 +84,7 @@ export class EndpointUpdater {
       onHealth: () => {},
     });
     this.#slices.set(namespace, cache);
-    cache.start(this.#deps.kube, { ...SLICES, ...(namespace !== "" && { namespace }) });
+    cache.start(this.#deps.watcher ?? this.#deps.kube, { ...SLICES, ...(namespace !== "" && { namespace }) });
   }
 
   #watchPods(): void {

@@ -10,6 +10,7 @@ import { EndpointUpdater } from "./endpoint-updater.ts";
 import { Inventory } from "./inventory.ts";
 import { MANAGED_BY, ResourceApplier } from "./resource-applier.ts";
 import { createRolloutMonitor } from "./rollout-monitor.ts";
+import { createScopedWatcher } from "./scoped-watcher.ts";
 import { StatusPatcher } from "./status-patcher.ts";
 import { Synchronizer } from "./synchronizer.ts";
 import type { WriteStrategy } from "./types.ts";
@@ -55,6 +56,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
   const now = (): number => ports.clock.now();
   const statistics = new Map<string, () => object>();
   const rollout = createRolloutMonitor(services);
+  const watcher = createScopedWatcher(services);
   let resourceKinds = new Inventory(kube, source, "resources");
   let endpoints: EndpointUpdater | undefined;
 
@@ -77,6 +79,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
     const objects: Synchronizer<Desired> = new Synchronizer({
       ...context,
       kube,
+      watcher,
       strategy,
       inventory,
       now,
@@ -126,6 +129,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
   function createEndpointUpdater({ queue, onWrite }: WriterContext): Writer {
     const updater = new EndpointUpdater({
       kube,
+      watcher,
       queue,
       namespace,
       managedBy: `${MANAGED_BY}=${instance}`,

@@ -27,7 +27,7 @@ export class LiveCache {
     this.#options = options;
   }
 
-  start(kube: KubeClient, target: ResourceTarget): void {
+  start(kube: Pick<KubeClient, "listWatch">, target: ResourceTarget): void {
     const { labelSelector } = this.#options;
     this.#subscription = kube.listWatch(target, labelSelector === undefined ? {} : { labelSelector }).subscribe({
       next: (signal) => this.#receive(signal),

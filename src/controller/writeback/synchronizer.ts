@@ -11,6 +11,8 @@ import type { WorkQueue } from "./work-queue.ts";
 
 export interface SynchronizerDeps<Desired> {
   readonly kube: KubeClient;
+  /** Default: `kube`. */
+  readonly watcher?: Pick<KubeClient, "listWatch">;
   readonly strategy: WriteStrategy<Desired>;
   readonly queue: WorkQueue;
   readonly inventory: Inventory;
@@ -212,7 +214,7 @@ export class Synchronizer<Desired> {
         if (group.cache?.objects === undefined) this.#queueMembers(group);
       },
     });
-    group.cache.start(kube, {
+    group.cache.start(this.#deps.watcher ?? kube, {
       apiVersion,
       resource: served.resource,
       ...(served.namespaced && namespace !== undefined && { namespace }),

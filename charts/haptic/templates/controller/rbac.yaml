@@ -44,6 +44,27 @@ metadata:
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $full }}}
 subjects:
   - {kind: ServiceAccount, name: {{ include "haptic.serviceAccount" . }}, namespace: {{ .Release.Namespace }}}
+{{- range $namespace, $rules := .haptic.roles }}
+{{- $name := printf "%s-%s-watch" $.Release.Namespace $full }}
+---
+# The resources that are watched only in some namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  {{- include "haptic.clusterMetadata" (list $ $name "controller") | nindent 2 }}
+  namespace: {{ quote $namespace }}
+rules:
+  {{- toYaml $rules | nindent 2 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  {{- include "haptic.clusterMetadata" (list $ $name "controller") | nindent 2 }}
+  namespace: {{ quote $namespace }}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}}
+subjects:
+  - {kind: ServiceAccount, name: {{ include "haptic.serviceAccount" $ }}, namespace: {{ $.Release.Namespace }}}
+{{- end }}
 ---
 # The watched resources, the objects that libraries write, and Events.
 apiVersion: rbac.authorization.k8s.io/v1
