@@ -1,4 +1,5 @@
 /** Bundles the sources for the npm package and the image (Node refuses to strip types under node_modules). `npm run build`. */
+import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { build } from "esbuild";
@@ -43,6 +44,10 @@ for (const name of readdirSync(page).filter((one) => /\.(html|css|js)$/.test(one
 const charts = join(root, "machines/diagrams");
 for (const name of readdirSync(charts).filter((one) => one.endsWith(".svg")))
   cpSync(join(charts, name), join(dist, "live", "charts", name));
+
+execFileSync(process.execPath, [join(root, "tools/bundle-playground.ts"), join(dist, "playground")], {
+  stdio: "inherit",
+});
 
 const outputs = Object.entries(result.metafile.outputs).filter(([name]) => name.endsWith(".mjs"));
 const bytes = outputs.reduce((sum, [, output]) => sum + output.bytes, 0);

@@ -20,12 +20,16 @@ export interface Subject {
   context(): unknown;
 }
 
+/** HAProxy lists every keyword that it knows before it names the wrong one. */
+export function shortenAlerts(message: string): string {
+  return message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
+}
+
 export async function checkWithHaproxy(rendered: Rendered, checks: CheckPool): Promise<Failure | undefined> {
   const { accepted, message } = await checks.check(rendered.files);
   if (accepted) return undefined;
   const line = /haproxy\.cfg:(\d+)/.exec(message)?.[1];
-  // HAProxy lists every keyword it knows before it names the wrong one.
-  const error = message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
+  const error = shortenAlerts(message);
   const origins = findErrorOrigins(message, await rendered.trace());
   return {
     error: [error, ...origins.map(describeErrorOrigin)].join("\n"),

@@ -5,6 +5,7 @@ export const commands: CommandTable = {
   run: { summary: "Run the controller", load: () => import("../run.ts") },
   agent: { summary: "Run or query the HAProxy sidecar agent", load: () => import("../agent.ts") },
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
+  playground: { summary: "Edit and render a configuration in the browser", load: () => import("../playground.ts") },
   validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },
   render: { summary: "Render a configuration from files", load: () => import("../render.ts") },
   diff: { summary: "Show whether a change needs a reload, and why", load: () => import("../diff.ts") },
@@ -16,8 +17,11 @@ export const commands: CommandTable = {
     },
   },
   schemas: {
-    summary: "Manage resource schemas for offline use",
-    commands: { pull: { summary: "Download schemas from a cluster", load: () => import("../schemas-pull.ts") } },
+    summary: "Manage schemas for offline use and for editors",
+    commands: {
+      pull: { summary: "Download schemas from a cluster", load: () => import("../schemas-pull.ts") },
+      json: { summary: "Write JSON Schemas for editors", load: () => import("../schemas-json.ts") },
+    },
   },
   completion: { summary: "Print a shell completion script", load: () => import("../completion.ts") },
   preflight: { summary: "Check Helm values before an install or upgrade", load: () => import("../preflight.ts") },

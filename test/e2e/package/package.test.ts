@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join, relative, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
+import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 
@@ -40,7 +41,20 @@ function addValidationTest(project: string) {
   );
 }
 
-function installAndServe(source: string) {
+async function checkPlayground(project: string) {
+  const command = [join(project, "node_modules/.bin/haptic")];
+  const { url, stop } = await startPlayground([`--haproxy=${testHaproxy("3.4")}`], command, { cwd: project, env });
+  try {
+    assert.match(await (await fetch(`${url}main.js`)).text(), "cm-editor");
+    const [{ files }] = await (await fetch(`${url}workspaces`)).json();
+    const { checked, tested } = await evaluateFiles(url, files);
+    assert.equal([checked.accepted, tested.tests[0].state], [true, "passed"]);
+  } finally {
+    await stop();
+  }
+}
+
+async function installAndServe(source: string) {
   const project = mkdtempSync(join(scratch, "project-"));
   writeFileSync(join(project, "package.json"), "{}");
   run(project, "npm", "install", source);
@@ -53,6 +67,7 @@ function installAndServe(source: string) {
   );
   assert.equal([result.ok, result.failed, result.reloads], [true, 0, 0]);
   assert.ok(result.requests >= 1_000);
+  await checkPlayground(project);
 }
 
 // Equivalent to a fresh clone, but with uncommitted changes.

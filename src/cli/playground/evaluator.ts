@@ -1,0 +1,282 @@
+/** Renders, compares, checks and tests the playground's files, with the same code and limits as the other commands. */
+import { hash } from "node:crypto";
+import { LRUCache } from "lru-cache";
+import { agentOpsBeside } from "../../agent/index.ts";
+import { CONFIG_KIND, fieldPath, type HAProxyTemplateConfig, parseObjects, PODS_ALIAS } from "../../config/index.ts";
+import { MAX_OPS } from "../../controller/index.ts";
+import {
+  capabilitiesOf,
+  type Checker,
+  createChecker,
+  createSpawner,
+  type LocatedHaproxy,
+} from "../../haproxy/index.ts";
+import { diffPlans, joinBlocks, type RenderPlan } from "../../plan/index.ts";
+import {
+  describeErrorOrigin,
+  type ExplainedFile,
+  findErrorOrigins,
+  type RenderContext,
+  type RenderOutcome,
+  type RenderProgram,
+  traceOrigins,
+} from "../../render/index.ts";
+import type { LineOrigin } from "../../templating/index.ts";
+import { listTests, runSuite, shortenAlerts, type TestResult } from "../../validation/index.ts";
+import { diffText } from "../diff/report.ts";
+import { compile } from "../input/compile.ts";
+import { httpSources } from "../input/http.ts";
+import { type Loaded, loadObjects, locateField } from "../input/loading.ts";
+import { loadStores } from "../input/resources.ts";
+import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
+import { listObjects, type Output, selectOutputs } from "../render/outputs.ts";
+import { formatAssertion } from "../validate/summary.ts";
+import { problemsOf, toProblem } from "./problems.ts";
+import type { EvaluateRequest, LineSource, Problem, SourceFile, TestReport, Update } from "./protocol.ts";
+
+/** Longer outputs are cut off in the page. */
+const MAX_OUTPUT_BYTES = 2 * 1024 * 1024;
+
+interface EvaluatorOptions {
+  readonly bundled: readonly string[];
+  readonly schemaDirs: readonly string[];
+  readonly haproxy: LocatedHaproxy | undefined;
+}
+
+interface Rendering {
+  readonly loaded: Loaded;
+  readonly program: RenderProgram;
+  readonly context: RenderContext;
+  readonly outcome: RenderOutcome;
+  readonly warnings: readonly ReportedProblem[];
+  readonly notes: readonly string[];
+}
+
+const keyOf = (value: unknown): string => hash("sha256", JSON.stringify(value));
+
+function toSourceFile({ path, blocks, size, secret }: Output): SourceFile {
+  if (secret) return { name: path, text: `(${size} bytes hidden because they may hold a key)\n` };
+  const text = joinBlocks(blocks).toString("utf8", 0, MAX_OUTPUT_BYTES);
+  return { name: path, text: size > MAX_OUTPUT_BYTES ? `${text}\n(cut off; the file has ${size} bytes)\n` : text };
+}
+
+function toLineSource(origin: LineOrigin | undefined): LineSource | null {
+  if (origin?.file === undefined) return null;
+  const { file, fileLine = 1, template, object } = origin;
+  const subject = object && ` for ${object.alias} ${[object.namespace, object.name].filter(Boolean).join("/")}`;
+  return { file, line: fileLine, label: template + (subject ?? "") };
+}
+
+function describeRendering({ outcome, warnings, notes }: Rendering, files: readonly SourceFile[]): Update {
+  const { result, problems, isolated } = outcome;
+  const errors = [
+    ...problems.map(ofTemplate),
+    ...isolated.map(({ source, id, problem }) => ({
+      ...ofTemplate(problem),
+      text: `not rendered: ${source} ${id}\n${problem.text}`,
+    })),
+  ];
+  const selected = result && selectOutputs([...result.plan.files.values()], listObjects(result));
+  return {
+    type: "rendered",
+    ...(selected && { outputs: [...selected.files, ...selected.objects].map(toSourceFile) }),
+    events: (result?.events ?? []).map(
+      ({ object, reason, message }) => `${reason} ${object.kind} ${object.namespace}/${object.name}: ${message}`,
+    ),
+    notes,
+    problems: [
+      ...errors.map((each) => toProblem(each, "error", files)),
+      ...warnings.map((each) => toProblem(each, "warning", files)),
+    ],
+  };
+}
+
+function describeTest({ testName, passed, skipped, assertions, events = [] }: TestResult): TestReport {
+  const failed = assertions.filter((assertion) => !assertion.passed);
+  return {
+    name: testName,
+    state: skipped === undefined ? (passed ? "passed" : "failed") : "skipped",
+    details: skipped ?? [...failed.map(formatAssertion), ...events.map((event) => `Event: ${event}`)].join("\n"),
+    position: failed[0]?.position,
+  };
+}
+
+export class Evaluator {
+  readonly #options: EvaluatorOptions;
+  readonly #version: string;
+  readonly #spawner = createSpawner();
+  readonly #checker: Checker | undefined;
+  /** By the templates and their positions, so that an edit of a resource compiles nothing. */
+  readonly #programs = new LRUCache<string, RenderProgram>({ max: 4 });
+  readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
+  /** A checker runs one check at a time. */
+  #lastCheck: Promise<unknown> = Promise.resolve();
+  #lastLoaded: Loaded | undefined;
+
+  constructor(options: EvaluatorOptions) {
+    this.#options = options;
+    this.#version = options.haproxy?.version ?? "3.4";
+    this.#checker = options.haproxy && createChecker({ binary: options.haproxy.path, spawner: this.#spawner, nice: 0 });
+  }
+
+  async *evaluate({ files, baseline, withBundledTests }: EvaluateRequest, signal: AbortSignal): AsyncGenerator<Update> {
+    let rendering: Rendering;
+    try {
+      rendering = await this.#render(files, signal);
+    } catch (error) {
+      return yield { type: "rendered", events: [], notes: [], problems: problemsOf(error, files) };
+    }
+    this.#lastLoaded = rendering.loaded;
+    yield describeRendering(rendering, files);
+    const plan = rendering.outcome.result?.plan;
+    if (plan === undefined) return;
+    if (keyOf(files) === keyOf(baseline)) this.#baselines.set(keyOf(baseline), { plan });
+    yield await this.#compare(plan, baseline, signal);
+    const planFiles = [...plan.files.values()];
+    const explained = await traceOrigins(planFiles, rendering.program, rendering.context, { signal });
+    const shown = explained.filter(
+      ({ path }) => plan.files.get(path)!.size <= MAX_OUTPUT_BYTES && !plan.files.get(path)!.secret,
+    );
+    const sources = shown.map(({ path, lines }) => [path, lines.map(({ origin }) => toLineSource(origin))] as const);
+    yield { type: "traced", sources: Object.fromEntries(sources) };
+    yield await this.#check(plan, explained, signal);
+    yield await this.#test(rendering, withBundledTests, signal);
+  }
+
+  /** The configuration in these files, or the last one that loaded. */
+  loadLeniently(files: readonly SourceFile[]): Loaded | undefined {
+    try {
+      this.#lastLoaded = this.#load(files);
+    } catch (error) {
+      problemsOf(error, files);
+    }
+    return this.#lastLoaded;
+  }
+
+  async close(): Promise<void> {
+    await this.#checker?.close();
+    await this.#spawner.close();
+  }
+
+  #load(files: readonly SourceFile[]): Loaded {
+    const parsed = files.map(({ name, text }) => parseObjects(text, name));
+    const objects = parsed.flatMap((each) => each.objects);
+    const { spec } = (objects.find(({ object }) => object.kind === CONFIG_KIND)?.object ??
+      {}) as Partial<HAProxyTemplateConfig>;
+    const { bundled, schemaDirs } = this.#options;
+    const isComplete = spec?.haproxyConfig !== undefined || spec?.libraryRefs !== undefined;
+    return loadObjects(
+      { objects, problems: parsed.flatMap((each) => each.problems), notes: parsed.flatMap((each) => each.notes) },
+      files[0]?.name ?? "the playground",
+      { schemaDirs, bundled: isComplete ? bundled : ["default", ...bundled] },
+    );
+  }
+
+  async #render(files: readonly SourceFile[], signal: AbortSignal): Promise<Rendering> {
+    const loaded = this.#load(files);
+    const { stores, notes, warnings } = loadStores(loaded);
+    const definitions = loaded.resources.filter(({ object }) => object.kind === "CustomResourceDefinition");
+    const key = keyOf([
+      loaded.spec,
+      loaded.sources.map(({ origin }) => origin),
+      definitions.map(({ object }) => object),
+    ]);
+    const program = this.#programs.get(key) ?? (await compile(loaded));
+    this.#programs.set(key, program);
+    const snapshot = stores.snapshot();
+    const allNotes = [...notes];
+    const context: RenderContext = {
+      snapshot,
+      haproxyPods: snapshot.alias(PODS_ALIAS),
+      capabilities: capabilitiesOf(this.#version),
+      renderMode: "reconcile",
+      external: httpSources(false, (note) => allNotes.push(note)),
+    };
+    const outcome = await program.createService().render(context, signal);
+    return {
+      loaded,
+      program,
+      context,
+      outcome,
+      notes: allNotes,
+      warnings: [...warnings, ...program.warnings.map(ofTemplate)],
+    };
+  }
+
+  async #compare(plan: RenderPlan, baseline: readonly SourceFile[], signal: AbortSignal): Promise<Update> {
+    const key = keyOf(baseline);
+    if (!this.#baselines.has(key)) {
+      const rendering = await this.#render(baseline, signal).catch(
+        (error: unknown) => void problemsOf(error, baseline),
+      );
+      this.#baselines.set(key, { plan: rendering?.outcome.result?.plan });
+    }
+    const before = this.#baselines.get(key)!.plan;
+    if (before === undefined)
+      return {
+        type: "compared",
+        verdict: "unknown",
+        details: "The deployed version does not render. Mark this one as deployed.",
+      };
+    const haproxy = this.#version;
+    const diff = diffPlans(plan, before, {
+      haproxyVersion: haproxy,
+      agentOps: new Set(agentOpsBeside(haproxy)),
+      maxOps: MAX_OPS,
+    });
+    return { type: "compared", verdict: diff.verdict, details: diffText([{ haproxy, diff }]) };
+  }
+
+  async #check(plan: RenderPlan, explained: readonly ExplainedFile[], signal: AbortSignal): Promise<Update> {
+    const checker = this.#checker;
+    if (checker === undefined)
+      return { type: "checked", version: "", message: "HAProxy is not installed.", problems: [] };
+    const running = this.#lastCheck.then(() => checker.check([...plan.files.values()], signal));
+    this.#lastCheck = running.catch(() => undefined);
+    const verdict = await running;
+    const { accepted } = verdict;
+    const message = shortenAlerts(verdict.message);
+    const problems = findErrorOrigins(accepted ? "" : message, explained).map((found): Problem => {
+      const alert = message.split("\n").find((line) => new RegExp(`:${found.line}\\b`).test(line)) ?? message;
+      const position = toLineSource(found.origin) ?? undefined;
+      return { severity: "error", message: alert, text: `${alert}\n${describeErrorOrigin(found)}`, position };
+    });
+    if (!accepted && problems.length === 0) problems.push({ severity: "error", message, text: message });
+    return { type: "checked", accepted, version: this.#version, message, problems };
+  }
+
+  async #test({ loaded, program }: Rendering, withBundledTests: boolean, signal: AbortSignal): Promise<Update> {
+    const { haproxy } = this.#options;
+    const { spec, schemas, merged, members, resolution } = loaded;
+    const { isolatedTests } = merged;
+    const names = listTests(merged.spec).filter((name) => withBundledTests || !isolatedTests.names.includes(name));
+    if (haproxy === undefined) {
+      const tests = names.map((name): TestReport => ({ name, state: "skipped", details: "HAProxy is not installed." }));
+      return { type: "tested", tests, problems: [] };
+    }
+    const { tests } = await runSuite({
+      spec,
+      schemas,
+      program,
+      haproxy,
+      names,
+      isolatedTests,
+      signal,
+      workers: 2,
+      stripped: resolution.strippedTests,
+      locate: (test, field) =>
+        locateField(members, merged.origins.get(fieldPath("spec", "validationTests", test))?.object, field),
+    });
+    const problems = tests.flatMap(({ testName, assertions }) =>
+      assertions
+        .filter(({ passed }) => !passed)
+        .map((assertion): Problem => ({
+          severity: "error",
+          message: `test ${testName}: ${assertion.error}`,
+          text: `test ${testName}: ${formatAssertion(assertion)}`,
+          position: assertion.position,
+        })),
+    );
+    return { type: "tested", tests: tests.map(describeTest), problems };
+  }
+}

@@ -1,0 +1,35 @@
+/** Converts the commands' problems to those that the editor marks. */
+import { HapticError } from "../../errors.ts";
+import { InputError } from "../output/errors.ts";
+import type { ReportedProblem } from "../output/problems.ts";
+import type { Position, Problem, SourceFile } from "./protocol.ts";
+
+/** A mistake in the user's call of a library is reported inside the library, so the user's own call is preferred. */
+function findCall(chain: readonly string[], files: readonly SourceFile[]): Position | undefined {
+  const calls = chain.flatMap((step) => {
+    const [, file, line] = /\((.+):(\d+)\)$/.exec(step) ?? [];
+    return file === undefined ? [] : { file, line: Number(line) };
+  });
+  return calls.find(({ file }) => files.some(({ name }) => name === file));
+}
+
+export function toProblem(
+  reported: ReportedProblem,
+  severity: Problem["severity"],
+  files: readonly SourceFile[],
+): Problem {
+  const { text, hint, file, fileLine = 1, sourceLine, column = 1, chain = [] } = reported;
+  const message = hint === undefined ? reported.message : `${reported.message} (${hint})`;
+  const call = files.some(({ name }) => name === file) ? undefined : findCall(chain, files);
+  if (call !== undefined) return { severity, message, text, position: call };
+  const position = file === undefined ? undefined : { file, line: fileLine };
+  return { severity, message, text, position, excerpt: sourceLine && [...sourceLine].slice(column - 1).join("") };
+}
+
+/** Throws the error again unless the user's input caused it. */
+export function problemsOf(error: unknown, files: readonly SourceFile[]): Problem[] {
+  if (error instanceof InputError)
+    return error.problems.map((each) => toProblem(each as ReportedProblem, "error", files));
+  if (!(error instanceof HapticError)) throw error;
+  return [{ severity: "error", message: error.message, text: [error.message, error.hint].filter(Boolean).join("\n") }];
+}

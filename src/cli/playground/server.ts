@@ -1,0 +1,163 @@
+/**
+ * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, so only the user's own page may
+ * submit one: the server listens on loopback, checks Host and Origin, and serves everything below an unguessable path.
+ */
+import { randomBytes, timingSafeEqual } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, readFileSync } from "node:fs";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { extname, resolve } from "node:path";
+import { isMap } from "../../manifest/index.ts";
+import { packagePath } from "../../package-path.ts";
+import { complete } from "./completions.ts";
+import type { Evaluator } from "./evaluator.ts";
+import type { SourceFile, Workspace } from "./protocol.ts";
+
+const MAX_BODY_BYTES = 16 * 1024 * 1024;
+
+const TYPES: Readonly<Record<string, string>> = { ".html": "text/html", ".css": "text/css", ".js": "text/javascript" };
+
+const HEADERS = {
+  "cache-control": "no-store",
+  // CodeMirror creates style elements.
+  "content-security-policy":
+    "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src data:; connect-src 'self'; " +
+    "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  "referrer-policy": "same-origin",
+  "x-content-type-options": "nosniff",
+};
+
+interface ServerOptions {
+  readonly port: number;
+  readonly page: ReadonlyMap<string, Buffer>;
+  readonly workspaces: readonly Workspace[];
+  readonly evaluator: Evaluator;
+}
+
+class HttpError extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+function send(response: ServerResponse, type: string, body: string | Buffer, status = 200): void {
+  response.writeHead(status, { ...HEADERS, "content-type": `${type}; charset=utf-8` }).end(body);
+}
+
+function checkOrigin({ headers: { host = "", origin } }: IncomingMessage): void {
+  // Any port, so that an SSH tunnel works. A page that rebinds its DNS name still sends that name.
+  if (!/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host))
+    throw new HttpError(403, "Open the playground on 127.0.0.1 or localhost.");
+  if (origin !== undefined && origin !== `http://${host}`) throw new HttpError(403, "Other origins are not allowed.");
+}
+
+async function readJson(request: IncomingMessage): Promise<Record<string, unknown>> {
+  if (request.headers["content-type"] !== "application/json") throw new HttpError(415, "Send application/json.");
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size <= MAX_BODY_BYTES) chunks.push(chunk);
+  }
+  if (size > MAX_BODY_BYTES) throw new HttpError(413, "The files are too large for the playground. Use haptic render.");
+  try {
+    const body: unknown = JSON.parse(Buffer.concat(chunks).toString("utf8"));
+    return isMap(body) ? body : {};
+  } catch {
+    throw new HttpError(400, "The body is not JSON.");
+  }
+}
+
+function toFiles(value: unknown): readonly SourceFile[] {
+  const isFile = (file: unknown): boolean =>
+    isMap(file) && typeof file["name"] === "string" && typeof file["text"] === "string";
+  if (!Array.isArray(value) || !value.every(isFile)) throw new HttpError(400, "Expected a list of {name, text}.");
+  return value as SourceFile[];
+}
+
+function readLibraryFile(path: string): string {
+  const file = resolve(path);
+  if (
+    !file.startsWith(`${packagePath("charts/haptic/libraries")}/`) ||
+    !/\.(yaml|lua)$/.test(file) ||
+    !existsSync(file)
+  )
+    throw new HttpError(404, "This is not a file of the bundled libraries.");
+  return readFileSync(file, "utf8");
+}
+
+async function streamEvaluation(
+  evaluator: Evaluator,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  // The page closes the connection when the user types again.
+  const closed = new AbortController();
+  response.on("close", () => closed.abort());
+  const { files, baseline, withBundledTests } = await readJson(request);
+  const input = { files: toFiles(files), baseline: toFiles(baseline), withBundledTests: withBundledTests === true };
+  for await (const update of evaluator.evaluate(input, closed.signal)) {
+    if (!response.headersSent) response.writeHead(200, { ...HEADERS, "content-type": "application/x-ndjson" });
+    // Waiting lets the update leave before the next step takes the event loop.
+    await new Promise((done) => response.write(`${JSON.stringify(update)}\n`, done));
+  }
+  response.end();
+}
+
+async function route(
+  { page, workspaces, evaluator }: ServerOptions,
+  token: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  checkOrigin(request);
+  const { pathname, searchParams } = new URL(request.url ?? "/", "http://localhost");
+  const [, given = "", name = ""] = /^\/([^/]*)\/(.*)$/.exec(pathname) ?? [];
+  if (given.length !== token.length || !timingSafeEqual(Buffer.from(given), Buffer.from(token)))
+    throw new HttpError(404, "Open the address that haptic playground printed.");
+  switch (`${request.method} ${name}`) {
+    case "GET workspaces":
+      return send(response, "application/json", JSON.stringify(workspaces));
+    case "GET library":
+      return send(response, "text/plain", readLibraryFile(searchParams.get("file") ?? ""));
+    case "POST evaluate":
+      return streamEvaluation(evaluator, request, response);
+    case "POST complete": {
+      const { files, before } = await readJson(request);
+      const loaded = evaluator.loadLeniently(toFiles(files));
+      return send(
+        response,
+        "application/json",
+        JSON.stringify(complete(typeof before === "string" ? before : "", loaded)),
+      );
+    }
+    default: {
+      const file = name || "index.html";
+      if (request.method !== "GET" || !page.has(file)) throw new HttpError(404, "Not found.");
+      return send(response, TYPES[extname(file)] ?? "text/plain", page.get(file)!);
+    }
+  }
+}
+
+export async function startServer(options: ServerOptions): Promise<{ url: string; close(): Promise<void> }> {
+  const token = randomBytes(16).toString("hex");
+  const server = createServer((request, response) => {
+    route(options, token, request, response).catch((error: Error) => {
+      if (response.headersSent) response.destroy();
+      else send(response, "text/plain", `${error.message}\n`, error instanceof HttpError ? error.status : 500);
+    });
+  });
+  await once(server.listen(options.port, "127.0.0.1"), "listening");
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/${token}/`,
+    async close() {
+      server.close();
+      server.closeAllConnections();
+      await once(server, "close");
+    },
+  };
+}

@@ -1,0 +1,20 @@
+/** `haptic schemas json`: writes JSON Schemas for the YAML language server. */
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { say } from "./output/print.ts";
+import { defineCommand } from "./program/command.ts";
+import { buildJsonSchemas } from "./schemas/json-schemas.ts";
+
+export const command = defineCommand({
+  description:
+    "Write JSON Schemas for HAProxyTemplateConfig, HAProxyTemplateLibrary, the bundled libraries' settings and the Helm values.",
+  flags: { "output-dir": { value: "dir", default: ".haptic", help: "Directory to write to" } },
+  epilog: "Use one with a first line such as: # yaml-language-server: $schema=.haptic/haproxytemplateconfig.json",
+  run({ "output-dir": directory }) {
+    const schemas = Object.entries(buildJsonSchemas());
+    mkdirSync(directory, { recursive: true });
+    for (const [name, schema] of schemas) writeFileSync(join(directory, name), `${JSON.stringify(schema, null, 2)}\n`);
+    say(`${schemas.map(([name]) => name).join(", ")} written to ${directory}`);
+    return 0;
+  },
+});

@@ -1,0 +1,114 @@
+// runner: tier ci
+// runner: beside
+// runner: open realm
+// The playground in Chromium. HAPTIC_PICTURES=DIR saves screenshots.
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { needing } from "../support/skip.ts";
+import { findChromium, launch, watchPage } from "./chromium.ts";
+import { startPlayground } from "./playground.ts";
+
+const chromium = findChromium();
+const test = needing(base, chromium === undefined ? "Chromium is not installed" : undefined);
+let playground, browser, page, complaints;
+
+test.before(async () => {
+  [playground, browser] = await Promise.all([startPlayground(), launch(chromium)]);
+  page = await browser.newPage({ viewport: { width: 1400, height: 800 } });
+  page.setDefaultTimeout(30_000);
+  complaints = watchPage(page, new URL(playground.url).origin);
+  await page.goto(playground.url);
+});
+test.after(async () => {
+  await browser?.close();
+  await playground?.stop();
+});
+
+const shows = (selector, text) => page.locator(selector, { hasText: text }).first().waitFor();
+const badge = (name, text) => shows(`#${name}-badge:not(.stale)`, text);
+
+async function picture(name) {
+  const folder = process.env["HAPTIC_PICTURES"];
+  if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`) });
+}
+
+/** Replaces the line that contains `old`, keeping its indentation. */
+async function replaceLine(old, text) {
+  await page.locator("#editor .cm-line", { hasText: old }).first().click();
+  for (const key of ["End", "Shift+Home"]) await page.keyboard.press(key);
+  await page.keyboard.insertText(text);
+}
+
+test("an edit shows its output and its reload, and a mistake is marked until it is fixed", async () => {
+  await badge("tests", "1 test passed");
+  await badge("reload", "No change");
+  await replaceLine("{{ extraContext.region }}", "http-response set-header X-Region {{ toUper(extraContext.region) }}");
+  await badge("render", "1 error");
+  await shows("#editor .cm-lintRange-error", /^toUper$/);
+  await shows("#problems", 'did you mean "toUpper"');
+
+  await replaceLine("toUper", "http-response set-header X-Region {{ toUpper(extraContext.region) }}");
+  await shows("#viewer .cm-line", "X-Region EU-WEST");
+  await badge("reload", "Reloads");
+  await page.click("#reload-badge");
+  await shows("#reload", "frontend-filters-300-region");
+  await badge("haproxy", "accepts");
+  await badge("tests", "1 test failed");
+  await shows("#editor .cm-lintRange-error", "type: contains");
+  await replaceLine("pattern:", "pattern: X-Region EU-WEST");
+  await badge("tests", "1 test passed");
+  assert.is(await page.locator("#editor .cm-lintRange-error").count(), 0);
+});
+
+test("an output line leads to the template line that wrote it, also in a library", async () => {
+  await page.locator("#viewer .cm-line", { hasText: "X-Region EU-WEST" }).first().click();
+  await shows("#editor .cm-activeLine", "toUpper(extraContext.region)");
+  await shows("#origin", "frontend-filters-300-region (config.yaml:13)");
+  await picture("playground");
+  await page.locator("#viewer .cm-line", { hasText: "default_backend default_backend" }).first().click();
+  await shows("#files [aria-selected=true]", /^base\/.*\(read-only\)$/);
+  await shows("#editor .cm-activeLine", "default_backend default_backend");
+  await page.getByRole("tab", { name: "config.yaml" }).click();
+});
+
+test("an error of HAProxy is marked in the snippet", async () => {
+  await replaceLine("toUpper", "http-response set-heder X-Region eu");
+  await badge("haproxy", "rejects");
+  await shows("#editor .cm-lintRange-error", "set-heder");
+});
+
+test("an endless loop is stopped, and the page stays usable", async () => {
+  await replaceLine("set-heder", "{% for true %}{% end %}");
+  await badge("render", "1 error");
+  await shows("#editor .cm-line:has(.cm-lintRange-error)", "for true");
+  await replaceLine("for true", "{% for true %}{% _ = 1 %}{% end %}");
+  await replaceLine("for true", "http-response set-header X-Region again");
+  await shows("#viewer .cm-line", "X-Region again");
+  await badge("render", "Renders");
+});
+
+test("names are completed, and edits survive a reload of the page", async () => {
+  await replaceLine("X-Region again", "# {{ len(resources.ingresses.List()[0].spec.");
+  await page.keyboard.type("rul");
+  await shows(".cm-tooltip-autocomplete [aria-selected]", "rules");
+  await page.locator(".cm-tooltip-autocomplete [aria-selected]").click();
+  await page.keyboard.insertText(") }} rule");
+  await shows("#viewer .cm-line", "# 1 rule");
+  await page.reload();
+  await shows("#editor .cm-line", "spec.rules) }} rule");
+});
+
+test("in the custom resource example, a new host changes a map without a reload", async () => {
+  await page.selectOption("#workspace", "Custom resource");
+  await badge("haproxy", "accepts");
+  await page.getByRole("tab", { name: "demo.yaml" }).click();
+  await page.locator("#editor .cm-content").press("Control+End");
+  await replaceLine(/^ +host: /, "host: edited.localhost");
+  await badge("reload", "No reload");
+  await page.selectOption("#outputs", { index: 1 });
+  await shows("#viewer .cm-line", "edited.localhost");
+  assert.equal(complaints, []);
+});
+
+base.run();

@@ -1,0 +1,115 @@
+// runner: needs haproxy
+// The playground's server, without a browser.
+import { once } from "node:events";
+import { request } from "node:http";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
+import { config, toYaml } from "../../unit/validation/suite.ts";
+import { Folder, root } from "./harness.ts";
+
+const folder = new Folder().write({
+  "own/service.yaml": "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n",
+  "private.yaml": "a: b",
+});
+let playground, workspaces;
+
+test.before(async () => {
+  playground = await startPlayground([`${folder.path}/own`]);
+  workspaces = await (await fetch(`${playground.url}workspaces`)).json();
+});
+test.after(async () => {
+  folder.remove();
+  assert.is(await playground.stop(), 0);
+});
+
+async function statusOf(path, { body, ...options } = {}) {
+  const [response] = await once(request(new URL(path, playground.url), options).end(body), "response");
+  response.resume();
+  return response.statusCode;
+}
+
+test("only the user's own page is served", async () => {
+  const post = (headers, body = "{}") => ({
+    method: "POST",
+    body,
+    headers: { "content-type": "application/json", ...headers },
+  });
+  assert.match(playground.url, /^http:\/\/127\.0\.0\.1:\d+\/\w{32}\/$/);
+  for (const [status, path, options] of [
+    [200, ""],
+    [404, "/"],
+    [404, `/${"0".repeat(32)}/workspaces`],
+    [403, "workspaces", { headers: { host: "rebound.test" } }],
+    [403, "evaluate", post({ origin: "http://other.test" })],
+    [403, "evaluate", post({ origin: "null" })],
+    [415, "evaluate", post({ "content-type": "text/plain" })],
+    [400, "evaluate", post({}, "{")],
+    [400, "evaluate", post({}, '{"files": [1]}')],
+    [413, "evaluate", post({}, " ".repeat(17 * 1024 * 1024))],
+    [200, `library?file=${root}/charts/haptic/libraries/libraries.yaml`],
+    [404, `library?file=${folder.path}/private.yaml`],
+    [404, `library?file=${root}/charts/haptic/libraries/../values.yaml`],
+  ])
+    assert.is(await statusOf(path, options), status, `${path} ${JSON.stringify(options?.headers)}`);
+});
+
+test("the user's folder and every example render, and HAProxy accepts them", async () => {
+  assert.equal(
+    workspaces[0].files.map(({ name }) => name),
+    ["config.yaml", "service.yaml"],
+  );
+  for (const { title, files } of workspaces) {
+    const { rendered, checked, tested } = await evaluateFiles(playground.url, files);
+    assert.equal([rendered.problems, checked.accepted, tested.problems], [[], true, []], title);
+    assert.not.match(JSON.stringify(rendered.outputs), "PRIVATE KEY");
+  }
+});
+
+test("Events and rendered objects are shown, and invalid YAML has a position", async () => {
+  const template = `{% recordEvent(resources.services.List()[0], "Odd", "look") %}apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n`;
+  const files = [
+    { name: "c.yaml", text: toYaml(config({ k8sResources: { extra: { template } } })) },
+    workspaces[0].files[1],
+  ];
+  const { rendered } = await evaluateFiles(playground.url, files);
+  assert.equal(rendered.events, ["Odd Service default/web: look"]);
+  assert.equal(
+    rendered.outputs.map(({ name }) => name),
+    ["haproxy.cfg", "k8s/extra.yaml"],
+  );
+  const broken = await evaluateFiles(playground.url, [{ name: "c.yaml", text: "a: b\nc: d: e\n" }]);
+  assert.equal(broken.rendered.problems[0].position, { file: "c.yaml", line: 2 });
+});
+
+test("functions, snippets, settings and resource fields are completed", async () => {
+  const custom = workspaces.find(({ title }) => title === "Custom resource").files;
+  for (const [before, label, length, files = workspaces[1].files] of [
+    ["{{ toU", "toUpper", 3],
+    ["{{ pathResolver.", "GetPath", 0],
+    ['{% import "util-na', "util-names", 7],
+    ["spec:\n  templateSnippets:\n    frontend-f", "frontend-filters-", 10],
+    ["{{ extraContext.reg", "region", 3],
+    ["{{ resources.", "ingresses", 0],
+    ["{% for _, i := range resources.ingresses.List() %}{% for r in i.spec.rules %}\n{{ r.ho", "host", 2],
+    ["{{ ingress.metadata.", "annotations", 0],
+    ["incremental: {source: routes}\n{{ item.spec.", "host", 0, custom],
+    ["plain text toU", undefined, 0],
+  ]) {
+    const body = JSON.stringify({ files, before });
+    const response = await fetch(`${playground.url}complete`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body,
+    });
+    const result = await response.json();
+    const labels = result.options.map((option) => option.label);
+    assert.equal(
+      [label === undefined ? labels.length === 0 : labels.includes(label), result.length],
+      [true, length],
+      before,
+    );
+  }
+});
+
+test.run();

@@ -1,0 +1,41 @@
+// runner: open realm
+import { Ajv } from "ajv";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { buildJsonSchemas } from "../../../src/cli/schemas/json-schemas.ts";
+import { EMPTY_CONFIG, loadFiles, withBundledLibraries } from "../../../src/config/index.ts";
+
+const schemas = buildJsonSchemas();
+const ajv = new Ajv({ strict: false, allErrors: true });
+const errors = (name, value) =>
+  ajv.validate(schemas[name], value) ? [] : ajv.errors.map(({ instancePath, keyword }) => `${instancePath} ${keyword}`);
+
+test("the examples and the bundled libraries are valid", () => {
+  const { objects } = loadFiles(["examples"], { recursive: true });
+  const members = [...objects, ...withBundledLibraries(["default"]).libraries]
+    .map(({ object }) => object)
+    .filter(({ kind }) => kind.startsWith("HAProxyTemplate"));
+  assert.ok(members.length > 8);
+  for (const object of members)
+    assert.equal(errors(`${object.kind.toLowerCase()}.json`, object), [], object.metadata.name);
+});
+
+test("unknown fields and mistyped settings are invalid, also in Helm values", () => {
+  const spec = {
+    templateSnipets: {},
+    templatingSettings: { extraContext: { hsts: { enabled: "yes" }, region: "eu" } },
+  };
+  const expected = (at) => [`${at} additionalProperties`, `${at}/templatingSettings/extraContext/hsts/enabled type`];
+  assert.equal(errors("haproxytemplateconfig.json", { ...EMPTY_CONFIG, spec }), expected("/spec"));
+  assert.equal(errors("values.json", { controller: { config: spec } }), expected("/controller/config"));
+  const config = { watchedResources: { ingresses: { statusPatch: true }, gateways: null } };
+  assert.equal(errors("values.json", { controller: { config } }), []);
+});
+
+test("a setting has its default and the comment above it", () => {
+  const { maxconn } = schemas["settings.json"].properties;
+  assert.type(maxconn.default, "number");
+  assert.match(maxconn.description, /connections/);
+});
+
+test.run();
