@@ -93,7 +93,8 @@ module.exports = {
     {
       name: "no-development-package-in-the-product",
       severity: "error",
-      from: { path: "^(src|machines)/" },
+      // The playground's page ships bundled.
+      from: { path: "^(src|machines)/", pathNot: "^src/cli/playground/page/" },
       to: { dependencyTypes: ["npm-dev", "npm-no-pkg", "npm-unknown"], dependencyTypesNot: ["type-only"] },
     },
     { name: "not-resolvable", severity: "error", from: {}, to: { couldNotResolve: true } },
