@@ -106,7 +106,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
     const checker = createChecker(checkerOptions);
     // A client or a deployment waits for these, so they run at normal priority.
     const changeChecker = createChecker({ ...checkerOptions, nice: 0 });
-    const admissionChecker = createChecker({ ...checkerOptions, nice: 0 });
+    const admissionChecker = createChecker({ ...checkerOptions, prestart: true });
     closers.push(
       () => checker.close(),
       () => changeChecker.close(),

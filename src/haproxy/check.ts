@@ -5,8 +5,9 @@
 import { HaproxyBinaryError } from "../errors.ts";
 import { redactSecrets } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
+import { CheckLoop } from "./check-loop.ts";
 import { createMirror, type Mirror } from "./mirror.ts";
-import type { Spawner } from "./spawner.ts";
+import type { Spawner, SpawnResult } from "./spawner.ts";
 
 /** Longest text of a verdict that is handed on, in characters. */
 const MAX_MESSAGE = 4096;
@@ -27,6 +28,8 @@ export interface CheckerOptions {
   readonly baseDir?: string;
   /** Niceness of the check, default 19: it runs beside a deployment. */
   readonly nice?: number;
+  /** Keeps the next HAProxy started, at normal priority, so that a check takes less time. `costMs` then leaves HAProxy out. */
+  readonly prestart?: boolean;
   /** True (default): `-dr`, names that do not resolve are no error. */
   readonly ignoreResolution?: boolean;
   /** Folder for the mirror; default /dev/shm or the system's temporary folder. */
@@ -48,7 +51,19 @@ export function createChecker(options: CheckerOptions): Checker {
   const now = options.now ?? ((): number => performance.now());
   const baseDir = (options.baseDir ?? "/etc/haproxy").replace(/\/+$/, "");
   let mirror: Promise<Mirror> | undefined;
+  let loop: CheckLoop | undefined;
   let turn: Promise<unknown> = Promise.resolve();
+  const command = [options.binary, "-c", ...(options.ignoreResolution === false ? [] : ["-dr"])];
+
+  const run = (held: Mirror, signal: AbortSignal): Promise<SpawnResult> =>
+    options.prestart === true
+      ? (loop ??= new CheckLoop(command, held)).run(signal)
+      : options.spawner.run({
+          command: [...command, "-f", held.config],
+          cwd: held.directory,
+          signal,
+          nice: options.nice ?? 19,
+        });
 
   const checkNow = async (files: readonly PlanFile[], signal: AbortSignal): Promise<CheckVerdict> => {
     signal.throwIfAborted();
@@ -57,29 +72,23 @@ export function createChecker(options: CheckerOptions): Checker {
     try {
       await held.update(files);
     } catch (error) {
-      // What the folder holds is not known any more.
+      // The folder's content is now unknown.
       mirror = undefined;
+      loop?.close();
+      loop = undefined;
       await held.close();
       throw new HaproxyBinaryError(`the files to check cannot be written to ${held.directory}`, {
         cause: error,
         hint: "free enough space there for a copy of all files",
       });
     }
-    const flags = options.ignoreResolution === false ? ["-c"] : ["-c", "-dr"];
     const limitMs = options.limitMs ?? 300_000;
     const late = AbortSignal.timeout(limitMs);
     const prepareMs = now() - started;
-    const { code, output, cpuMs } = await options.spawner
-      .run({
-        command: [options.binary, ...flags, "-f", held.config],
-        cwd: held.directory,
-        signal: AbortSignal.any([signal, late]),
-        nice: options.nice ?? 19,
-      })
-      .catch((error: unknown) => {
-        if (signal.aborted || !late.aborted) throw error;
-        throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
-      });
+    const { code, output, cpuMs } = await run(held, AbortSignal.any([signal, late])).catch((error: unknown) => {
+      if (signal.aborted || !late.aborted) throw error;
+      throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
+    });
     return {
       ...judge(
         code,
@@ -99,6 +108,7 @@ export function createChecker(options: CheckerOptions): Checker {
     },
     async close() {
       await turn;
+      loop?.close();
       if (mirror !== undefined) await (await mirror).close();
     },
   };

@@ -16,7 +16,9 @@ import { app, endpoints, initialObjects, randomChange, SNIPPETS, tlsSecret, type
 const CHANGES = Number(process.env.HAPTIC_CHANGES ?? (isFullTier ? 2_000 : 40));
 
 const spawner = createSpawner();
-const [whole, reduced] = [0, 1].map(() => createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0 }));
+const [whole, reduced] = [false, true].map((prestart) =>
+  createChecker({ binary: testHaproxy("3.4"), spawner, nice: 0, prestart }),
+);
 test.after(() => Promise.all([whole.close(), reduced.close()]).then(() => spawner.close()));
 const { signal } = new AbortController();
 
