@@ -6,6 +6,8 @@ import manifest from "../../package.json" with { type: "json" };
 import type { BodyTimeouts } from "./http/body-timeout.ts";
 import { ApplyHandler, storePlan } from "./apply/handler.ts";
 import { serveDrain, type DrainOptions } from "./lifecycle/drain.ts";
+import { Ejector } from "./ejection/ejector.ts";
+import { startEjection } from "./ejection/wiring.ts";
 import { StateStore } from "./state/state-store.ts";
 import type { AgentIdentity } from "./auth/authenticate.ts";
 import { parseListen } from "./http/listen-address.ts";
@@ -252,6 +254,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
               actor.send({ type: "WORKER.LOST" });
             },
           );
+    const ejector = new Ejector({ session: () => holding.session, monotonic, note: (note) => witness.note(note) });
     const metricsListen = options.metricsListen ?? "";
     const exposition =
       metricsListen === ""
@@ -265,6 +268,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             pacer,
             isReady: () => ready,
             isReloadPending: () => desk.reloadPendingAt !== undefined,
+            ejectedServers: () => ejector.ejectedServers,
             log,
           });
     witness.countWith(exposition?.metrics);
@@ -272,6 +276,10 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const bound = server.address() as AddressInfo;
     const scheme = options.basic === undefined ? "https" : "http";
     const url = `${scheme}://${host === "" ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host}:${bound.port}`;
+    // A reload closes the connection, which ends a round early.
+    const ejection = startEjection(ejector, (err) =>
+      log.debug({ event: "agent.ejection_failed", err }, "Ejection round failed"),
+    );
     log.info({ event: "agent.listening", url, baseDir: paths.baseDir }, "listening");
     if (options.basic !== undefined)
       log.warn({ event: "tls.disabled" }, "TLS is off: the password, keys and files cross the network in clear text");
@@ -281,6 +289,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       metricsPort: exposition?.port ?? 0,
       close: async () => {
         actor.stop();
+        ejection.stop();
         await exposition?.close();
         await drains?.close();
         server.closeAllConnections();

@@ -27,5 +27,6 @@ export { runOps } from "./runtime-ops.ts";
 export type { OpOutcome } from "./runtime-protocol.ts";
 export { type Removal, removeBackend, removeServer } from "./runtime-removal.ts";
 export { readServers, type ServerRow } from "./runtime-servers.ts";
+export { readServerStats, type ServerStats } from "./runtime-stats.ts";
 export { RuntimeSession, sameWorker, type WorkerIdentity, type WorkerInfo } from "./runtime.ts";
 export { connectWorker, type HaproxySockets } from "./worker-connection.ts";

@@ -30,6 +30,12 @@ export type AgentNote =
       readonly outcome: "deferred" | "done" | "superseded" | "abandoned";
       readonly count: number;
     }
+  | {
+      readonly what: "ejection";
+      readonly action: "ejected" | "restored";
+      readonly backend: string;
+      readonly server: string;
+    }
   /** The worker was read back and is not what its operations were to make of it. */
   | ({ readonly what: "divergence" } & Difference)
   | { readonly what: "broken"; readonly invariant: Invariant };

@@ -14,6 +14,7 @@ export interface MetricsEndpointOptions {
   readonly pacer: ReloadLimiter;
   readonly isReady: () => boolean;
   readonly isReloadPending: () => boolean;
+  readonly ejectedServers: () => number;
   readonly log: Logger;
 }
 
@@ -30,6 +31,7 @@ export async function exposeMetrics(options: MetricsEndpointOptions): Promise<Me
     generation: () => holding.model.generation,
     isReady: options.isReady,
     isReloadPending: options.isReloadPending,
+    ejectedServers: options.ejectedServers,
     pendingRemovals: () => ({
       server: holding.model.pendingServers.size,
       backend: holding.model.pendingBackends.size,

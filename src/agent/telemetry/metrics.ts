@@ -12,6 +12,7 @@ export interface AgentMetricSources {
   readonly isReloadPending: () => boolean;
   /** Servers and backends that wait for removal. */
   readonly pendingRemovals: () => { readonly server: number; readonly backend: number };
+  readonly ejectedServers: () => number;
   /** Milliseconds between two reloads, as it stands. */
   readonly reloadIntervalMs: () => number;
   /** Asks HAProxy's master; undefined = it does not answer. */
@@ -68,6 +69,7 @@ export class AgentMetrics {
         "kind",
         "outcome",
       ]),
+      ejections: counter("haptic_agent_ejections_total", "Servers that left or rejoined the rotation", ["action"]),
       opErrors: counter("haptic_agent_op_errors_total", "Runtime operations rejected by HAProxy", ["kind"]),
       divergence: counter("haptic_agent_divergence_total", "Differences found when reading back runtime changes", [
         "object",
@@ -78,6 +80,9 @@ export class AgentMetrics {
       to.set(sources.generation());
     });
     gauge("haptic_agent_ready", "1 while applies are accepted", (to) => to.set(sources.isReady() ? 1 : 0));
+    gauge("haptic_agent_ejected_servers", "Failing servers that are out of the rotation", (to) => {
+      to.set(sources.ejectedServers());
+    });
     gauge("haptic_agent_reload_pending", "1 while a reload is pending", (to) => {
       to.set(sources.isReloadPending() ? 1 : 0);
     });
@@ -168,6 +173,8 @@ export class AgentMetrics {
         return counters.opErrors.inc({ kind: note.kind });
       case "removal":
         return counters.removals.inc({ kind: note.kind, outcome: note.outcome }, note.count);
+      case "ejection":
+        return counters.ejections.inc({ action: note.action });
       case "divergence":
         counters.divergence.inc({ object: note.object });
         if (note.object === "map") counters.mapDivergence.inc();

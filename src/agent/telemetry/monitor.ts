@@ -41,6 +41,12 @@ export class AgentMonitor {
         { event: "agent.worker_diverged", object: note.object, difference: note.text },
         "Worker state differs from the expected state; reloading",
       );
+    if (note.what === "ejection") {
+      const { backend, server } = note;
+      if (note.action === "ejected")
+        this.#log.warn({ event: "agent.server_ejected", backend, server }, "Ejected a failing server");
+      else this.#log.info({ event: "agent.server_restored", backend, server }, "Ended the ejection of a server");
+    }
     this.#early?.push(note);
     this.#metrics?.note(note);
   }

@@ -21,7 +21,7 @@ import { type HaproxyVersion, missingHaproxy, testHaproxy } from "../../support/
 import { needing } from "../../support/skip.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 import { backendRef, gateway, listener, podPort, route, withGatewayClass } from "../gateway/objects.ts";
-import { type Libraries, send } from "../harness/index.ts";
+import { type Libraries, type Rendered, send } from "../harness/index.ts";
 
 export { until } from "../../e2e/agent/harness.ts";
 
@@ -41,7 +41,8 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
   const pod = await startPod({ binary: testHaproxy(version)!, address, identities, name: "pod", ...agent });
   const libraries = withGatewayClass({ version, ...options }).put(gateway("edge", [listener("http", "HTTP", 80)]));
   const plans = new PlanCache();
-  let [seq, epoch, gatewayPort] = [0, 1, 0];
+  let [seq, epoch] = [0, 1];
+  let rendered: Rendered;
   let last: ApplyRecord;
   const connect = () => {
     const made = new PodSessions({
@@ -57,7 +58,10 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     return made;
   };
   let sessions = connect();
-  const portOf = (host: string) => (host.endsWith(".gateway.test") ? gatewayPort : 8080);
+  const portOf = (host: string) => {
+    if (host.endsWith(".tcp.test")) return podPort(rendered, 9000);
+    return host.endsWith(".gateway.test") ? podPort(rendered) : 8080;
+  };
   const get = (host: string, more: Parameters<typeof send>[1] = {}) =>
     send(address, { host, ...(more.tls === undefined && { port: portOf(host) }), ...more });
   return {
@@ -71,9 +75,8 @@ async function startLivePod(version: HaproxyVersion, { agent, ...options }: Opti
     log: () => readFileSync(join(root, "pod.log"), "utf8"),
     /** Stores the objects, renders and applies. Returns the agent's mode, such as `runtime`. */
     async deploy(...objects: object[]): Promise<string> {
-      const rendered = await libraries.put(...objects).render();
+      rendered = await libraries.put(...objects).render();
       const { result } = rendered;
-      gatewayPort = podPort(rendered);
       plans.put(result.plan);
       // The pod's state is stale after a deferred reload, so the first attempt may be fenced.
       let reply = await sessions.send("pod", result.plan.id, ++seq, "delta", AbortSignal.timeout(60_000));

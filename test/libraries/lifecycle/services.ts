@@ -1,17 +1,18 @@
 /** Services whose pods share a port on different loopback addresses, and can be made to fail. */
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, connect } from "node:net";
 import { endpointSlice, service } from "../harness/index.ts";
 
-/** A pod responds with its name. It echoes the body of /stream, and /status/N has that status. */
+/** A pod responds with its name. It echoes the body of /stream, and never responds to /hang. */
 async function startApp(name: string, address: string, port: number) {
   const held: ServerResponse[] = [];
   const server = createServer((request, response) => {
-    app.requests.push(`${request.method} ${request.url}`);
+    if (request.method === "OPTIONS" && app.answersProbes) return void response.end();
     if (request.url === "/stream") return void request.pipe(response);
     if (app.isHanging || request.url === "/hang") return void held.push(response);
-    response.statusCode = Number(/^\/status\/(\d+)/.exec(request.url!)?.[1] ?? 200);
+    response.statusCode = app.status;
     setTimeout(() => response.end(JSON.stringify({ service: name })), app.delayMs);
   });
   const listen = (at: number) => once(server.listen(at, address).unref(), "listening");
@@ -20,7 +21,8 @@ async function startApp(name: string, address: string, port: number) {
     name,
     address,
     port: (server.address() as AddressInfo).port,
-    requests: [] as string[],
+    status: 200,
+    answersProbes: false,
     isHanging: false,
     delayMs: 0,
     refuse() {
@@ -37,6 +39,32 @@ async function startApp(name: string, address: string, port: number) {
 }
 
 export type App = Awaited<ReturnType<typeof startApp>>;
+
+/** Makes a pod drop SYNs until it recovers: its port belongs to a stopped process whose accept queue is full. */
+export async function startBlackHole(app: App): Promise<void> {
+  app.refuse();
+  const options = JSON.stringify({ host: app.address, port: app.port, backlog: 1 });
+  const child = spawn(process.execPath, [
+    "-e",
+    `require("net").createServer().listen(${options}, () => console.log())`,
+  ]);
+  const kill = () => child.kill("SIGKILL");
+  process.once("exit", kill);
+  await once(child.stdout, "data");
+  child.kill("SIGSTOP");
+  const fillers = Array.from({ length: 4 }, () =>
+    connect(app.port, app.address)
+      .on("error", () => {})
+      .unref(),
+  );
+  const recover = app.recover.bind(app);
+  app.recover = async () => {
+    for (const socket of fillers) socket.destroy();
+    kill();
+    await once(child, "close");
+    await recover();
+  };
+}
 
 /** The pods are named NAME-1, NAME-2 and so on. */
 export async function startApps(name: string, count: number): Promise<App[]> {

@@ -15,7 +15,8 @@ templatingSettings:
     maxReloads: 50
     timeouts:
       client: 60s
-      connect: 500ms
+      # Covers one lost SYN, which is sent again after a second, and a TLS handshake.
+      connect: 2500ms
       httpKeepAlive: 60s
       httpRequest: 10s
       queue: 5s

@@ -1,0 +1,72 @@
+/**
+ * Takes failing servers out of the rotation and brings them back, in rounds. Runs as long as the agent. A round without
+ * failures costs two runtime commands, however many backends there are.
+ * Reads: nothing. Emits: nothing.
+ */
+import { fromPromise, setup } from "xstate";
+
+const missing = <O>() => fromPromise<O>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+
+export const agentEjectionMachine = setup({
+  actors: {
+    /** Reads the counters of the backends that had a failure or have an ejected server. True if there are any. */
+    inspect: missing<boolean>(),
+    /** Connects to suspect and ejected servers. */
+    probe: missing<void>(),
+    /** Ejects servers, starts trials, and restores servers. */
+    apply: missing<void>(),
+  },
+  actions: {
+    logFailure: (_args, _params: { readonly error: unknown }) => {},
+  },
+  guards: {
+    hasFailingBackends: (_args, params: { readonly value: boolean }) => params.value,
+  },
+  delays: { roundInterval: 1_000 },
+}).createMachine({
+  id: "agentEjection",
+  description: "Only backends with failures are read, and at most half of a backend's servers are ejected.",
+  initial: "waiting",
+  states: {
+    waiting: { after: { roundInterval: "inspecting" } },
+    inspecting: {
+      invoke: {
+        id: "inspect",
+        src: "inspect",
+        onDone: [
+          {
+            guard: { type: "hasFailingBackends", params: ({ event }) => ({ value: event.output }) },
+            target: "probing",
+          },
+          { target: "waiting" },
+        ],
+        onError: {
+          target: "waiting",
+          actions: { type: "logFailure", params: ({ event }) => ({ error: event.error }) },
+        },
+      },
+    },
+    probing: {
+      invoke: {
+        id: "probe",
+        src: "probe",
+        onDone: "applying",
+        onError: {
+          target: "applying",
+          actions: { type: "logFailure", params: ({ event }) => ({ error: event.error }) },
+        },
+      },
+    },
+    applying: {
+      invoke: {
+        id: "apply",
+        src: "apply",
+        onDone: "waiting",
+        onError: {
+          target: "waiting",
+          actions: { type: "logFailure", params: ({ event }) => ({ error: event.error }) },
+        },
+      },
+    },
+  },
+});

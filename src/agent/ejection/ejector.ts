@@ -1,0 +1,157 @@
+/**
+ * Takes failing servers out of the worker's rotation. It reads only the backends that HAProxy has marked, and those
+ * with an ejected server. It changes a server's operational state, which no plan sets and no read-back compares.
+ */
+import { readServerStats, type RuntimeSession, sameWorker, type WorkerIdentity } from "../../haproxy/index.ts";
+import type { Note } from "../telemetry/events.ts";
+import { type Action, BackendHealth } from "./backend-health.ts";
+import { probe } from "./probe.ts";
+
+/** See charts/haptic/libraries/base/ejection.yaml. */
+const MAP = "virt@haptic-ejection";
+const TCP_FAILURE = "proc.haptic.failure";
+const NAME = /^[\w.:-]+$/;
+
+/** Bounds on the work of one round. The rest waits its turn. */
+const MAX_BACKENDS = 100;
+const MAX_PROBES = 200;
+const FORGET_AFTER_MS = 600_000;
+
+interface Watched {
+  readonly health: BackendHealth;
+  worker: WorkerIdentity;
+  readAt: number;
+  readonly probes: Map<string, boolean>;
+}
+
+export interface EjectorDeps {
+  readonly session: () => RuntimeSession | undefined;
+  readonly monotonic: () => number;
+  readonly note: Note;
+}
+
+export class Ejector {
+  readonly #deps: EjectorDeps;
+  readonly #watched = new Map<string, Watched>();
+  /** Backends to read, longest waiting first. */
+  readonly #queue = new Set<string>();
+  #round: { readonly session: RuntimeSession; readonly backends: readonly string[] } | undefined;
+  /** A worker whose configuration does not ask for ejection. */
+  #ignored: WorkerIdentity | undefined;
+  #tcpFailure = "";
+
+  constructor(deps: EjectorDeps) {
+    this.#deps = deps;
+  }
+
+  get ejectedServers(): number {
+    return [...this.#watched.values()].reduce((sum, { health }) => sum + health.ejected.length, 0);
+  }
+
+  /** Reads the marked backends. Returns whether there are any. */
+  async inspect(): Promise<boolean> {
+    const session = this.#deps.session();
+    if (session === undefined || session.closed || sameWorker(session.info, this.#ignored)) return false;
+    await this.#readMarks(session);
+    for (const [name, { health, readAt }] of this.#watched) {
+      if (health.ejected.length > 0) this.#queue.add(name);
+      else if (this.#deps.monotonic() - readAt > FORGET_AFTER_MS) this.#watched.delete(name);
+    }
+    const backends = [...this.#queue].slice(0, MAX_BACKENDS);
+    for (const name of backends) {
+      this.#queue.delete(name);
+      this.#observe(name, await readServerStats(session, name), session.info);
+    }
+    this.#round = { session, backends };
+    return backends.length > 0;
+  }
+
+  /** Probes the suspects of this round concurrently. Each backend gets an equal share of the probes. */
+  async probe(): Promise<void> {
+    const backends = this.#round?.backends ?? [];
+    const share = Math.floor(MAX_PROBES / backends.length);
+    const probes = backends.flatMap((backend) => {
+      const watched = this.#watched.get(backend)!;
+      watched.probes.clear();
+      const suspects = watched.health.suspects(this.#deps.monotonic());
+      // The start moves with time, so that the same servers do not always take the share.
+      const start = Math.floor(watched.readAt) % Math.max(1, suspects.length);
+      return [...suspects.slice(start), ...suspects.slice(0, start)]
+        .slice(0, share)
+        .map(async ({ name, address, isHttp }) => watched.probes.set(name, await probe(address, isHttp)));
+    });
+    await Promise.all(probes);
+  }
+
+  /** Ejects and restores. If the worker was replaced meanwhile, the next round repeats the ejections on the new one. */
+  async apply(): Promise<void> {
+    const { session, backends } = this.#round!;
+    const commands = backends.flatMap((backend) => {
+      const { health, probes } = this.#watched.get(backend)!;
+      return health.decide(probes, this.#deps.monotonic()).flatMap((action) => {
+        const { kind, server, isNew } = action;
+        if (isNew)
+          this.#deps.note({ what: "ejection", action: kind === "eject" ? "ejected" : "restored", backend, server });
+        return commandsFor(`${backend}/${server}`, action);
+      });
+    });
+    // Replies do not matter: a server may have no health check, or may be gone.
+    if (!session.closed) await session.batch(commands);
+  }
+
+  #observe(name: string, stats: Parameters<BackendHealth["observe"]>[0], worker: WorkerIdentity): void {
+    const readAt = this.#deps.monotonic();
+    const watched = this.#watched.get(name) ?? { health: new BackendHealth(), worker, readAt, probes: new Map() };
+    watched.health.observe(stats, readAt, !sameWorker(watched.worker, worker));
+    this.#watched.set(name, Object.assign(watched, { worker, readAt }));
+  }
+
+  async #readMarks(session: RuntimeSession): Promise<void> {
+    const [map, variable] = await session.batch([`show map ${MAP}`, `get var ${TCP_FAILURE}`]);
+    if (map?.text.startsWith("Unknown map") === true) {
+      this.#ignored = session.info;
+      this.#watched.clear();
+      this.#queue.clear();
+      return;
+    }
+    const commands: string[] = [];
+    for (const line of map?.text.split("\n") ?? []) {
+      const [, key = "", value = ""] = line.split(" ");
+      const [backend = "", server] = key.split("/");
+      if (!NAME.test(backend)) continue;
+      if (server === undefined) {
+        this.#queue.add(backend);
+        commands.push(`del map ${MAP} ${backend}`);
+      } else if (NAME.test(server) && this.#watched.get(backend)?.health.ejected.includes(server) !== true) {
+        // An earlier agent process ejected it.
+        const maxconn = /^\d+$/.test(value) ? { maxconn: Number(value) } : {};
+        commands.push(...commandsFor(key, { kind: "restore", server, isNew: false, ...maxconn }));
+      }
+    }
+    const [failure = "", backend] = /value=<([\w.:-]+)\/\d+>/.exec(variable?.text ?? "") ?? [];
+    if (backend !== undefined && failure !== this.#tcpFailure) this.#queue.add(backend);
+    this.#tcpFailure = failure;
+    await session.batch(commands);
+  }
+}
+
+/** The map entry lets a restarted agent undo the change. A passing health check would undo it too early. */
+function commandsFor(name: string, { kind, maxconn, configuredMaxconn }: Action): string[] {
+  if (!name.split("/").every((part) => NAME.test(part))) return [];
+  const limit = maxconn === undefined ? [] : [`set maxconn server ${name} ${maxconn}`];
+  const forget = `del map ${MAP} ${name}`;
+  switch (kind) {
+    case "eject":
+      return [
+        forget,
+        `add map ${MAP} ${name} ejected`,
+        `disable health ${name}`,
+        `set server ${name} health down`,
+        ...limit,
+      ];
+    case "trial":
+      return [`set map ${MAP} ${name} ${configuredMaxconn}`, ...limit, `set server ${name} health up`];
+    case "restore":
+      return [...limit, `set server ${name} health up`, `enable health ${name}`, forget];
+  }
+}

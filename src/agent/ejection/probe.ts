@@ -1,0 +1,29 @@
+/** Tests whether a pod's process reacts at all, whatever protocol it speaks. */
+import { connect, isIP } from "node:net";
+
+/** Allows for one lost SYN. */
+const TIMEOUT_MS = 2_000;
+
+/**
+ * An HTTP server must respond to a request or close the connection. A server that expects TLS, HTTP/2 or the PROXY
+ * protocol does the latter. For other servers, it is enough to accept the connection.
+ */
+export function probe(address: string, isHttp: boolean): Promise<boolean> {
+  const [, host = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  if (isIP(host) === 0) return Promise.resolve(true);
+  return new Promise((resolve) => {
+    const socket = connect({ host, port: Number(port), timeout: TIMEOUT_MS });
+    let isConnected = false;
+    const finish = (isAlive: boolean): void => {
+      resolve(isAlive);
+      socket.destroy();
+    };
+    socket.on("connect", () => {
+      isConnected = true;
+      if (!isHttp) return finish(true);
+      socket.write(`OPTIONS / HTTP/1.1\r\nHost: ${address}\r\nUser-Agent: haptic-agent\r\nConnection: close\r\n\r\n`);
+    });
+    socket.on("timeout", () => finish(false));
+    for (const event of ["data", "end", "error"]) socket.on(event, () => finish(isConnected));
+  });
+}
