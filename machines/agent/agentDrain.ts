@@ -1,8 +1,7 @@
 /**
- * One drain: HAProxy serves on until nobody opens connections to it any more. It is told to say "not ready", and its
- * count of accepted connections is read again and again; once it stands still for the quiet period, or the limit is
- * reached, who asked is answered and may stop HAProxy. Then it is watched until it listens no more: a worker that ends
- * waits for all its connections, that of the agent among them, so the agent lets go of it.
+ * One drain. HAProxy reports "not ready" and serves until no new connection has come for the quiet period. It then closes
+ * client connections after their next response, until none is idle. After that, or at the limit, the caller is answered
+ * and may stop HAProxy. The agent disconnects once HAProxy stops listening, because its connection would keep it alive.
  * Lives from the wish to drain until HAProxy has been let go, or was not stopped after all.
  * Reads: nothing. Emits: nothing; `answer` tells how the drain ended.
  */
@@ -12,6 +11,8 @@ import { assign, fromPromise, setup } from "xstate";
 export interface DrainReading {
   readonly worker: string;
   readonly accepted: number;
+  /** Whether a client may be connected, to this worker or an old one. */
+  readonly hasClients?: boolean;
 }
 
 export type DrainEnd = "quiet" | "limit";
@@ -32,6 +33,8 @@ export const agentDrainMachine = setup({
   actors: {
     /** Says "not ready" to whoever asks HAProxy, and reads what it has accepted. */
     look: fromPromise<DrainReading>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    /** Makes every response close its connection, and counts the idle ones. */
+    countIdle: fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
     note: assign(({ context }, params: { reading: DrainReading }) => ({
@@ -44,12 +47,15 @@ export const agentDrainMachine = setup({
     letGo: () => {},
   },
   guards: {
+    hasClients: ({ context }) => context.last?.hasClients === true,
+    hasIdleConnections: (_args, params: { count: number }) => params.count > 0,
     someCame: ({ context }, params: { reading: DrainReading }) => cameSince(context.last, params.reading) > 0,
   },
   delays: {
     quietPeriod: ({ context }) => context.quietMs,
     limit: ({ context }) => context.limitMs,
     lookInterval: 250,
+    countInterval: 1_000,
     patience: 60_000,
   },
 }).createMachine({
@@ -71,10 +77,13 @@ export const agentDrainMachine = setup({
           description: "Re-entered on each new connection.",
           initial: "looking",
           after: {
-            quietPeriod: {
-              target: "#agentDrain.stopping",
-              actions: { type: "answer", params: ({ context }) => ({ end: "quiet", came: context.came }) },
-            },
+            quietPeriod: [
+              { guard: "hasClients", target: "closing" },
+              {
+                target: "#agentDrain.stopping",
+                actions: { type: "answer", params: ({ context }) => ({ end: "quiet", came: context.came }) },
+              },
+            ],
           },
           states: {
             looking: {
@@ -97,6 +106,31 @@ export const agentDrainMachine = setup({
               },
             },
             pausing: { after: { lookInterval: "looking" } },
+          },
+        },
+        closing: {
+          description:
+            "A stopping HAProxy keeps idle connections, but not the internal listeners that their requests need.",
+          initial: "inspecting",
+          states: {
+            inspecting: {
+              invoke: {
+                id: "countIdle",
+                src: "countIdle",
+                onDone: [
+                  {
+                    guard: { type: "hasIdleConnections", params: ({ event }) => ({ count: event.output }) },
+                    target: "pausing",
+                  },
+                  {
+                    target: "#agentDrain.stopping",
+                    actions: { type: "answer", params: ({ context }) => ({ end: "quiet", came: context.came }) },
+                  },
+                ],
+                onError: "pausing",
+              },
+            },
+            pausing: { after: { countInterval: "inspecting" } },
           },
         },
       },

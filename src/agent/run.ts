@@ -18,6 +18,7 @@ import { agentPaths, type PathFlags } from "./options.ts";
 import { PlanStore } from "./state/plan-store.ts";
 import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 import { ReloadLimiter, pacingDefaults, readOldWorkers, type ReloadLimits } from "./reload/rate-limit.ts";
+import { wireOldWorkers } from "./reload/old-workers.ts";
 import { readReloadTimings, type ReloadTimings } from "./reload/timings.ts";
 import { createAgentServer, EarlyAnswer } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
@@ -123,6 +124,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       onOwnReload: ({ reason, ok }) =>
         log.warn({ event: "agent.recovery_reload", reason, ok }, "Reloaded HAProxy to restore its state"),
     });
+    const oldWorkers = wireOldWorkers(paths.masterSocket, log);
     const actor = wireAgent({
       holding,
       desk,
@@ -132,10 +134,12 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         if (!ready)
           log.info({ event: "agent.ready", worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
         ready = true;
+        oldWorkers.send({ type: "WORKER.REPLACED" });
       },
       onFailure: (what, error) => log.error({ event: "agent.step_failed", err: error, what }, "step failed"),
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
+      onReloaded: () => oldWorkers.send({ type: "WORKER.REPLACED" }),
       tidyMemory: () => memory.tidy(),
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;
@@ -272,6 +276,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             log,
           });
     witness.countWith(exposition?.metrics);
+    oldWorkers.start();
     actor.start();
     const bound = server.address() as AddressInfo;
     const scheme = options.basic === undefined ? "https" : "http";
@@ -290,6 +295,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       close: async () => {
         actor.stop();
         ejection.stop();
+        oldWorkers.stop();
         await exposition?.close();
         await drains?.close();
         server.closeAllConnections();

@@ -20,6 +20,7 @@ export interface AgentDeps {
   /** `what` failed; the charts go on. */
   readonly onFailure: (what: string, error: unknown) => void;
   readonly onReloadStarted: () => void;
+  readonly onReloaded: () => void;
   /** The old worker's connection ended during a reload. */
   readonly onHandover: () => void;
   /** Milliseconds that the next reload has to wait for old workers. */
@@ -66,6 +67,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       load: fromPromise(async ({ input }: { input: ByReload }) => {
         const ok = await desk.load(input.id);
         holding.note({ what: "reload", result: ok ? "loaded" : "refused" });
+        if (ok) deps.onReloaded();
         return ok;
       }),
       adopt: fromPromise(() => desk.adopt()),

@@ -20,6 +20,7 @@ export {
 export { type Comparison, reducePlan } from "./reduce/reduce.ts";
 export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./spawner.ts";
 export { compareVersions, type HaproxyVersion, haproxyVersion, lowestVersion, parseHaproxyVersion } from "./version.ts";
+export { countIdleConnections, hasOnlyIdleConnections, oldWorkerDescriptors } from "./connections.ts";
 export { masterProcesses, masterReload, type ReloadVerdict } from "./master.ts";
 export { checkConfig } from "./process.ts";
 export { getEntry, parseMapFile } from "./runtime-maps.ts";

@@ -1,9 +1,9 @@
 import { agentDrainMachine } from "../../machines/agent/agentDrain.ts";
 import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
-const reading = (worker: string, accepted: number) => ({
+const reading = (worker: string, accepted: number, hasClients = false) => ({
   type: "xstate.done.actor.look",
-  output: { worker, accepted },
+  output: { worker, accepted, hasClients },
 });
 
 modelTests({
@@ -14,6 +14,11 @@ modelTests({
     reading("1", 2),
     reading("2", 0),
     reading("2", 1),
+    reading("1", 0, true),
+    done("countIdle", 1),
+    done("countIdle", 0),
+    failed("countIdle"),
+    { type: "xstate.after.countInterval.agentDrain.draining.closing.pausing" },
     failed("look"),
     done("watch", { worker: "1", accepted: 0 }),
     failed("watch"),
@@ -37,6 +42,13 @@ modelTests({
       reading("1", 2),
       [4_999, "draining"],
       [1, "stopping", "does answer end=quiet came=2", "starts watch"],
+    ],
+    "idle connections are awaited after the quiet period": [
+      reading("1", 0, true),
+      [5_000, "draining.closing.inspecting", "starts look", "starts countIdle"],
+      [done("countIdle", 2), "draining.closing.pausing"],
+      [1_000, "draining.closing.inspecting", "starts countIdle"],
+      [done("countIdle", 0), "stopping", "does answer end=quiet came=0", "starts watch"],
     ],
     "the drain ends if HAProxy is never stopped": [
       5_000,

@@ -3,7 +3,13 @@ import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
 import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
 import { RuntimeError } from "../../errors.ts";
-import { connectWorker, type HaproxySockets } from "../../haproxy/index.ts";
+import {
+  connectWorker,
+  countIdleConnections,
+  masterProcesses,
+  oldWorkerDescriptors,
+  type HaproxySockets,
+} from "../../haproxy/index.ts";
 import { listenPlain } from "../../plain-server.ts";
 import { answerOf } from "../http/server.ts";
 
@@ -24,6 +30,8 @@ export interface Drained {
 
 /** Draining configurations answer their readiness path by `var(proc.haptic.draining) -m bool`. */
 const SAY_NOT_READY = "set var proc.haptic.draining bool(true)";
+/** Configurations add `Connection: close` to responses while this variable is set. */
+const CLOSE_CONNECTIONS = "set var proc.haptic.closing bool(true)";
 /** Every proxy, frontends alone, every server. */
 const SHOW_FRONTENDS = "show stat -1 1 -1";
 const LOOK_TIMEOUT_MS = 2_000;
@@ -39,7 +47,7 @@ export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const { promise, resolve } = Promise.withResolvers<Drained>();
   const actor = createActor(
     agentDrainMachine.provide({
-      actors: { look: fromPromise(() => lookAt(options)) },
+      actors: { look: fromPromise(() => lookAt(options)), countIdle: fromPromise(() => countIdle(options)) },
       actions: { answer: (_, drained) => resolve(drained), letGo },
     }),
     { input: { quietMs: options.quietMs, limitMs: options.limitMs } },
@@ -67,7 +75,28 @@ async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<D
     await session.command(SAY_NOT_READY, undefined, LOOK_TIMEOUT_MS);
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);
     const { pid, startMicros } = session.info;
-    return { worker: `${pid}@${startMicros}`, accepted: acceptedConnections(text, new Set(ignoredFrontends)) };
+    const ignored = new Set(ignoredFrontends);
+    const hasClients = sumOverFrontends(text, "scur", ignored) > 0 || (await hasOldWorkers(sockets));
+    return { worker: `${pid}@${startMicros}`, accepted: acceptedConnections(text, ignored), hasClients };
+  } finally {
+    session.close();
+  }
+}
+
+const hasOldWorkers = ({ masterSocket }: HaproxySockets): Promise<boolean> =>
+  masterProcesses(masterSocket, LOOK_TIMEOUT_MS).then(
+    (processes) => processes.some(({ type }) => type === "old-worker"),
+    () => false,
+  );
+
+/** Old workers count too: they use the internal listeners of the current one. */
+async function countIdle({ ignoredFrontends, ...sockets }: DrainOptions): Promise<number> {
+  const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
+  try {
+    await session.enableExperimental(LOOK_TIMEOUT_MS);
+    const [, current] = await session.batch([CLOSE_CONNECTIONS, "show fd"], LOOK_TIMEOUT_MS);
+    const old = await oldWorkerDescriptors(sockets.masterSocket).catch(() => []);
+    return [current?.text ?? "", ...old].reduce((sum, text) => sum + countIdleConnections(text, ignoredFrontends), 0);
   } finally {
     session.close();
   }
@@ -75,8 +104,12 @@ async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<D
 
 /** Sum of `conn_tot` over the frontends of a `show stat` table. */
 export function acceptedConnections(table: string, ignored: ReadonlySet<string>): number {
+  return sumOverFrontends(table, "conn_tot", ignored);
+}
+
+function sumOverFrontends(table: string, column: string, ignored: ReadonlySet<string>): number {
   const [head = "", ...lines] = table.split("\n");
-  const at = head.replace(/^# /, "").split(",").indexOf("conn_tot");
+  const at = head.replace(/^# /, "").split(",").indexOf(column);
   return lines
     .map((line) => line.split(","))
     .filter(([name = "", kind]) => kind === "FRONTEND" && !ignored.has(name))

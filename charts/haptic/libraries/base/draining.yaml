@@ -5,3 +5,10 @@ templateSnippets:
     template: |
       backend haptic-reload-pending from haptic-base
           http-request return status 503 default-errorfiles
+
+  # A stopping HAProxy closes its internal listeners but keeps idle client connections, whose next request could then
+  # not be authenticated or relayed. The agent sets this variable first, and waits until those connections have ended.
+  frontend-extra-900-closing:
+    template: |
+      {# An upgrade needs its own Connection header. #}
+          http-after-response set-header Connection close if { var(proc.haptic.closing) -m bool } !{ status 101 }

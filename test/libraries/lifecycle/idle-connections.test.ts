@@ -1,0 +1,107 @@
+// runner: tier full
+// runner: limit 300 s
+/** Idle keep-alive connections, across a reload and when the pod terminates. */
+import { once } from "node:events";
+import { Agent, request } from "node:http";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as assert from "uvu/assert";
+import { agentPaths } from "../../../src/agent/index.ts";
+import { drain } from "../../../src/agent/lifecycle/drain.ts";
+import { masterProcesses } from "../../../src/haproxy/index.ts";
+import { ingress } from "../harness/index.ts";
+import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
+import { serving, startApps } from "./services.ts";
+
+const [app, auth] = await startApps("app", 2);
+const HOSTS = ["site.test", "site.gateway.test"];
+const annotate = (name: string, annotations: object) => ingress(name, { [`${name}.test/`]: "app" }, {}, annotations);
+const objects = [
+  serving("app", [app]),
+  serving("auth", [auth]),
+  annotate("site", {}),
+  annotate("login", { "haproxy-haptic.org/auth-url": "http://auth.default.svc.cluster.local/check" }),
+  httpRoute("site", "app"),
+  // A deadline over several attempts needs an internal relay.
+  httpRoute("relayed", "app", { retry: { attempts: 2 }, timeouts: { request: "30s" } }),
+];
+
+/** A client with one keep-alive connection, on which it has made a request. */
+async function keepAlive(pod: LivePod, host: string) {
+  const agent = new Agent({ keepAlive: true, maxSockets: 1 });
+  const client = {
+    isClosed: false,
+    async get() {
+      const outgoing = request({ host: pod.address, port: pod.portOf(host), headers: { host }, agent }).end();
+      const [response] = await once(outgoing, "response");
+      response.socket.once("close", () => (client.isClosed = true));
+      await text(response);
+      return { status: response.statusCode, reused: outgoing.reusedSocket, connection: response.headers.connection };
+    },
+  };
+  assert.is((await client.get()).status, 200);
+  return client;
+}
+
+let reloads = 0;
+async function reload(pod: LivePod): Promise<void> {
+  const annotations = {
+    "haproxy-haptic.org/affinity": "cookie",
+    "haproxy-haptic.org/session-cookie-name": `c${reloads++}`,
+  };
+  assert.is(await pod.deploy(annotate("sticky", annotations)), "reload");
+}
+
+const LAST_RESPONSE = { status: 200, reused: true, connection: "close" };
+
+podSuite("idle connections", { extraContext: { timeouts: { httpKeepAlive: "10m" } } }, (test) => {
+  test("after a reload, idle connections are closed soon, but no request or stream is lost", async (pod) => {
+    await pod.deploy(...objects);
+    const stream = await pod.openStream("site.test");
+    const withStream = await keepAlive(pod, "login.test");
+    await reload(pod);
+    const [idle, active] = [
+      await Promise.all(HOSTS.map((host) => keepAlive(pod, host))),
+      await keepAlive(pod, "login.test"),
+    ];
+    await reload(pod);
+    assert.equal(await active.get(), LAST_RESPONSE);
+    await until("the idle connections are closed", () => idle.every(({ isClosed }) => isClosed), 60_000);
+    assert.ok(await stream.isOpen());
+    assert.equal(await withStream.get(), LAST_RESPONSE);
+    stream.close();
+    const { masterSocket } = agentPaths({ baseDir: pod.baseDir });
+    await until(
+      "only one worker is left",
+      async () => (await masterProcesses(masterSocket, 5_000)).length === 2,
+      60_000,
+    );
+    assert.is(await pod.outcome("site.test"), "app-1");
+  });
+
+  test("a terminating pod keeps its internal listeners until its idle connections have ended", async (pod) => {
+    const clients = await Promise.all(["login.test", "relayed.gateway.test"].map((host) => keepAlive(pod, host)));
+    const stream = await pod.openStream("site.test");
+    let isDrained = false;
+    const options = { ...agentPaths({ baseDir: pod.baseDir }), quietMs: 300, limitMs: 120_000, ignoredFrontends: [] };
+    const drained = drain(options).finally(() => (isDrained = true));
+    await until("the drain waits for idle connections", async () =>
+      (await pod.runtime("get var proc.haptic.closing")).includes("<1>"),
+    );
+    for (const client of clients) {
+      await sleep(600);
+      assert.not.ok(isDrained);
+      assert.equal(await client.get(), LAST_RESPONSE);
+    }
+    assert.is((await drained).end, "quiet");
+    pod.haproxy().kill("SIGUSR1");
+    await until("HAProxy has stopped listening", () =>
+      pod.outcome("site.test").then(
+        () => false,
+        () => true,
+      ),
+    );
+    assert.ok(await stream.isOpen());
+    stream.close();
+  });
+});
