@@ -211,9 +211,14 @@ export class Cluster {
       const [http, https] = service?.spec.ports.toSorted((a, b) => a.port - b.port) ?? [];
       return https && { http: http.targetPort, https: https.targetPort };
     };
-    return until("the Gateway has its Service", readPorts, READY_MS, 200).catch((error: unknown) => {
-      throw new Error(`${String(error)}\n${this.tail()}`, { cause: error });
-    });
+    const isRejected = (): boolean => this.lines.some((line) => line.includes('"event":"config.rejected"'));
+    const ports = await until("the Gateway has its Service", () => isRejected() || readPorts(), READY_MS, 200).catch(
+      (error: unknown) => {
+        throw new Error(`${String(error)}\n${this.tail()}`, { cause: error });
+      },
+    );
+    if (ports === true) throw new Error(`the configuration was rejected: ${JSON.stringify(await this.faults())}`);
+    return ports;
   }
 
   async #startStandby(): Promise<void> {
