@@ -12,7 +12,11 @@ templatingSettings:
           waf-mode: *supported
       haproxy-ingress:
         annotations:
-          waf: {status: different, setting: waf-engine, values: [modsecurity], note: &agent "The rules are those of your SPOP agent, and its verdict is enforced by default."}
+          waf:
+            status: different
+            setting: waf-engine
+            values: [modsecurity]
+            note: &agent The rules are those of your SPOP agent, and its verdict is enforced by default.
           waf-mode: *supported
       nginx-ingress:
         annotations:

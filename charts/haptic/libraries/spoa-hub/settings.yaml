@@ -18,8 +18,8 @@ templatingSettings:
       # The agent's interface. These are the names that Coraza SPOA uses.
       message: coraza-req
       args: >-
-        app=var(txn.waf_policy) src-ip=src src-port=src_port dst-ip=dst dst-port=dst_port method=method path=path query=query
-        version=req.ver headers=req.hdrs body=req.body,bytes(0,txn.waf_body_limit)
+        app=var(txn.waf_policy) src-ip=src src-port=src_port dst-ip=dst dst-port=dst_port method=method path=path
+        query=query version=req.ver headers=req.hdrs body=req.body,bytes(0,txn.waf_body_limit)
       denyIf: "{ var(txn.spoa.action) -m str deny drop redirect }"
 
 templateSnippets:
@@ -28,6 +28,8 @@ templateSnippets:
       {%- import "util-names" for IsDuration -%}
       {%%-
         const name = `^\w[-.\w]*$`
+        const address = `^(([\d.]+|\[[\da-f:]+\]):\d+|unix@/[-./\w]+)$`
+        const routeKey = `^(\*|(ingress|httproute|grpcroute)(/[-.a-z\d]+){0,2})$`
         hub := extraContext.spoaHub
         policies := keys(hub.policies)
         check := func(key string, value any, valid bool, expected string) {
@@ -35,7 +37,7 @@ templateSnippets:
             fail("extraContext.spoaHub." + key + " has " + toJSON(value) + ". Use " + expected + ".")
           }
         }
-        check("address", hub.address, regex_search(tostring(hub.address), `^(([\d.]+|\[[\da-f:]+\]):\d+|unix@/[-./\w]+)$`), "IP:PORT or unix@/PATH")
+        check("address", hub.address, regex_search(tostring(hub.address), address), "IP:PORT or unix@/PATH")
         check("timeout", hub.timeout, IsDuration(tostring(hub.timeout)), "a duration such as 500ms")
         check("message", hub.message, regex_search(tostring(hub.message), name), "the name of an SPOE message")
         check("defaultPolicy", hub.defaultPolicy, policies contains tostring(hub.defaultPolicy), "a key of policies")
@@ -47,7 +49,8 @@ templateSnippets:
           }
         }
         for key, policy := range hub.routes {
-          check("routes", key, regex_search(key, `^(\*|(ingress|httproute|grpcroute)(/[-.a-z\d]+){0,2})$`), "* or a key such as ingress/NAMESPACE or httproute/NAMESPACE/NAME")
+          expected := "* or a key such as ingress/NAMESPACE or httproute/NAMESPACE/NAME"
+          check("routes", key, regex_search(key, routeKey), expected)
           check("routes", policy, policy == "" or policies contains tostring(policy), `a key of policies, or ""`)
         }
         for file, content := range hub.files {

@@ -21,9 +21,15 @@ validationTests:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}]}}
       ingresses:
-        - metadata: {namespace: haptic-test, name: known, annotations: {haproxy-haptic.org/waf-policy: test, haproxy-haptic.org/waf-mode: detect}}
+        - metadata:
+            namespace: haptic-test
+            name: known
+            annotations: {haproxy-haptic.org/waf-policy: test, haproxy-haptic.org/waf-mode: detect}
           spec: {rules: [{host: known.test, http: *root}]}
-        - metadata: {namespace: haptic-test, name: unknown, annotations: {haproxy-haptic.org/waf-policy: no-such-policy}}
+        - metadata:
+            namespace: haptic-test
+            name: unknown
+            annotations: {haproxy-haptic.org/waf-policy: no-such-policy}
           spec: {rules: [{host: unknown.test, http: *root}]}
     assertions:
       - {type: contains, target: "map:path-prefix.map", pattern: '(?m)^known.test/ .*,waf=test=,waf-detect,'}
