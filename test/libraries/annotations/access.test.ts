@@ -49,7 +49,7 @@ const session = (status, more = {}) => ({ headers: { cookie: `s=${status}`, ...m
 const AUTH_URL = "http://auth.sso.svc.cluster.local/check?host=$host";
 const manyNetworks = Array.from({ length: 1000 }, (_, i) => `10.${i >> 8}.${i & 255}.0/24`);
 
-const extraContext = { nameservers: [await startDns()] };
+const extraContext = { nameservers: [await startDns()], externalName: { allowLoopback: true } };
 
 const closed = {
   "bad-list": nginx({ "whitelist-source-range": "127.0.0.0/33" }),

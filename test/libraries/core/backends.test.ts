@@ -102,7 +102,7 @@ const objects = [
   slice("six", wrong, pod),
   slice("six", right, { ...pod, addresses: ["::1"] }, "2", "IPv6"),
 ];
-const extraContext = { nameservers: [await startDns()] };
+const extraContext = { nameservers: [await startDns()], externalName: { allowLoopback: true } };
 
 trafficSuite(
   "backends",

@@ -99,7 +99,7 @@ export async function serve({ files, version }: Rendered, environment: Record<st
   }
   const block = await takeAddresses();
   const address = block.pod(0);
-  const socket = join(folder, "worker.sock");
+  const socket = environment["HAPTIC_WORKER_SOCKET"] ?? join(folder, "worker.sock");
   const child = spawn(testHaproxy(version)!, ["-db", "-f", join(folder, "haproxy.cfg")], {
     cwd: folder,
     env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket, ...environment },

@@ -50,6 +50,7 @@ templatingSettings:
           session-cookie-secure: {}
 
           backend-protocol: {}
+          websocket-protocol: {service: true}
           backend-tls: {}
           backend-ca-secret: {}
           backend-crt-secret: {}

@@ -1,28 +1,63 @@
 templateSnippets:
   util-backend-servers:
     template: |
+      {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, ProtocolFlags -%}
       {%- import "util-endpoints" for Draining, Endpoints, Ready -%}
       {%- import "util-names" for IsIP -%}
       {%- import "util-services" for ServicePort -%}
       {%%
-        var protocolFlags = func(port ServicePort, options map[string]any) string {
-          protocol := options | dig_string(port.AppProtocol, "protocol")
-          if protocol == "" {
-            protocol = options | dig_string("", "defaultProtocol")
+        const ResolveDirectly = "resolvers haptic-dns resolve-prefer ipv4 init-addr none"
+
+        // The keywords that all servers of a backend share.
+        var ServerFlags = func(port ServicePort, options map[string]any) string {
+          flags := join(toSlice(options.flags), " ")
+          if options.mode != "tcp" {
+            protocol := options | dig_string(port.AppProtocol, "protocol")
+            if protocol == "" {
+              protocol = options | dig_string("", "defaultProtocol")
+            }
+            flags = strip(ProtocolFlags(protocol) + " " + flags)
           }
-          if options.mode == "tcp" {
+          if options.maxconn {
+            flags += " maxconn " + toint(options.maxconn)
+          }
+          // Few servers accept WebSockets over HTTP/2 (RFC 8441).
+          usesHTTP2 := options.mode != "tcp" and IsHTTP2(flags)
+          if usesHTTP2 and not HasKeyword(flags, "ws") and options.websocketProtocol != "h2" {
+            flags += " ws h1"
+            // HAProxy 3.3 and newer would use the protocol of a WebSocket's TLS handshake for the next connection too.
+            // On 3.0, this keyword stalls the first health check.
+            if capabilities.supports_automatic_sni and not HasKeyword(flags, "proto") {
+              flags += " proto h2"
+            }
+          }
+          // The default ring follows server ids, which depend on the order in which servers were added.
+          if hasPrefix(tostring(options.hashType), "consistent") and not HasKeyword(flags, "hash-key") {
+            flags += " hash-key addr-port"
+          }
+          return strip(flags)
+        }
+
+        // Keywords that give a health check the SNI name and the protocol of a request, which it does not inherit.
+        var checkFlags = func(flags string, options map[string]any) string {
+          if not HasKeyword(flags, "check") or not HasKeyword(flags, "ssl") {
             return ""
           }
-          // An appProtocol names no CA to verify against.
-          switch toLower(protocol) {
-          case "kubernetes.io/h2c", "h2c", "grpc":
-            return "proto h2"
-          case "kubernetes.io/wss", "https":
-            return "ssl verify none"
-          case "h2", "grpcs":
-            return "ssl verify none alpn h2"
+          added := ""
+          if sni := regexp(` sni str\(([^)]+)\)`).FindSubmatch(flags); sni and not HasKeyword(flags, "check-sni") {
+            added += " check-sni " + sni[1]
           }
-          return ""
+          if toSlice(options.body) not contains "option httpchk" or not HasKeyword(flags, "alpn h2") {
+            return added
+          }
+          // A check of another address or port uses neither TLS nor HTTP/2.
+          usesTLS := HasKeyword(flags, "check-ssl") or not (HasKeyword(flags, "addr") or HasKeyword(flags, "port"))
+          if usesTLS and not HasKeyword(flags, "check-alpn") {
+            added += " check-alpn h2"
+          } else if not usesTLS and not HasKeyword(flags, "check-proto") {
+            added += " check-proto h1"
+          }
+          return added
         }
 
         // Server records for Backend. A disabled server finishes its requests and gets no new ones.
@@ -35,23 +70,22 @@ templateSnippets:
               wanted = Ready
             }
           }
-          flags := strip(protocolFlags(port, options) + " " + join(toSlice(options.flags), " "))
-          if options.maxconn {
-            flags += " maxconn " + toint(options.maxconn)
-          }
+          flags := ServerFlags(port, options)
+          commonFlags := flags + checkFlags(flags, options)
           servers := []any{}
           for name, endpoint := range endpoints {
-            extra := flags
+            extra := commonFlags
+            if not IsIP(endpoint.Address) {
+              extra = flags
+              if hasPrefix(flags, "ssl ") and not HasKeyword(flags, "sni") {
+                extra += " sni str(" + endpoint.Address + ")"
+              }
+              extra += checkFlags(extra, options) + " " + ResolveDirectly
+            }
             if tostring(options.serverCookies) == "name" {
               extra += " cookie " + name
             } else if options.serverCookies {
               extra += " cookie " + sha256(name)[:16]
-            }
-            if not IsIP(endpoint.Address) {
-              if hasPrefix(flags, "ssl ") and flags not contains " sni " {
-                extra += " sni str(" + endpoint.Address + ")"
-              }
-              extra += " resolvers haptic-dns resolve-prefer ipv4 init-addr none"
             }
             servers = append(servers, map[string]any{
               "name": name,
@@ -65,6 +99,7 @@ templateSnippets:
         }
       %%}
 
+  # Renders the backends that routes have requested from a Service with UseService.
   backends-500-services:
     requires: [services, endpointSlices]
     incremental:
@@ -73,43 +108,40 @@ templateSnippets:
       effects: [backendPlan, publishValue, recordEvent]
     template: |
       {%- import "util-backend" for Backend -%}
-      {%- import "util-backend-servers" for BackendServers -%}
+      {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, SchemeRules -%}
+      {%- import "util-backend-servers" for BackendServers, ResolveDirectly, ServerFlags -%}
+      {%- import "util-dns-backend" for DNSBackend -%}
       {%- import "util-names" for IsDuration -%}
       {%- import "util-services" for ResolveService -%}
       {%%-
-        for _, request := range shared.SelectValues("routes", "backends/" + item.metadata.namespace + "/" + item.metadata.name) {
-          options := merge(map[string]any{"settings": map[string]any{}}, request.options)
+        annotation := func(name string) string {
+          return item | dig_string("", "metadata", "annotations", "haproxy-haptic.org/" + name)
+        }
+        namespace, name := tostring(item.metadata.namespace), tostring(item.metadata.name)
+        defaults := map[string]any{"settings": map[string]any{}, "websocketProtocol": annotation("websocket-protocol")}
+        for _, request := range shared.SelectValues("routes", "backends/" + namespace + "/" + name) {
+          options := merge(defaults, request.options)
 
-          timeout := item | dig_string("", "metadata", "annotations", "haproxy-haptic.org/timeout-server")
-          if timeout != "" and not IsDuration(timeout) {
-            recordEvent(item, "InvalidTimeout", "The annotation haproxy-haptic.org/timeout-server is ignored. Use a duration such as 500ms, 30s or 5m.")
+          if timeout := annotation("timeout-server"); timeout != "" and not IsDuration(timeout) {
+            problem := "The annotation haproxy-haptic.org/timeout-server is ignored."
+            recordEvent(item, "InvalidTimeout", problem + " Use a duration such as 500ms, 30s or 5m.")
           } else if not options.settings["timeout server"] {
             options["settings"] = merge(options.settings, map[string]any{"timeout server": timeout})
           }
 
           servers := []any{}
-          if port := ResolveService(item.metadata.namespace, item.metadata.name, request.port); port.Reason == "" {
+          if port := ResolveService(namespace, name, request.port); port.Reason == "" {
             servers = BackendServers(port, options)
+            if flags := ServerFlags(port, options); options.mode != "tcp" and IsHTTP2(flags) {
+              options["profile"] = append(toStringSlice(options.profile), SchemeRules(HasKeyword(flags, "ssl"))...)
+            }
           }
-          if servers | filter(server => server.extra contains "resolvers haptic-dns") {
+          // One address family provides all servers, so either all or none have DNS names.
+          if servers and servers[0].extra contains ResolveDirectly {
             shared.Publish("features", "dns", true)
-            // A new worker starts without addresses, so that DNS cannot stall a reload. Requests wait for the first answer.
-            wait := []string{"tcp-request inspect-delay 500ms", "tcp-request content accept if { nbsrv gt 0 } || WAIT_END"}
-            options["body"] = append(wait, toStringSlice(options.body)...)
+            show DNSBackend(request.name, servers, options)
+          } else {
+            show Backend(request.name, servers, options)
           }
-          show Backend(request.name, servers, options)
         }
       -%%}
-
-  global-top-100-resolvers:
-    template: |
-      {% if incremental_value_count("backends-500-services", "features") + incremental_value_count("routes", "dns") > 0 %}
-      resolvers haptic-dns
-          {% for i, address := range extraContext.nameservers %}
-          nameserver dns{{ i }} {{ address }}
-          {% else %}
-          parse-resolv-conf
-          {% end %}
-          accepted_payload_size 8192
-          timeout resolve 5s
-      {% end %}

@@ -14,7 +14,7 @@ templateSnippets:
         }
 
         // Kubernetes defines a missing "ready" as true.
-        var stateOf = func(conditions any) int {
+        var stateOf = func(conditions resources.endpointSlices.EndpointsConditions) int {
           ready := conditions | dig("ready") | fallback(true)
           if dig(conditions, "terminating") {
             if conditions | dig("serving") | fallback(ready) {
@@ -27,7 +27,7 @@ templateSnippets:
         }
 
         // The slice's port for a Service port, or 0. An entry without a number stands for all ports.
-        var portOf = func(slice any, port ServicePort) int {
+        var portOf = func(slice resources.endpointSlices.T, port ServicePort) int {
           for _, each := range slice.ports {
             if tostring(each.name) == port.Name and dig_string(each, "TCP", "protocol") == "TCP" {
               return each | dig("port") | fallback(port.Target) | toint()
@@ -44,7 +44,7 @@ templateSnippets:
           return a.State > b.State or a.State == b.State and a.Address + ":" + a.Port < b.Address + ":" + b.Port
         }
 
-        var addEndpoints = func(endpoints map[string]Endpoint, slice any, port int) {
+        var addEndpoints = func(endpoints map[string]Endpoint, slice resources.endpointSlices.T, port int) {
           for _, each := range slice.endpoints {
             if not each.addresses {
               continue
@@ -81,7 +81,8 @@ templateSnippets:
           slices := resources.endpointSlices.Fetch(service.metadata.namespace, service.metadata.name)
           for _, family := range append(toStringSlice(service.spec.ipFamilies), "IPv4", "IPv6", "FQDN") {
             for _, slice := range slices {
-              if number := portOf(slice, port); dig_string(slice, "IPv4", "addressType") == family and number > 0 and number < 65536 {
+              number := portOf(slice, port)
+              if dig_string(slice, "IPv4", "addressType") == family and number > 0 and number < 65536 {
                 addEndpoints(endpoints, slice, number)
               }
             }

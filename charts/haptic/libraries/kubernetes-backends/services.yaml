@@ -3,9 +3,9 @@ templateSnippets:
     template: |
       {%- import "util-names" for IsHostname, IsIPv4 -%}
       {%%
-        // Reason is empty if the port can be routed to. Target is the port to use where no EndpointSlice names one.
+        // Reason is empty if the port can be routed to. Target is used where no EndpointSlice names a port.
         type ServicePort struct {
-          Service any
+          Service resources.services.T
           Name, AppProtocol, Reason, Message string
           Number, Target int
         }
@@ -29,14 +29,17 @@ templateSnippets:
           }
           external := dig_string(service, "", "spec", "type") == "ExternalName"
           if external and not extraContext.externalName.enabled {
-            return unusable("UnsupportedService", "has the type ExternalName, and extraContext.externalName.enabled is false")
+            problem := "has the type ExternalName, and extraContext.externalName.enabled is false"
+            return unusable("UnsupportedService", problem)
           }
           if external and not IsExternalHost(trimSuffix(service.spec.externalName, ".")) {
             return unusable("UnsupportedService", "has an invalid, loopback or link-local externalName")
           }
           for _, each := range service.spec.ports {
-            if dig_string(each, "TCP", "protocol") == "TCP" and (tostring(each.name) == port or tostring(each.port) == port) {
-              found := ServicePort{Service: service, Name: each.name, AppProtocol: each.appProtocol, Number: toint(each.port), Target: toint(each.port)}
+            matches := tostring(each.name) == port or tostring(each.port) == port
+            if matches and dig_string(each, "TCP", "protocol") == "TCP" {
+              found := ServicePort{Service: service, Name: each.name, AppProtocol: each.appProtocol}
+              found.Number, found.Target = toint(each.port), toint(each.port)
               if isdigit(tostring(each.targetPort)) and toint(each.targetPort) > 0 {
                 found.Target = toint(each.targetPort)
               }
@@ -57,8 +60,8 @@ templateSnippets:
       {%%
         type ServiceBackend struct { Name, Reason, Message string }
 
-        // Requests a backend from a routes-* snippet. Routes with equal options share it. backends-500-services renders it,
-        // so an endpoint change reruns one snippet, however many routes use the Service.
+        // Requests a backend from a routes-* snippet. Routes with equal options share it. backends-500-services
+        // renders it, so an endpoint change reruns one snippet, however many routes use the Service.
         var UseService = func(namespace string, service string, port string, options map[string]any) ServiceBackend {
           resolved := ResolveService(namespace, service, port)
           if resolved.Reason != "" {
@@ -77,7 +80,8 @@ templateSnippets:
           } else if used {
             name += "_" + sha256(toJSON(used))[:16]
           }
-          shared.Publish("backends/" + namespace + "/" + service, name, map[string]any{"name": name, "port": port, "options": used})
+          request := map[string]any{"name": name, "port": port, "options": used}
+          shared.Publish("backends/" + namespace + "/" + service, name, request)
           return ServiceBackend{Name: name}
         }
       %%}

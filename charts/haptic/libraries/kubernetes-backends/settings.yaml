@@ -14,6 +14,7 @@ watchedResources:
 templatingSettings:
   extraContext:
     # ExternalName Services and FQDN endpoints let their author route to anything that HAProxy can reach.
-    externalName: {enabled: true}
+    # allowLoopback lets their names resolve to 127.0.0.0/8 and ::1, which are the ports of the HAProxy pod itself.
+    externalName: {enabled: true, allowLoopback: false}
     # ADDRESS:PORT of the DNS servers for those names. The default is the pod's /etc/resolv.conf.
     nameservers: []

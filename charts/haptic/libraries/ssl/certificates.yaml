@@ -77,8 +77,8 @@ templateSnippets:
           return names contains host or names contains regexp(`^[^.]+`).ReplaceAll(host, "*")
         }
 
-        // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one that
-        // the client supports. Those that do not cover the host count only if none does.
+        // The certificates to offer for a host: the first one of each key algorithm, so that HAProxy can choose one
+        // that the client supports. Those that do not cover the host count only if none does.
         var SelectCertificates = func(certificates []Certificate, host string) []Certificate {
           if covering := certificates | filter(each => Covers(each, host)); covering {
             certificates = covering
@@ -100,7 +100,7 @@ templateSnippets:
       {%- import "util-certificate-expiry" for WarnOfExpiry -%}
       {%- import "util-names" for BoundedName -%}
       {%%
-        // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant gets its own file.
+        // Registers the certificate's file from a routes-* snippet, and returns its path. Each variant has a file.
         var RegisterCertificate = func(certificate Certificate, variant string) string {
           meta := certificate.Secret.metadata
           // Kubernetes names contain neither "_" nor "..", so these names cannot collide.

@@ -6,8 +6,8 @@ templateSnippets:
       {%- import "util-gateway-listener-certificates" for PublishListenerCertificates -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
       {%%
-        // Takes the valid listeners of one port. On a port with TLS listeners, the frontend gateway-tls reads the SNI name
-        // and relays the connections that must be decrypted to an internal socket.
+        // Takes the valid listeners of one port. On a port with TLS listeners, the frontend gateway-tls reads the SNI
+        // name and relays the connections that must be decrypted to an internal socket.
         var PublishSockets = func(port string, byHostname map[string]any) {
           relayed := false
           for _, listener := range byHostname {

@@ -2,7 +2,12 @@ templateSnippets:
   # Publishes each policy under its own key, and the oldest under each NAMESPACE/SERVICE/PORT NAME that it targets.
   route-inputs-530-gateway-backend-tls:
     requires: [gatewayClasses, gateways, referenceGrants, backendTLSPolicies]
-    incremental: {source: backendTLSPolicies, group: gateway-backend-tls, effects: [publishValue, registerFile]}
+    incremental:
+      source: backendTLSPolicies
+      group: gateway-backend-tls
+      effects: [publishValue, registerFile]
+      # A quarantined policy keeps its targets, whose requests fail instead of going out as plain text.
+      runsWhenRejected: true
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-certificates" for RegisterCAs -%}
@@ -10,13 +15,19 @@ templateSnippets:
       {%%-
         var object any = item
         validation := object.spec.validation
-        caFile, unresolved := RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
+        var caFile string
+        var unresolved any
+        if not renderSubject.rejected {
+          caFile, unresolved = RegisterCAs(object, validation.caCertificateRefs, "InvalidKind")
+        }
         if validation.wellKnownCACertificates == "System" {
           caFile = "@system-ca"
         }
 
         var rejected any
-        if not IsHostname(tostring(validation.hostname)) {
+        if renderSubject.rejected {
+          rejected = Problem("Invalid", "The policy is quarantined. See its Events.")
+        } else if not IsHostname(tostring(validation.hostname)) {
           rejected = Problem("Invalid", "spec.validation.hostname must be a DNS name")
         } else if caFile == "" and validation.wellKnownCACertificates {
           rejected = Problem("Invalid", "spec.validation.wellKnownCACertificates must be System")
@@ -58,6 +69,7 @@ templateSnippets:
     incremental: {source: backendTLSPolicies, consumes: [gateway-backend-tls, routes], effects: [statusPatch]}
     template: |
       {%- import "util-gateway" -%}
+      {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%%-
         const maxAncestors = 16
         policy, _ := shared.Select("gateway-backend-tls", "policies", ObjectKey(item))
@@ -79,11 +91,13 @@ templateSnippets:
           ancestors = append(ancestors, map[string]any{
             "ancestorRef": map[string]any{"group": Group, "kind": parts[0], "namespace": parts[1], "name": parts[2]},
             "controllerName": controllerName,
-            "conditions": []any{Condition(item, "Accepted", rejected), Condition(item, "ResolvedRefs", policy.unresolved)},
+            "conditions": []any{
+              Condition(item, "Accepted", rejected),
+              Condition(item, "ResolvedRefs", policy.unresolved),
+            },
           })
         }
         if ancestors {
-          ours := map[string]any{"ancestors": map[string]any{"controllerName": controllerName}}
-          statusPatch(item, map[string]any{"deployed": map[string]any{"ancestors": ancestors}}, ours)
+          PatchStatusEntries(item, "ancestors", ancestors)
         }
       -%%}

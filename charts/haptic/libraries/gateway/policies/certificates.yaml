@@ -10,7 +10,8 @@ templateSnippets:
         var ResolveCertificate = func(from any, ref any, reason string) (Certificate, any) {
           target := ReadReference(from, ref, "", "Secret")
           if target.Group != "" or target.Kind != "Secret" {
-            return Certificate{}, Problem(reason, "The certificate " + target.Name + " must be a Secret of the core group")
+            message := "The certificate " + target.Name + " must be a Secret of the core group"
+            return Certificate{}, Problem(reason, message)
           }
           if problem := GrantProblem(from, target); problem {
             return Certificate{}, problem
@@ -26,27 +27,30 @@ templateSnippets:
         var readBundle = func(target Reference) string {
           text := ""
           if target.Kind == "Secret" {
-            text, _ = b64decode(resources.secrets.GetSingle(target.Namespace, target.Name) | dig_string("", "data", "ca.crt"))
+            secret := resources.secrets.GetSingle(target.Namespace, target.Name)
+            text, _ = b64decode(secret | dig_string("", "data", "ca.crt"))
           } else {
             text = resources.configMaps.GetSingle(target.Namespace, target.Name) | dig_string("", "data", "ca.crt")
           }
           return CABundle(text)
         }
 
-        // Registers the valid CA certificates as one file. Returns its path ("" if there are none) and the first problem.
+        // Registers the valid CA certificates as one file. Returns its path ("" for none) and the first problem.
         var RegisterCAs = func(from any, refs any, kindReason string) (string, any) {
           bundle := ""
           var problem any
           for _, ref := range refs {
             target := ReadReference(from, ref, "", "ConfigMap")
             if target.Group != "" or target.Kind != "ConfigMap" and target.Kind != "Secret" {
-              problem = fallback(problem, Problem(kindReason, "The CA certificate " + target.Name + " must be a ConfigMap or a Secret"))
+              message := "The CA certificate " + target.Name + " must be a ConfigMap or a Secret"
+              problem = fallback(problem, Problem(kindReason, message))
             } else if denied := GrantProblem(from, target); denied {
               problem = fallback(problem, denied)
             } else if text := readBundle(target); text != "" {
               bundle += text
             } else {
-              problem = fallback(problem, Problem("InvalidCACertificateRef", target.Kind + " " + target.Name + " does not exist or has no valid ca.crt"))
+              message := target.Kind + " " + target.Name + " does not exist or has no valid ca.crt"
+              problem = fallback(problem, Problem("InvalidCACertificateRef", message))
             }
           }
           if bundle == "" {

@@ -1,5 +1,5 @@
--- Checks the subject alternative names of a backend's certificate. HAProxy itself verifies the chain and the SNI name only.
--- The filter withholds the client's data until the check has passed.
+-- Checks the subject alternative names of a backend's certificate. HAProxy itself verifies only the chain and the SNI
+-- name. The filter withholds the client's data until the check has passed.
 
 local EXTENSIONS_TAG, SAN_OID = 0xA3, "\x55\x1D\x11"
 local NAME_TYPES = { [0x82] = "Hostname", [0x86] = "URI" }
@@ -34,19 +34,23 @@ end
 
 local function wildcard(hostname) return (hostname:gsub("^[^.]+", "*")) end
 
-local function same_name(type, expected, actual)
-  if type == "URI" then return expected == actual end
+local function same_name(kind, expected, actual)
+  if kind == "URI" then return expected == actual end
   actual = actual:lower()
   return expected == actual or wildcard(expected) == actual or expected == wildcard(actual)
 end
 
 -- The argument lists the accepted names as "TYPE:HEX,TYPE:HEX".
 core.register_action("gateway_verify_san", { "tcp-res" }, function(txn, accepted)
-  local names = alternative_names(txn.f:ssl_s_der())
-  for type, hex in accepted:gmatch("(%a+):(%x+)") do
+  -- Without a readable certificate the variable stays unset, and the connection is rejected.
+  local ok, names = pcall(alternative_names, txn.f:ssl_s_der())
+  if not ok then return txn:Warning("The backend's certificate cannot be read: " .. tostring(names)) end
+  for kind, hex in accepted:gmatch("(%a+):(%x+)") do
     local expected = hex:gsub("..", function(byte) return string.char(tonumber(byte, 16)) end)
     for _, name in ipairs(names) do
-      if NAME_TYPES[name.tag] == type and same_name(type, expected, name.content) then txn:set_var("txn.gateway_verified", 1) end
+      if NAME_TYPES[name.tag] == kind and same_name(kind, expected, name.content) then
+        txn:set_var("txn.gateway_verified", 1)
+      end
     end
   end
 end, 1)
@@ -54,7 +58,7 @@ end, 1)
 local Withhold = { id = "gateway_withhold", flags = 0 }
 Withhold.__index = Withhold
 
-function Withhold:new() return setmetatable({}, Withhold) end
+function Withhold:new() return setmetatable({}, self) end
 
 function Withhold:start_analyze(_, channel)
   if not channel:is_resp() then filter.register_data_filter(self, channel) end

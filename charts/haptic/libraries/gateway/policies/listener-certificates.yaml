@@ -16,8 +16,8 @@ templateSnippets:
           return nil
         }
 
-        // The certificates for the listener's own hostname. If none covers it, they are the first one and those with the
-        // same names.
+        // The certificates for the listener's own hostname. If none covers it, they are the first one and those with
+        // the same names.
         var defaultCertificates = func(certificates []Certificate, hostname string) []Certificate {
           if not (certificates | filter(each => Covers(each, hostname))) {
             names := func(each Certificate) string { return join(sort_strings(CertificateNames(each)), " ") }

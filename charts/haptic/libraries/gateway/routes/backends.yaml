@@ -44,13 +44,15 @@ templateSnippets:
           if isNil(rule.retry) or milliseconds(rule.timeouts.request) == unlimited {
             return nil
           }
-          return map[string]any{"profile": []string{"retries 0"}, "settings": map[string]any{"timeout server": milliseconds(rule.timeouts.request) + "ms"}}
+          settings := map[string]any{"timeout server": milliseconds(rule.timeouts.request) + "ms"}
+          return map[string]any{"profile": []string{"retries 0"}, "settings": settings}
         }
       %%}
 
   util-gateway-backends:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
+      {%- import "util-backend-protocols" for IsHTTP2, ProtocolFlags, SchemeRules -%}
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
@@ -91,7 +93,8 @@ templateSnippets:
           var policy any
           for _, section := range []string{"", portName} {
             key := target.Namespace + "/" + target.Name + "/" + section
-            if candidate, found := shared.Select("gateway-backend-tls", "targets", key); found and attachment.Listener.mode != "Passthrough" {
+            candidate, found := shared.Select("gateway-backend-tls", "targets", key)
+            if found and attachment.Listener.mode != "Passthrough" {
               shared.Publish("gateway-users/" + key, attachment.Gateway.key, attachment.Gateway.key)
               policy = candidate
             }
@@ -118,7 +121,7 @@ templateSnippets:
           return name
         }
 
-        // Requests the backend for a backendRef and returns its name. An invalid TLS policy never falls back to plain text.
+        // Requests the backend for a backendRef and returns its name. An invalid TLS policy never means plain text.
         var UseBackend = func(attachment Attachment, rule any, ref any) string {
           route := attachment.Route
           if BackendProblem(route, ref) {
@@ -130,7 +133,7 @@ templateSnippets:
           }
           port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
           protocol := toLower(port.AppProtocol)
-          http2 := route.kind == "GRPCRoute" or route.kind == "HTTPRoute" and regex_search(protocol, `^(kubernetes\.io/h2c|h2c?|grpcs?)$`)
+          http2 := route.kind == "GRPCRoute" or route.kind == "HTTPRoute" and IsHTTP2(ProtocolFlags(protocol))
 
           options := AttemptOptions(rule)
           if IsStreamRoute(route) {
@@ -153,6 +156,9 @@ templateSnippets:
               "filter lua.gateway_withhold",
               "tcp-response content lua.gateway_verify_san " + policy.names,
               "tcp-response content reject unless { var(txn.gateway_verified) -m found }",
+            }
+            if http2 {
+              options["profile"] = append(toStringSlice(options.profile), SchemeRules(true)...)
             }
             name = relay(use(map[string]any{"mode": "tcp", "flags": flags, "body": verify}), "tcp", http2, options)
           }

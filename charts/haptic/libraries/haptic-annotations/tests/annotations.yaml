@@ -52,6 +52,7 @@ validationTests:
               haproxy-haptic.org/health-check-rise: '3'
               haproxy-haptic.org/health-check-fall: '4'
               haproxy-haptic.org/backend-protocol: h2
+              haproxy-haptic.org/websocket-protocol: h1
               haproxy-haptic.org/backend-tls: 'true'
               haproxy-haptic.org/backend-sni: host
               haproxy-haptic.org/backend-crt-secret: credentials
@@ -249,7 +250,7 @@ validationTests:
       - {type: contains, target: "map:haptic-setting-timeout-tunnel.map", pattern: '\s4000'}
       - {type: contains, pattern: '(?s)retries 7\s+retry-on 502\s+option abortonclose\s+fullconn 99\s+http-request wait-for-body.*timeout check 6000ms'}
       - {type: contains, pattern: 'ssl-min-ver TLSv1.0 ssl-max-ver TLSv1.3'}
-      - {type: contains, pattern: 'maxqueue 6 weight 5 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 cookie pod'}
+      - {type: contains, pattern: 'maxqueue 6 weight 5 send-proxy-v2 check addr 192.0.2.1 fall 4 inter 8000 port 98 rise 3 .* maxconn 7 .*cookie pod'}
       - {type: contains, pattern: '(?s)balance first.*meth GET uri ./h'}
       - {type: contains, pattern: 'cookie c insert indirect preserve secure attr Domain=d.test'}
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni var\(txn.host\) verifyhost pod.test ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256'}

@@ -1,8 +1,11 @@
 templateSnippets:
+  # Each annotation-backend-* snippet reads the settings `s` and changes the backend options `serverOpts`, directly or
+  # with add(OPTION, LINE).
   annotation-backend-100-timeouts:
     template: |
       {%%-
-        for name in []string{"connect", "server", "server-fin", "queue", "tunnel", "check", "http-request", "keep-alive"} {
+        names := []string{"connect", "server", "server-fin", "queue", "tunnel", "check", "http-request", "keep-alive"}
+        for name in names {
           if time := s["timeout-" + name]; time {
             serverOpts.settings["timeout " + replace(name, "keep", "http-keep")] = tostring(time) + "ms"
           }
@@ -78,18 +81,27 @@ templateSnippets:
           }
         }
         if s.check {
-          enable("check", "health-check-", map[string]string{"addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall"})
+          enable("check", "health-check-", map[string]string{
+            "addr": "addr", "port": "port", "interval": "inter", "rise": "rise", "fall": "fall",
+          })
           if request := tostring(s["health-check-uri"]); request != "" {
             words := split(regexp(`^/`).ReplaceAll(request, "GET /"), " ")
             add("body", "option httpchk")
-            add("body", "http-check send meth " + words[0] + " uri " + Quote(words[1]) + " ver HTTP/1.1 hdr Host " + Quote(svcName))
+            if s["backend-verify"] and serverOpts.mode != "tcp" {
+              // Without this rule, HAProxy 3.3 and newer send the check's Host as the SNI name and verify against it.
+              add("body", "http-check connect default")
+            }
+            const send = "http-check send meth %s uri %s ver HTTP/1.1 hdr Host %s"
+            add("body", sprintf(send, words[0], Quote(words[1]), Quote(svcName)))
             if serverOpts.mode == "tcp" {
               add("flags", "check-ssl verify none")
             }
           }
         }
         if s["agent-check-port"] {
-          enable("agent-check", "agent-check-", map[string]string{"addr": "agent-addr", "port": "agent-port", "interval": "agent-inter"})
+          enable("agent-check", "agent-check-", map[string]string{
+            "addr": "agent-addr", "port": "agent-port", "interval": "agent-inter",
+          })
           if text := s["agent-check-send"]; text {
             add("flags", "agent-send " + regexp(`..`).ReplaceAll(hex(replace(text, `\n`, "\n")), `\x$0`))
           }

@@ -9,7 +9,8 @@ templateSnippets:
         words := []string{"cookie", tostring(s["session-cookie-name"]), strategy}
         // The other strategies keep the attributes of the application's cookie.
         if strategy == "insert" {
-          words = append(words, toStringSlice(s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"}))...)
+          keywords := s["session-cookie-keywords"] | fallback([]string{"indirect", "nocache", "httponly"})
+          words = append(words, toStringSlice(keywords)...)
           if s["session-cookie-preserve"] {
             words = append(words, "preserve")
           }
@@ -40,10 +41,12 @@ templateSnippets:
           return
         }
         if s["request-buffering"] {
-          add("profile", "http-request wait-for-body time " + extraContext.timeouts.client + " if { req.hdr_val(content-length) gt 0 }")
+          const wait = "http-request wait-for-body time %s if { req.hdr_val(content-length) gt 0 }"
+          add("profile", sprintf(wait, extraContext.timeouts.client))
         }
         if s["compress-enable"] {
-          types := "text/html text/plain text/css text/javascript application/javascript application/json application/xml image/svg+xml"
+          types := "text/html text/plain text/css text/javascript application/javascript" +
+            " application/json application/xml image/svg+xml"
           if s["compress-types"] {
             types = join(s["compress-types"], " ")
           }
@@ -54,11 +57,12 @@ templateSnippets:
           add("body", "compression type " + types)
         }
         if limit := toint(s["upload-bandwidth-limit"]); limit > 0 {
-          add("body", "filter bwlim-in upload default-limit " + min(limit, 1 << 30) + " default-period 1s")
+          add("body", sprintf("filter bwlim-in upload default-limit %d default-period 1s", min(limit, 1 << 30)))
           add("body", "http-request set-bandwidth-limit upload")
         }
         if limit := toint(s["download-bandwidth-limit"]); limit > 0 {
-          add("body", "filter bwlim-out download default-limit " + min(limit, 1 << 30) + " default-period 1s")
-          add("body", "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le " + toint(s["download-bandwidth-threshold"]) + " }")
+          add("body", sprintf("filter bwlim-out download default-limit %d default-period 1s", min(limit, 1 << 30)))
+          const throttle = "http-response set-bandwidth-limit download unless { res.hdr_val(content-length) le %d }"
+          add("body", sprintf(throttle, toint(s["download-bandwidth-threshold"])))
         }
       -%%}

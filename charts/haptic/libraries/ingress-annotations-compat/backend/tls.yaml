@@ -10,6 +10,9 @@ templateSnippets:
         if serverOpts.mode == "tcp" {
           return
         }
+        if s["websocket-protocol"] {
+          serverOpts["websocketProtocol"] = s["websocket-protocol"]
+        }
         if not (s["backend-tls"] or hasSuffix(protocol, "-ssl")) {
           if protocol != "" {
             serverOpts["protocol"] = map[string]string{"h1": "http", "h2": "h2c"}[protocol]
@@ -45,7 +48,7 @@ templateSnippets:
         case "sni":
           add("flags", "sni ssl_fc_sni")
         case "":
-          // HAProxy 3.3 and newer would send the client's Host and verify against that. An unset variable sends nothing.
+          // HAProxy 3.3 and newer would send the client's Host and verify against it. An unset variable sends nothing.
           if ca != "" {
             add("flags", "sni var(txn.no_sni)")
           }
@@ -59,5 +62,9 @@ templateSnippets:
         }
         if versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7]); versions {
           add("flags", "ssl-min-ver " + versions[0] + " ssl-max-ver " + versions[len(versions)-1])
+        }
+        // A check has no client whose name it could repeat.
+        if s.check and s["backend-verify-host"] and []string{"host", "sni"} contains tostring(s["backend-sni"]) {
+          add("flags", "check-sni " + s["backend-verify-host"])
         }
       -%%}

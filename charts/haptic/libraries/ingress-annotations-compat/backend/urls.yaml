@@ -2,6 +2,7 @@ templateSnippets:
   util-annotation-urls:
     template: |
       {%- import "util-annotations" for Invalid, Rule, Unresolved -%}
+      {%- import "util-dns" for AwaitAddress, CompanionBackend, CompanionServer, NoAddress, Resolve -%}
       {%- import "util-escape" for Quote -%}
       {%- import "util-names" for IsIPv4 -%}
       {%- import "util-service-backend" for UseService -%}
@@ -13,7 +14,9 @@ templateSnippets:
         var ParseURL = func(url string) URL {
           url = regexp(`^(?:svc|service)://([-\w]+)/([-\w]+):`).ReplaceAll(url, "http://$2.$1.svc:")
           url = regexp(`^([^/]+)//\$(best_http_host|http_host|server_name)\b`).ReplaceAll(url, "$1//$$host")
-          parts := regexp(`^([^:]+)://((\$host|[-.\w]+)(?::([-\w]+))?)((?:[/?]|\$request_uri)[^#]*)?$`).FindSubmatch(url)
+          const authority = `((\$host|[-.\w]+)(?::([-\w]+))?)`
+          const path = `((?:[/?]|\$request_uri)[^#]*)?`
+          parts := regexp(`^([^:]+)://` + authority + path + `$`).FindSubmatch(url)
           if not parts {
             return URL{}
           }
@@ -21,8 +24,10 @@ templateSnippets:
           if not isdigit(parsed.Port) {
             parsed.Authority = parts[3]
           }
-          if parsed.Port == "" {
-            parsed.Port = map[bool]string{false: "80", true: "443"}[parsed.TLS]
+          if parsed.Port == "" and parsed.TLS {
+            parsed.Port = "443"
+          } else if parsed.Port == "" {
+            parsed.Port = "80"
           }
           return parsed
         }
@@ -41,12 +46,18 @@ templateSnippets:
           server := strip("server external " + url.Host + ":" + url.Port + " " + tlsFlags(url))
           if not IsIPv4(url.Host) {
             shared.Publish("dns", "used", true)
-            server += " resolvers haptic-dns resolve-prefer ipv4 init-addr none"
-            lines = append([]string{"tcp-request inspect-delay 500ms", "tcp-request content accept if { nbsrv gt 0 } || WAIT_END"}, lines...)
+            server += " " + NoAddress
+            lines = append(AwaitAddress(), lines...)
           }
-          lines = append(lines, "timeout connect 2s", "http-reuse always", "retry-on conn-failure empty-response", server)
+          lines = append(lines, "timeout connect 2s", "http-reuse always", "retry-on conn-failure empty-response")
+          lines = append(lines, server)
           name := "annotation_url-" + sha256(join(lines, "\n"))[:16]
           Rule("sections", append([]string{"backend " + name + " from haptic-base"}, lines...)...)
+          if not IsIPv4(url.Host) {
+            serverName := CompanionServer("external", url.Host)
+            companion := sprintf("server %s %s:%s %s", serverName, url.Host, url.Port, Resolve)
+            Rule("sections", "backend " + CompanionBackend(name) + " from haptic-base", companion)
+          }
           return name
         }
 
