@@ -162,7 +162,7 @@ export async function startCluster(address, isReal = false) {
       await send("create", ingress("probe", { className: name }), "dryRun=All");
       return (await metric("haptic_webhook_requests_total")) > 0;
     });
-    return { ...controller, close, metric, webhookUrl };
+    return { ...controller, close, metric };
   }
 
   const crds = new URL("../../../crds/", import.meta.url);
