@@ -1,9 +1,9 @@
-/** A controller against the embedded API, with real agents and real HAProxies, and the ingress example as its configuration. */
+/** A controller against the embedded API, with real agents and real HAProxies, and the bundled libraries. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createServer } from "node:http";
 import type { Server } from "node:http";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 import { pino } from "pino";
 import type { BasicCredentials } from "../../../src/agent/client.ts";
 import { agentPaths } from "../../../src/agent/index.ts";
@@ -14,9 +14,9 @@ import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { AllowList } from "../../../src/httpcontent/index.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
-import type { HaproxyVersion } from "../../support/parts.ts";
 import { makeIdentities, removeScratch, scratch, startPod, until } from "../agent/harness.ts";
 import type { Identities, Pod } from "../agent/harness.ts";
+import { emptyConfig, exampleConfig, withLibraries } from "../harness/configuration.ts";
 
 export { until } from "../agent/harness.ts";
 
@@ -49,18 +49,21 @@ export interface Legacy {
   readonly credentials: BasicCredentials;
 }
 
+interface StageOptions {
+  readonly pods?: number;
+  readonly legacy?: Legacy;
+  /** Loads examples/ingress instead of the libraries, for tests that edit the main template. */
+  readonly example?: boolean;
+}
+
 /** `prefix` is a loopback network of the test's own: `127.92.1`. */
-export async function startStage(
-  prefix: string,
-  podCount = 1,
-  version: HaproxyVersion = "3.4",
-  legacy?: Legacy,
-): Promise<Stage> {
+export async function startStage(prefix: string, options: StageOptions = {}): Promise<Stage> {
+  const { pods: podCount = 1, legacy, example = false } = options;
   const root = scratch("controller");
   const identities = await makeIdentities(root);
   const api = await startEmbeddedApi({ host: `${prefix}.1` });
-  const binary = testHaproxy(version);
-  if (binary === undefined) throw new Error(`HAProxy ${version} is not installed`);
+  const binary = testHaproxy("3.4");
+  if (binary === undefined) throw new Error("HAProxy 3.4 is not installed");
   const crds = new URL("../../../crds/", import.meta.url);
   for (const crd of readdirSync(crds)) {
     api.objects.apply(parse(readFileSync(new URL(crd, crds), "utf8")) as object);
@@ -72,14 +75,14 @@ export async function startStage(
       return false;
     }
   });
-  const example = readFileSync(new URL("../../../examples/ingress/config.yaml", import.meta.url), "utf8");
-  for (const document of parseAllDocuments(example)) api.objects.apply(document.toJS() as object);
+  const { libraries, config } = example ? { libraries: [], config: exampleConfig() } : withLibraries([], emptyConfig());
+  for (const object of [...libraries, config]) api.objects.apply(object);
   const pods: Pod[] = [];
   const startNextPod = async (): Promise<Pod> => {
     const index = pods.length;
     const address = `${prefix}.${11 + index}`;
     const name = `haproxy-${index}`;
-    // The example's configuration takes the socket's place from the environment, as a pod gives it.
+    // The configuration takes the socket's place from the environment, as a pod gives it.
     process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, name) }).workerSocket;
     pods.push(await startPod({ binary, address, identities, name, ...(legacy && { basic: legacy.credentials }) }));
     addPod(api, `haproxy-${index}`, address);

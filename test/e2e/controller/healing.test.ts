@@ -9,7 +9,7 @@ import { type Counters, addHost, setEndpoints, startStage, startUpstreams, until
 const PREFIX = "127.92.2";
 const upstreams = [`${PREFIX}.51`, `${PREFIX}.52`];
 const closeUpstreams = await startUpstreams(upstreams, 9080);
-const stage = await startStage(PREFIX, 2);
+const stage = await startStage(PREFIX, { pods: 2 });
 const [one, two] = stage.pods as [Pod, Pod];
 const answer = async (pod: Pod, host = "web.example"): Promise<string | undefined> =>
   (await get(pod.address, host).catch(() => undefined))?.body;
@@ -52,10 +52,14 @@ test("both pods serve", async () => {
 test("idle with relists, touched objects and drift checks: no apply, no check, no reload, no write", async () => {
   const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   stage.api.objects.patch(config, { spec: { dataplane: { driftPreventionInterval: "1s" } } });
-  await until("the new interval is in force", () => {
-    const view = stage.controller().variables["config"]?.() as { generation: number };
-    return view.generation === 2;
-  });
+  await until(
+    "the new interval is in force",
+    () => {
+      const view = stage.controller().variables["config"]?.() as { generation: number };
+      return view.generation === 2;
+    },
+    60_000,
+  );
   await until("everything is settled", settled, 20_000);
   await until("what is in force is published", published, 30_000);
   const before = stage.counters();

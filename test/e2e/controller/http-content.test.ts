@@ -11,7 +11,7 @@ import { get } from "../agent/harness.ts";
 import { CONFIG_NAME, startStage, until } from "./harness.ts";
 
 const source = await startSource();
-const stage = await startStage("127.92.41");
+const stage = await startStage("127.92.41", { example: true });
 const { objects } = stage.api;
 const config = parse(readFileSync(new URL("../../../examples/ip-blocklist/config.yaml", import.meta.url), "utf8"));
 const { spec } = config;

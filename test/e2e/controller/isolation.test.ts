@@ -13,7 +13,7 @@ import { addHost, CONFIG_NAME, setEndpoints, startStage, startUpstreams, until }
 const PREFIX = "127.92.21";
 const [first, second] = [`${PREFIX}.51`, `${PREFIX}.52`];
 const closeUpstreams = await startUpstreams([first, second], 9080);
-const stage = await startStage(PREFIX);
+const stage = await startStage(PREFIX, { example: true });
 const { objects } = stage.api;
 const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig" };
 const configure = (wanted: object) =>

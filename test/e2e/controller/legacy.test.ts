@@ -15,7 +15,7 @@ check(
   async () => {
     const credentials = { username: "admin", password: "right: one" };
     const closeUpstreams = await startUpstreams([`${PREFIX}.51`], 9080);
-    const stage = await startStage(PREFIX, 1, "3.4", { secret: "credentials", credentials });
+    const stage = await startStage(PREFIX, { legacy: { secret: "credentials", credentials } });
     const keep = (password: string): void => {
       stage.api.objects.apply({
         apiVersion: "v1",

@@ -9,7 +9,7 @@ import { addHost, setEndpoints, startStage, startUpstreams, until } from "./harn
 const PREFIX = "127.92.1";
 const upstreams = [`${PREFIX}.51`, `${PREFIX}.52`, `${PREFIX}.53`];
 const closeUpstreams = await startUpstreams(upstreams, 9080);
-const stage = await startStage(PREFIX);
+const stage = await startStage(PREFIX, { example: true });
 const pod = stage.pods[0];
 const workerPid = async (): Promise<number | undefined> =>
   (await pod?.client.state({ plan: false }))?.haproxy?.worker_pid;
