@@ -195,7 +195,7 @@ haproxy:
   resources:
     requests: {cpu: 250m, memory: 256Mi}
     limits: {memory: 1Gi}
-  # Client connections per pod. 0 allows one per 128 KiB of the memory limit, or 8,192 without a limit.
+  # Client connections per pod. 0 allows one per 192 KiB of the memory limit (or of 1Gi), at the default buffer size.
   maxconn: 0
   tree:
     # Size of the in-memory volume with HAProxy's files. Its contents count against the agent's memory limit.

@@ -96,7 +96,7 @@
     summary: A controller or agent certificate expires within a week.
     description: Run helm upgrade, or renew the certificate at its source.
 - alert: HAProxyConnectionsNearLimit
-  expr: max by (pod) (haproxy_process_current_connections{RELEASE} / haproxy_process_max_connections{RELEASE}) > 0.8
+  expr: sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE}) > 0.8
   for: 5m
   labels: {severity: warning}
   annotations:

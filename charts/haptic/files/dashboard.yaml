@@ -6,7 +6,7 @@
 - title: Connections, share of maxconn
   unit: percentunit
   queries:
-    "{{pod}}": haproxy_process_current_connections{RELEASE} / haproxy_process_max_connections{RELEASE}
+    "{{pod}}": sum by (pod) (haproxy_frontend_current_sessions{RELEASE}) / max by (pod) (haproxy_frontend_limit_sessions{RELEASE})
 - title: Backends with the most 5xx responses
   unit: reqps
   queries:

@@ -84,10 +84,11 @@ spec:
             prefix := key[:index(key, "/") + 1]
             name := key[len(prefix):]
             for library, dialect := range extraContext.migrationCoverage {
-              if toSlice(dialect.detect.annotationPrefixes) not contains prefix {
+              own := dialect.annotations[name]
+              isShared := toSlice(dialect.detect.sharedPrefixes) contains prefix and not isNil(own)
+              if toSlice(dialect.detect.annotationPrefixes) not contains prefix and not isShared {
                 continue
               }
-              own := dialect.annotations[name]
               entry := merge(extraContext.annotationSettings[dig_string(own, name, "setting")], own)
               if hasPrefix(id, "Service ") and not entry.service and not dialect.readsServices {
                 return nil

@@ -64,8 +64,12 @@ Every template starts with this. It computes .haptic once:
 {{- $units := dict "" 1 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
 {{- $unit := regexFind "[A-Za-z]*$" $limit -}}
 {{- $bytes := mulf (trimSuffix $unit $limit) (get $units $unit) -}}
-{{- /* The upper bound keeps HAProxy below the usual open-file limit of 524,288. */ -}}
-{{- .Values.haproxy.maxconn | int | default (divf $bytes 131072 | int | max 256 | min 200000) -}}
+{{- /* A busy TLS connection needs two buffers and 32 KiB. The other half is for old workers and internal hops. */ -}}
+{{- $buffer := dig "templatingSettings" "extraContext" "buffers" "size" 32768 (.Values.controller.config | default dict) -}}
+{{- if .Values.config.spec }}{{ $buffer = 16384 }}{{ end -}}
+{{- $each := mul 2 (add (mul 2 (int $buffer)) 32768) -}}
+{{- /* The upper bound keeps HAProxy below the usual open-file limit of 524,288, with one internal hop. */ -}}
+{{- .Values.haproxy.maxconn | int | default (divf $bytes $each | int | max 256 | min 100000) -}}
 {{- end -}}
 
 {{/* The part of the spec that follows from other values. */}}

@@ -28,8 +28,8 @@ const HEALTHY = {
   "haproxy-a haptic_agent_reload_pending": 0,
   "haproxy-a haptic_agent_reload_interval_seconds": 600,
   "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 30 * 86_400,
-  "haproxy-a haproxy_process_current_connections": 10,
-  "haproxy-a haproxy_process_max_connections": 100,
+  "haproxy-a haproxy_frontend_current_sessions": 10,
+  "haproxy-a haproxy_frontend_limit_sessions": 100,
 };
 const RISING = "0+1x30";
 const FAULTS = {
@@ -47,7 +47,7 @@ const FAULTS = {
   HAProxyAgentInvariantViolated: { "haproxy-a haptic_agent_invariant_violations_total": 1 },
   HAProxyAgentReloadsDelayed: { "haproxy-a haptic_agent_reload_pending": 1 },
   HAProxyAgentCertificateExpiring: { "haproxy-a haptic_transport_certificate_expiry_timestamp_seconds": 86_400 },
-  HAProxyConnectionsNearLimit: { "haproxy-a haproxy_process_current_connections": 90 },
+  HAProxyConnectionsNearLimit: { "haproxy-a haproxy_frontend_current_sessions": 90 },
 };
 
 const seriesOf = (release, values) =>

@@ -48,7 +48,7 @@ test("controller.config overrides, removes and extends, and RBAC, ports and the 
   assert.deepEqual(spec.watchedResources.routes, routes);
   assert.partialDeepStrictEqual(extraContext, {
     ports: { http: 8000 },
-    maxconn: 4096,
+    maxconn: 2730,
     ingressController: "example.com/second",
   });
   assert.equal(testExtraContext, undefined);

@@ -81,9 +81,9 @@ for (const { library, detect, annotations } of loadCoverage()) {
         .map((line) => `${path} ${line.trim()}`),
     );
     const contained = [
-      /^maps\/path-\w+\.map \S+ BACKEND:[-\w%.,:!|/~]+$/,
+      /^maps\/path-\w+\.map \S+ BACKEND:[-\w%.,:!|/~+=]+$/,
+      /^maps\/candidate-entries\.map \w+ [-\w%.,:!|/~+=]+$/,
       /^maps\/host\.map zzz zzz$/,
-      /^maps\/host-alias-regex\.map \(\?i\)\S+ alias_\w+$/,
       /^haproxy\.cfg http-check send meth \w+ uri '[^']*'(\\''[^']*')* ver HTTP\/1\.1 hdr Host 'web'$/,
     ];
     assert.ok(lines.length > 0);

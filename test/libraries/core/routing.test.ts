@@ -223,7 +223,7 @@ trafficSuite(
       assert.is((await proxy.request({ port: 8404, path: "/ready" })).status, 200);
       assert.match(
         (await proxy.request({ port: 8404, path: "/metrics" })).body,
-        /^haproxy_process_max_connections 8100$/m,
+        /^haproxy_frontend_limit_sessions\{proxy="http"\} 8000$/m,
       );
     });
   },

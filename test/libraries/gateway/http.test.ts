@@ -243,7 +243,7 @@ trafficSuite(
         "invalid.test/newline": 500,
         "invalid.test/framing": 500,
         "invalid.test/auth": 500,
-        "invalid.test/large": 500,
+        "invalid.test/large": "a",
       });
       assert.is(routeProblems(site.rendered, "invalid.test"), "PartiallyInvalid=True/UnsupportedValue");
     });

@@ -17,7 +17,8 @@ templateSnippets:
     template: |
       {% if extraContext.accessLog.enabled %}
       {{ render "access-log-target" }}
-          log-format "%{+json}o %(time)t %(client_ip)ci %(frontend)f %(backend)b %(server)s %(bytes)B %(total_ms)Tt %(termination)ts"
+          {% connection := "%(time)t %(client_ip)ci %(frontend)f %(backend)b %(server)s" %}
+          log-format "%{+json}o {{ connection }} %(bytes)B %(total_ms)Tt %(termination)ts"
       {% end %}
 
   # The query string is left out: it often carries credentials.
@@ -31,4 +32,4 @@ templateSnippets:
 
   log-fields-300-timing:
     template: |
-      %(connect_ms)Tc %(response_ms)Tr %(total_ms)Ta %(retries)rc %(termination)ts
+      %(connect_ms)Tc %(response_ms)Tr %(total_ms)Ta %(retries)rc %(termination)ts %(reason)[var(txn.reason)]

@@ -33,7 +33,6 @@ files:
       {{- ErrorPage("504 Gateway Timeout", "The service did not respond in time.") -}}
 
 templateSnippets:
-  # Without Content-Length, every error page would close the client's connection.
   util-error-page:
     template: |
       {% macro ErrorPage(status string, text string) %}
@@ -46,6 +45,12 @@ templateSnippets:
       {{ page -}}
       {% end %}
 
+  util-error-pages:
+    template: |
+      {%%
+        var ErrorStatuses = []int{400, 401, 403, 404, 405, 408, 413, 421, 429, 500, 502, 503, 504}
+      %%}
+
   # Denies matching requests. A refusal-pages-* snippet can respond first with a page of its own.
   util-refuse:
     template: |
@@ -55,11 +60,64 @@ templateSnippets:
           {{ rule }} deny deny_status {{ refusalStatus }} if {{ cond -}}
       {% end %}
 
+  # An errorfile is the same for all clients, but a gRPC client must get no body. So the body comes from a map, under a
+  # key that gRPC calls miss. A page that cannot be split this way stays an errorfile.
   defaults-settings-500-error-pages:
     template: |
-      {% for status in []int{400, 403, 404, 408, 500, 502, 503, 504} %}
-          errorfile {{ status }} {{ pathResolver.GetPath(tostring(status) + ".http", "file") }}
+      {%- import "util-error-page" for ErrorPage -%}
+      {%- import "util-escape" for Quote, QuoteFormat -%}
+      {%- import "util-register-map" for RegisterMap -%}
+      {%%-
+        pages := map[int]string{
+          400: render "file:400.http",
+          401: ErrorPage("401 Unauthorized", "The request needs valid credentials."),
+          403: render "file:403.http",
+          404: render "file:404.http",
+          405: ErrorPage("405 Method Not Allowed", "This method is not allowed."),
+          408: render "file:408.http",
+          413: ErrorPage("413 Content Too Large", "The request body is too large."),
+          421: ErrorPage("421 Misdirected Request", "The request needs a new connection."),
+          429: ErrorPage("429 Too Many Requests", "Try again later."),
+          500: render "file:500.http",
+          502: render "file:502.http",
+          503: render "file:503.http",
+          504: render "file:504.http",
+        }
+        bodies, lookUp := "", "concat(,txn.grpc),map_str(" + pathResolver.GetPath("error-pages.map", "map") + "),b64dec"
+        for status, page := range pages {
+          parts := regexp(`(?s)^\s*HTTP/1\.[01] (\d+)[^\n]*\n(.*?)\r?\n\r?\n(.+)$`).FindSubmatch(page)
+          if not parts or toint(parts[1]) != status or len(page) > toint(extraContext.buffers.size) * 2 / 3 {
+            show sprintf("    errorfile %d %s\n", status, pathResolver.GetPath(status + ".http", "file"))
+            continue
+          }
+          contentType, headers := "text/html", ""
+          for header in regexp(`(?m)^([-\w]+):[ \t]*(.+?)\r?$`).FindAllSubmatch(parts[2], -1) {
+            if toLower(header[1]) == "content-type" {
+              contentType = header[2]
+            } else if toLower(header[1]) != "content-length" {
+              headers += " hdr " + header[1] + " " + QuoteFormat(header[2])
+            }
+          }
+          bodies += status + " " + base64(parts[3]) + "\n"
+          body := sprintf("%%[str(%d),%s]", status, lookUp)
+          show sprintf("    http-error status %d content-type %s lf-string %s%s\n", status, Quote(contentType), body, headers)
+        }
+        _ = RegisterMap("error-pages.map", bodies, false)
+      -%%}
+
+  # HAProxy answers malformed and late requests before it can evaluate a format, so these must be files.
+  frontend-error-files:
+    template: |
+      {% for status in []string{"400", "408"} %}
+          errorfile {{ status }} {{ pathResolver.GetPath(status + ".http", "file") }}
       {% end %}
+
+  frontend-filters-999-grpc-status:
+    template: |
+      {# route-errors.lua has the statuses. #}
+          acl empty_body res.hdr_val(content-length) eq 0
+          acl has_grpc_status res.fhdr(grpc-status) -m found
+          http-after-response lua.route_grpc_status if grpc { status ge 300 } empty_body !has_grpc_status
 
   backends-100-errors:
     template: |

@@ -1,4 +1,17 @@
 templateSnippets:
+  # Only the proxy may describe the client or its certificate. Some application servers read "_" as "-".
+  frontend-reserved-headers:
+    template: |
+      {%%
+        prefixes := []string{
+          "ssl-client", "ssl_client", "x-ssl-client", "x-ssl_client", "x_ssl-client", "x_ssl_client",
+          "x_forwarded", "x-forwarded_", "x_real_ip", "x_real-ip", "x-real_ip",
+        }
+      %%}
+      {% for prefix in prefixes %}
+          http-request del-header {{ prefix }} -m beg
+      {% end %}
+
   # The client is the last address in X-Forwarded-For that is not a trusted proxy. Up to four hops are followed.
   frontend-client-address:
     template: |
@@ -8,7 +21,8 @@ templateSnippets:
           {% end %}
           acl via_proxy var(txn.proxy_address) -m found
           http-request set-var(txn.proxy_address) src if trusted_source
-          http-request set-var(txn.scheme) req.hdr(x-forwarded-proto,-1),lower if via_proxy { req.hdr(x-forwarded-proto,-1) -i http https }
+          acl valid_proto req.hdr(x-forwarded-proto,-1) -i http https
+          http-request set-var(txn.scheme) req.hdr(x-forwarded-proto,-1),lower if via_proxy valid_proto
           {% condition := "trusted_source" %}
           {% for hop := 1; hop <= 4; hop++ %}
           {% condition += " { req.hdr_ip(x-forwarded-for,-" + hop + ") -m found }" %}
@@ -29,16 +43,21 @@ templateSnippets:
           http-request del-header X-Forwarded-For unless keep_xff
           http-request set-var(req.peer) var(txn.proxy_address)
           http-request set-var(req.peer,ifnotset) src
-          http-request add-header X-Forwarded-For %[var(req.peer)] unless { var(txn.xff_mode) -m str ignore } || { var(txn.xff_mode) -m str ifmissing } { req.fhdr_cnt(x-forwarded-for) gt 0 }
+          acl ignore_xff var(txn.xff_mode) -m str ignore
+          acl xff_if_missing var(txn.xff_mode) -m str ifmissing
+          acl has_xff req.fhdr_cnt(x-forwarded-for) gt 0
+          http-request add-header X-Forwarded-For %[var(req.peer)] unless ignore_xff || xff_if_missing has_xff
           # Many applications read only one header line.
-          http-request set-header X-Forwarded-For "%[req.fhdr(x-forwarded-for,1)], %[req.fhdr(x-forwarded-for,2)]" if { req.fhdr_cnt(x-forwarded-for) eq 2 }
+          {% joined := `"%[req.fhdr(x-forwarded-for,1)], %[req.fhdr(x-forwarded-for,2)]"` %}
+          http-request set-header X-Forwarded-For {{ joined }} if { req.fhdr_cnt(x-forwarded-for) eq 2 }
       {% else %}
           http-request set-header X-Forwarded-For %[src]
       {% end %}
           http-request set-header X-Real-IP %[src]
           http-request set-header X-Forwarded-Proto %[var(txn.scheme)]
       {% if proxied %}
-          http-request set-header X-Forwarded-Host %[req.fhdr(host)] unless via_proxy { req.fhdr(x-forwarded-host) -m found }
+          acl has_forwarded_host req.fhdr(x-forwarded-host) -m found
+          http-request set-header X-Forwarded-Host %[req.fhdr(host)] unless via_proxy has_forwarded_host
           # Only the proxy knows which port the client used.
           http-request set-header X-Forwarded-Port %[var(txn.listener_port)] unless via_proxy
           http-request del-header Forwarded unless via_proxy

@@ -7,12 +7,15 @@ templateSnippets:
   frontends-100-status:
     template: |
       {% import "util-bind" for Bind %}
+      {% import "util-connection-limits" for StatusLimit %}
       frontend status from haptic-base
+          maxconn {{ StatusLimit }}
           {{ Bind(toint(extraContext.ports.status)) }}
           option idle-close-on-response
       {{- on_own_lines(render_glob "status-extra-*") }}
           # A draining pod still serves, but should get no new clients.
-          http-request return status 503 content-type text/plain string "draining\n" if { path /ready } { var(proc.haptic.draining) -m bool }
+          acl draining var(proc.haptic.draining) -m bool
+          http-request return status 503 content-type text/plain string "draining\n" if { path /ready } draining
           http-request return status 200 content-type text/plain string "OK\n" if { path /healthz /ready }
           http-request use-service prometheus-exporter if { path /metrics }
           stats enable
@@ -34,9 +37,16 @@ templateSnippets:
   # Binds named "quic" or "internal" are not behind the load balancer's PROXY protocol.
   frontend-connection:
     template: |
+      {{ render "frontend-client-limit" }}
       {% if extraContext.proxyProtocol.enabled %}
-          {% sources := join(extraContext.proxyProtocol.sources, " ") %}
-          tcp-request connection expect-proxy layer4 if !{ so_name -m str quic internal }{% if sources != "" %} { src {{ sources }} }{% end %}
+          {% condition := "!{ so_name -m str quic internal }" %}
+          {% if extraContext.proxyProtocol.httpPort or extraContext.proxyProtocol.httpsPort %}
+          {% condition = "{ so_name -m str proxied }" %}
+          {% end %}
+          {% if sources := join(extraContext.proxyProtocol.sources, " "); sources != "" %}
+          {% condition += " { src " + sources + " }" %}
+          {% end %}
+          tcp-request connection expect-proxy layer4 if {{ condition }}
       {% end %}
       {{ render_glob "client-connection-*" }}
           # A dual-stack socket reports IPv4 clients as ::ffff:a.b.c.d.
@@ -47,6 +57,9 @@ templateSnippets:
       {# Sets the variables that routing and filters read. #}
           http-request set-var(txn.host) req.fhdr(host),host_only,rtrim(.)
           http-request set-var(txn.scheme) ssl_fc,iif(https,http)
+          acl grpc var(txn.grpc) -m found
+          http-request set-var(txn.grpc) int(1) if { req.fhdr(content-type) -m beg application/grpc }
+      {{ render "frontend-reserved-headers" }}
       {{- on_own_lines(render_glob "frontend-routing-listener-port-*") }}
       {{ render "frontend-client-address" }}
       {{ render_glob "frontend-extra-*" }}
@@ -54,10 +67,14 @@ templateSnippets:
 
   frontend-dispatch:
     template: |
-      {# txn.path_match is BACKEND:<backend>[:<route id>[:<flags>]]. #}
+      {# route/model.yaml has the format of txn.path_match. #}
+      {{ render "frontend-check-path" }}
           http-request set-var(txn.backend_name,ifnotset) var(txn.path_match),field(2,:)
           http-request set-var(txn.route_id,ifnotset) var(txn.path_match),field(3,:)
           http-request set-var(txn.route_flags,ifnotset) var(txn.path_match),field(4,:)
+          http-request set-var(txn.resource_key) var(txn.route_id),field(2,/,2)
+          http-request set-var(txn.resource_namespace) var(txn.route_id),field(2,/)
+          http-request set-var(txn.resource_name) var(txn.route_id),field(3,/)
       {{- on_own_lines(render_glob "frontend-routing-owner-*") }}
       {{ render "frontend-forwarded-headers" }}
           # Filters
@@ -71,5 +88,6 @@ templateSnippets:
     template: |
       {% import "util-escape" for QuoteFormat %}
       {% if extraContext.serverHeader %}
-          http-response set-header Server {{ QuoteFormat(extraContext.serverHeader) }} unless { res.fhdr(server) -m found }
+          {% value := QuoteFormat(extraContext.serverHeader) %}
+          http-response set-header Server {{ value }} unless { res.fhdr(server) -m found }
       {% end %}

@@ -22,6 +22,7 @@ haproxyConfig:
         maxconn {{ extraContext.maxconn }}
         # A reload closes an idle connection only after its next response, so no HTTP/1.1 request is lost.
         option idle-close-on-response
+    {{ render "frontend-error-files" }}
     {{ render "access-log-http" }}
 
     {{ planRegistry.ProfileGroup() }}
@@ -35,7 +36,11 @@ haproxyConfig:
     {{ render_glob "backends-*" }}
 
 templateSnippets:
-  # Declares the group, so that the maps render without any routing library.
+  # These declare the groups, so that the maps render without any routing library.
+  route-inputs-000-group:
+    incremental: {bindingsTemplate: "{}", group: route-inputs, effects: [publishValue]}
+    template: '{{- "" -}}'
+
   routes-000-group:
     incremental: {bindingsTemplate: "{}", group: routes, effects: [publishValue]}
     template: '{{- "" -}}'
@@ -47,12 +52,6 @@ templateSnippets:
           stats socket "${HAPTIC_WORKER_SOCKET-{{ pathResolver.GetBaseDir() }}/haproxy-worker.sock}" mode 600 level admin
           hard-stop-after {{ extraContext.hardStopAfter }}
           mworker-max-reloads {{ extraContext.maxReloads }}
-
-  global-settings-200-limits:
-    template: |
-      {# The margin keeps the probes working while one frontend is full. #}
-          maxconn {{ toint(extraContext.maxconn) + 100 }}
-          no strict-limits
 
   defaults-settings-300-timeouts:
     template: |

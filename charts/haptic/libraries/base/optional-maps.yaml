@@ -12,9 +12,10 @@ templateSnippets:
   util-register-map:
     template: |
       {%%
-        var RegisterMap = func(name string, lines string, ordered bool) string {
+        // `ordered` is a bool, or a map with that key.
+        var RegisterMap = func(name string, lines string, ordered any) string {
           path := fileRegistry.Register("map", name, "# " + name + "\n" + lines)
-          planRegistry.MapMeta(path, ordered)
+          planRegistry.MapMeta(path, ordered == true or dig(ordered, "ordered") == true)
           return path
         }
       %%}

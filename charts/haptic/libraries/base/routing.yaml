@@ -15,7 +15,7 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "path-exact.map") }}
   path-regex.map:
     template: |
-      # regular expression over host key + path -> route
+      # regular expression over host key + path -> route; Ingress paths are in candidate-*.map instead
       {{ render_glob "map-path-regex-*" }}
       {{ incremental_ranked_text_fragment("routes", "path-regex.map") }}
   # Keys and lookups end with a slash, so /foo matches /foo and /foo/bar but not /foobar. The longest key wins.
@@ -32,7 +32,7 @@ templateSnippets:
   frontend-normalize-path:
     template: |
       {%%
-        // Escape every % that does not encode an unreserved character, decode once, and upper-case the remaining escapes.
+        // Escape every % that does not encode an unreserved character, decode once, and upper-case the other escapes.
         converters := `regsub('%(?!2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e)',%25,gi),url_dec,regsub(//+,/,g)`
         for _, digit := range split("abcdef", "") {
           converters += ",regsub(%" + digit + ",%" + toUpper(digit) + ",g)"
@@ -40,37 +40,62 @@ templateSnippets:
         }
       %%}
           acl path_is_normal var(txn.path) -m found
+          acl path_is_unusual var(txn.ambiguous_path) -m found
           acl dot_segment path_reg -i '/(\.|%2e)(/|$)' '(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)'
-          http-request set-var(txn.path) path unless { path_sub % /. // .. }
-          http-request set-var(txn.path) "path,{{ converters }}" unless path_is_normal || dot_segment
+          http-request set-var(txn.ambiguous_path) int(1) if { path_reg '[^!-$&-:<-\[\]-~]|/[./]|\.\.' }
+          http-request set-var(txn.path) path unless path_is_unusual
+          http-request set-var(txn.path) "path,{{ converters }}" if path_is_unusual !dot_segment
+          http-request return status 400 if !path_is_normal grpc
           http-request deny deny_status 400 unless path_is_normal
 
-  # The host's own paths come first, then those of its wildcard, then rules without a host.
+  # Encoded spaces and non-ASCII text have only one reading. route-ambiguity.lua checks all other unusual paths.
+  frontend-check-path:
+    template: |
+      {# Lua removes the variable if the path is safe. #}
+          acl path_has_readings var(txn.path) -m reg '[;\\]|%(?!20|[89A-F])|[^!-~]'
+          http-request lua.route_check_path if path_is_unusual path_has_readings
+          http-request set-var(txn.reason) str(ambiguous_path) if path_is_unusual path_has_readings
+          http-request return status 400 if path_is_unusual path_has_readings grpc
+          http-request deny deny_status 400 if path_is_unusual path_has_readings
+
+  # The host's own paths come first, then those of its wildcard, then rules without a host. Where a host has expression
+  # paths, route-match.lua takes over.
   frontend-routing:
     template: |
       {% import "util-optional-maps" for HasSnippets, MapPath %}
-      {% macro MatchPath(key string) %}
-          http-request set-var(txn.path_match) {{ key }},map_str({{ MapPath("path-exact") }}) unless routed
-          http-request set-var(txn.path_match) {{ key }},map_reg({{ MapPath("path-regex") }}) unless routed
+      {% const needsLua = "BACKEND:internal_error:unmatched" -%}
+      {% macro Match(sample string) %}
+          http-request set-var(txn.path_match) {{ sample }} unless routed
+      {%- end -%}
+      {% macro MatchPath(host string) %}
+          {% key := host + ",concat(,txn.path)" %}
+          {% hasExpressions := "{ " + host + ",concat(~),map_str(" + MapPath("candidate-lists") + ") -m found }" %}
+      {{ Match(key + ",map_str(" + MapPath("path-exact") + ")") }}
+      {{ Match(key + ",map_reg(" + MapPath("path-regex") + ")") }}
+          http-request set-var(txn.path_match) str({{ needsLua }}) if !routed {{ hasExpressions }}
           {% if HasSnippets("map-pfxexact-*") %}
-          http-request set-var(txn.path_match) {{ key }},map_str({{ MapPath("path-prefix-exact") }}) unless routed
+      {{ Match(key + ",map_str(" + MapPath("path-prefix-exact") + ")") }}
           {% end %}
-          http-request set-var(txn.path_match) {{ key }},concat(/),map_beg({{ MapPath("path-prefix") }}) unless routed
+      {{ Match(key + ",concat(/),map_beg(" + MapPath("path-prefix") + ")") }}
+      {%- end -%}
+      {% macro MatchHost(sample string) %}
+          http-request set-var(txn.host_match) {{ sample }} unless host_matched
       {%- end -%}
       {% wildcard := "var(txn.host),regsub(^[^.]+,),map_str(" + MapPath("host") + ")" %}
           acl routed var(txn.path_match) -m found
           acl host_matched var(txn.host_match) -m len gt 0
       {{- on_own_lines(render_glob "frontend-routing-host-match-*") }}
-          http-request set-var(txn.host_match) var(txn.host),map_str({{ MapPath("host") }}) unless host_matched
-          http-request set-var(txn.host_match) {{ wildcard }} unless host_matched
+      {{ MatchHost("var(txn.host),map_str(" + MapPath("host") + ")") }}
+      {{ MatchHost(wildcard) }}
           {% if HasSnippets("map-hostregex-*") %}
-          http-request set-var(txn.host_match) var(txn.host),map_reg({{ MapPath("host-regex") }}) unless host_matched
+      {{ MatchHost("var(txn.host),map_reg(" + MapPath("host-regex") + ")") }}
           {% end %}
           {% if HasSnippets("map-hostaliasregex-*") %}
-          http-request set-var(txn.host_match) var(txn.host),map_reg({{ MapPath("host-alias-regex") }}) unless host_matched
+      {{ MatchHost("var(txn.host),map_reg(" + MapPath("host-alias-regex") + ")") }}
           {% end %}
-      {{ MatchPath("var(txn.host_match),concat(,txn.path)") }}
-      {{ MatchPath(wildcard + ",concat(,txn.path)") }}
-      {{ MatchPath("var(txn.path)") }}
+      {{ MatchPath("var(txn.host_match)") }}
+      {{ MatchPath(wildcard) }}
+      {{ MatchPath("str()") }}
+          http-request lua.route_match if { var(txn.path_match) -m str {{ needsLua }} }
       {{- on_own_lines(render_glob "frontend-matchers-advanced-*") }}
       {{ render "frontend-weighted-backends" }}

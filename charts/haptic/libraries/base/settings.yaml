@@ -8,8 +8,16 @@ templatingSettings:
     # The ports that HAProxy binds, and those that clients connect to.
     ports: {http: 8080, https: 8443, status: 8404}
     publicPorts: {http: 80, https: 443}
-    # Client connections per pod. A busy TLS connection needs about 64 KiB.
+    # Client connections per pod. A busy TLS connection needs two buffers and about 32 KiB more.
     maxconn: 8000
+    # A message's headers must fit into `size` bytes, of which `reserve` are kept free for the headers that routes add.
+    buffers: {size: 32768, reserve: 8192, headers: 256}
+    # What one tenant may use. docs/concepts/route-model.md explains each.
+    budgets: {backendShare: 90, expressions: 500, hashing: 100, passwordCost: 1024, rateLimitClients: 1048576}
+    # Annotation values for all routes, by the annotation's name without its prefix.
+    routeDefaults: {}
+    # Gives each host to the namespace of the oldest object that names it.
+    reserveHosts: false
     # Connections that outlive a reload are closed after this time, or after this many further reloads.
     hardStopAfter: 10m
     maxReloads: 50
@@ -35,16 +43,40 @@ templateSnippets:
     template: |
       {%- import "util-names" for IsCIDR, IsDuration -%}
       {%%
-        lists := map[string]any{"trustedProxies": extraContext.trustedProxies, "proxyProtocol.sources": extraContext.proxyProtocol.sources}
-        for name, list := range lists {
+        invalid := func(name string, value any, expected string) {
+          fail("extraContext." + name + " is " + toJSON(value) + ". Use " + expected + ".")
+        }
+        checkNetworks := func(name string, list any) {
           networks, isList := list.([]any)
           if not isList or len(networks | reject(network => IsCIDR(tostring(network)))) > 0 {
-            fail("extraContext." + name + " is " + toJSON(list) + ". Use a list of IP addresses or CIDRs, such as [10.0.0.0/8].")
+            invalid(name, list, "a list of IP addresses or CIDRs, such as [10.0.0.0/8]")
           }
         }
+        checkRange := func(name string, value any, low int, high int) {
+          if not isdigit(tostring(value)) or toint(value) < low or toint(value) > high {
+            invalid(name, value, sprintf("a whole number from %d to %d", low, high))
+          }
+        }
+        checkNetworks("trustedProxies", extraContext.trustedProxies)
+        checkNetworks("proxyProtocol.sources", extraContext.proxyProtocol.sources)
         for name, value := range extraContext.timeouts {
           if not IsDuration(tostring(value)) {
-            fail("extraContext.timeouts." + name + " is " + toJSON(value) + ". Use a duration with a unit, such as 30s.")
+            invalid("timeouts." + name, value, "a duration with a unit, such as 30s")
           }
+        }
+        buffers, budgets := extraContext.buffers, extraContext.budgets
+        checkRange("buffers.size", buffers.size, 16384, 1 << 20)
+        checkRange("buffers.reserve", buffers.reserve, 1024, toint(buffers.size) / 2)
+        checkRange("buffers.headers", buffers.headers, 32, 32767)
+        checkRange("budgets.backendShare", budgets.backendShare, 1, 100)
+        checkRange("budgets.expressions", budgets.expressions, 1, 100000)
+        checkRange("budgets.hashing", budgets.hashing, 1, 1000)
+        checkRange("budgets.passwordCost", budgets.passwordCost, 0, 1 << 20)
+        checkRange("budgets.rateLimitClients", budgets.rateLimitClients, 16, 1 << 24)
+        if extraContext.reserveHosts != true and extraContext.reserveHosts != false {
+          invalid("reserveHosts", extraContext.reserveHosts, "true or false")
+        }
+        if extraContext.routeDefaults and not glob_match(templateSnippets, "features-*-check-route-defaults") {
+          fail("extraContext.routeDefaults needs the annotation libraries. Enable haptic-annotations or remove it.")
         }
       %%}

@@ -34,7 +34,7 @@ watchedResources:
     resources: gateways
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
   listenerSets:
     apiVersions: [gateway.networking.k8s.io/v1]
@@ -48,28 +48,28 @@ watchedResources:
     resources: httproutes
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
   grpcRoutes:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha2]
     resources: grpcroutes
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
   tlsRoutes:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha3, gateway.networking.k8s.io/v1alpha2]
     resources: tlsroutes
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
   tcpRoutes:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1alpha2]
     resources: tcproutes
     optional: true
     indexBy: [metadata.namespace, metadata.name]
-    ignoreFields: [status, metadata.annotations]
+    ignoreFields: [status]
     enableValidationWebhook: true
   referenceGrants:
     apiVersions: [gateway.networking.k8s.io/v1, gateway.networking.k8s.io/v1beta1]

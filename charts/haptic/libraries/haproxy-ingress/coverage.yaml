@@ -4,7 +4,10 @@ templatingSettings:
     migrationCoverage:
       haproxy-ingress:
         source: HAProxy Ingress
-        detect: {ingressClasses: [haproxy], annotationPrefixes: [haproxy-ingress.github.io/]}
+        detect:
+          ingressClasses: [haproxy]
+          annotationPrefixes: [haproxy-ingress.github.io/]
+          sharedPrefixes: [ingress.kubernetes.io/, ""]
         controllerDefaults: {sslRedirect: {enabled: true, code: 302}, hsts: {enabled: true, maxAge: 15768000}}
         readsServices: true
         annotations:
@@ -88,7 +91,7 @@ templatingSettings:
 
           allowlist-source-range: {}
           denylist-source-range: {}
-          whitelist-source-range: {setting: allowlist-source-range}
+          whitelist-source-range: {setting: allowlist-source-range, yields: true}
           allowlist-source-header: {status: different, setting: src-ip-header, note: "The address also applies to the deny list, limits and logs."}
           limit-rps: {status: different, setting: rate-limit-rps, note: &requests Counts requests instead of connections.}
           limit-rpm: {status: different, setting: rate-limit-rpm, note: *requests}

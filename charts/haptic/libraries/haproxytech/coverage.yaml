@@ -4,14 +4,17 @@ templatingSettings:
     migrationCoverage:
       haproxytech:
         source: HAProxy Kubernetes Ingress Controller
-        detect: {ingressClasses: [haproxy], annotationPrefixes: [haproxy.org/, haproxy.com/]}
+        detect:
+          ingressClasses: [haproxy]
+          annotationPrefixes: [haproxy.org/, haproxy.com/]
+          sharedPrefixes: [ingress.kubernetes.io/, ""]
         controllerDefaults: {sslRedirect: {enabled: true, code: 302}}
         readsServices: true
         annotations:
-          allow-list: &allow {status: different, setting: allowlist-source-range, note: &patterns Pattern files are invalid.}
-          whitelist: *allow
-          deny-list: &deny {status: different, setting: denylist-source-range, note: *patterns}
-          blacklist: *deny
+          allow-list: {status: different, setting: allowlist-source-range, note: &patterns Pattern files are invalid.}
+          whitelist: {status: different, setting: allowlist-source-range, yields: true, note: *patterns}
+          deny-list: {status: different, setting: denylist-source-range, note: *patterns}
+          blacklist: {status: different, setting: denylist-source-range, yields: true, note: *patterns}
           src-ip-header: {}
           auth-type: {values: {basic-auth: basic}}
           auth-secret: {defaults: {auth-secret-type: auth-map, auth-realm: Protected Content}}

@@ -3,10 +3,11 @@ templateSnippets:
     template: |
       {%- import "util-annotation-values" for IsRegex -%}
       {%- import "util-annotations" for Derive, Invalid -%}
+      {%- import "util-expressions" for ToPCRE -%}
       {%%-
         if origin := s | dig_string("*", "cors-origin-pattern"); origin != "*" {
           if IsRegex(origin) {
-            Derive(a, "cors-origin-pattern", "cors-allow-origin-regex", origin)
+            Derive(a, "cors-origin-pattern", "cors-allow-origin-regex", ToPCRE(origin))
           } else {
             Invalid(a, "cors-origin-pattern", "the value is invalid. Use * or a regular expression")
           }
@@ -22,5 +23,20 @@ templateSnippets:
           Derive(a, "request-redirect", "temporary-redirect-code", 302)
         } else if target != "" {
           Invalid(a, "request-redirect", "the value is invalid. Use a host, optionally with a scheme and port")
+        }
+      -%%}
+
+  # That controller takes an ImplementationSpecific path for a plain string prefix. This applies to Ingresses with its
+  # annotations, and to all Ingresses while it is the only other controller whose library is enabled.
+  ingress-claim-600-haproxytech:
+    template: |
+      {%%-
+        if route.match != "prefix" or path.pathType != "ImplementationSpecific" or options.annotations.settings["path-type"] {
+          return
+        }
+        sources, dialects := options.annotations.sources, keys(extraContext.migrationCoverage)
+        isOnlyDialect := dialects not contains "nginx-ingress" and dialects not contains "haproxy-ingress"
+        if isOnlyDialect or keys(sources) | filter(setting => sources[setting].library == "haproxytech") {
+          route["match"] = "string-prefix"
         }
       -%%}

@@ -75,6 +75,7 @@ templatingSettings:
           config-global: {}
 
           path-type: {}
+          host-defaults: {}
           path-rewrite: {}
           prefix-rewrite: {}
           host-alias: {}

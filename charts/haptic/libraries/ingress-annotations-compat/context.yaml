@@ -1,16 +1,22 @@
 # The context `a` describes the annotations of one object:
-#   object    the Ingress or Service
+#   object    the Ingress, route or Service
 #   settings  parsed values by setting; snippets see them as `s`
-#   sources   the annotation behind each setting: key, library and the fields of its coverage entry
+#   sources   the annotation behind each setting: key, library, layer and the fields of its coverage entry
 #   closed    a security annotation cannot be enforced
 templateSnippets:
   util-annotations:
     template: |
+      {%- import "util-address-lists" for AddressList -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%- import rules "util-route-rules" -%}
       {%%
-        // Records the problem. At admission, it denies the Ingress unless the problem is tolerated.
+        // Records the problem. At admission, it denies the object unless the problem is tolerated or inherited.
         var Report = func(a map[string]any, origin any, reason string, problem string, tolerated bool) {
           message := tostring(origin.key) + ": " + problem + "."
-          if renderMode == "admission" and not tolerated and not a.isService {
+          if origin.layer {
+            message = origin.layer + ": " + message
+          }
+          if renderMode == "admission" and not tolerated and not a.isService and not origin.layer {
             fail(message)
           }
           if origin.security {
@@ -43,13 +49,26 @@ templateSnippets:
           route["flags"] = append(toStringSlice(route.flags), flag)
         }
 
-        // Adds lines to a place in haproxy/rules.yaml. Routes share equal text, so only its first and last use reload.
-        var Rule = func(place string, lines ...string) {
-          text := join(lines, "\n    ") + "\n"
-          if place != "sections" {
-            text = "    " + text
+        var Rule = rules.Rule
+
+        // Computes a value once for all paths of the object.
+        var Once = func(a map[string]any, name string, compute func() string) string {
+          if isNil(a.cache[name]) {
+            a.cache[name] = compute()
           }
-          shared.PublishRanked("annotation-rules/" + place, sha256(text), lines[0], text)
+          return a.cache[name]
+        }
+
+        // The id of the setting's address list, or "". All routes share the list of a cluster default.
+        var Networks = func(a map[string]any, setting string) string {
+          if not a.settings[setting] {
+            return ""
+          }
+          name := setting + " " + tostring(a.sources[setting].layer)
+          if a.sources[setting].layer != "extraContext.routeDefaults" {
+            name += " " + OwnerID(a.kind, a.object)
+          }
+          return Once(a, setting, func() string { return AddressList(name, toStringSlice(a.settings[setting])) })
         }
       %%}
 
@@ -58,6 +77,8 @@ templateSnippets:
       {%- import "util-annotations" for Unresolved -%}
       {%- import "util-ca-bundle" for CABundle, RegisterCABundle -%}
       {%- import "util-pem" for PemBlocks -%}
+      {%- import "util-route-credentials" for CredentialList -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
       {%%
         // The decoded data of the Secret that a setting names. It is empty if there is no such Secret.
@@ -68,6 +89,10 @@ templateSnippets:
             data[key] = value | b64decode()
           }
           return data
+        }
+
+        var CredentialsOf = func(a map[string]any, setting string, rank string) CredentialList {
+          return CredentialList{Source: "Secret " + a.settings[setting], Owner: OwnerID(a.kind, a.object), Rank: rank}
         }
 
         var UnusableSecret = func(a map[string]any, setting string, content string) {
@@ -85,7 +110,8 @@ templateSnippets:
           }
           words := "ca-file " + RegisterCABundle(bundle)
           if revoked != "" {
-            words += " crl-file " + fileRegistry.Register("sensitive-file", "crl-" + sha256(revoked)[:32] + ".pem", revoked)
+            name := "crl-" + sha256(revoked)[:32] + ".pem"
+            words += " crl-file " + fileRegistry.Register("sensitive-file", name, revoked)
           }
           return words
         }

@@ -1,6 +1,6 @@
-# Connects the features to the ingress library. An Ingress without annotations skips all of them.
+# Connects the annotations to the ingress library. An Ingress without any settings skips all of them.
 templateSnippets:
-  # Canaries and client CAs also concern other Ingresses, so they are published one stage early.
+  # Canaries, client CAs and host defaults also concern other Ingresses, so they are published one stage early.
   route-inputs-600-annotations:
     requires: [ingresses, ingressClasses]
     incremental:
@@ -8,9 +8,12 @@ templateSnippets:
       group: route-inputs
       whenAnyPathExists: [metadata.annotations]
       effects: [publishValue, recordEvent, registerFile]
+      # The other routes of a host must not lose its guards.
+      runsWhenRejected: true
     template: |
       {%%-
-        if keys(item.metadata.annotations) | filter(key => hasSuffix(key, "/canary") or hasSuffix(key, "/auth-tls-secret")) {
+        shares := `(^|/)(canary|auth-tls-secret|host-defaults)$`
+        if keys(item.metadata.annotations) | filter(key => regex_search(key, shares)) {
           _ = render "annotation-inputs"
         }
       -%%}
@@ -20,10 +23,20 @@ templateSnippets:
       {%- import "util-ingress-class" for IsOurs -%}
       {%- import "util-names" for AgeRank -%}
       {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-route-layers" for Layer, PublishHostLayer -%}
       {%%-
-        if IsOurs(item) {
-          a := ReadAnnotations(item, false)
-          s, rank := a.settings, AgeRank(item)
+        if not IsOurs(item) {
+          return
+        }
+        a := ReadAnnotations(item, false)
+        s, rank := a.settings, AgeRank(item)
+        if s["host-defaults"] {
+          layer := Layer{"Ingress " + item.metadata.name, item.metadata.namespace, to_str_map(item.metadata.annotations)}
+          for _, rule := range item.spec.rules {
+            PublishHostLayer(tostring(rule.host), layer, rank)
+          }
+        }
+        if not renderSubject.rejected {
           _ = render_glob "annotation-input-*" inherit_context
         }
       -%%}
@@ -31,16 +44,33 @@ templateSnippets:
   ingress-options-500-annotations:
     template: |
       {%%-
-        if ingress.metadata.annotations {
+        if ingress.metadata.annotations or extraContext.routeDefaults {
+          host, usesHost := "", false
+          _ = render "annotation-options" inherit_context
+          options["ownAnnotations"] = options.annotations
+        }
+      -%%}
+
+  ingress-host-500-annotations:
+    template: |
+      {%%-
+        options["annotations"] = options.ownAnnotations
+        _, usesHost := shared.Select("route-inputs", "host-layers", ingress.metadata.namespace + " " + host)
+        if usesHost or renderSubject.rejected {
           _ = render "annotation-options" inherit_context
         }
       -%%}
 
   annotation-options:
     template: |
-      {%- import "util-read-annotations" for ReadAnnotations -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route-layers" for HostLayer, Layer -%}
       {%%-
-        if a := ReadAnnotations(ingress, false); a.settings or a.closed {
+        layer := Layer{}
+        if usesHost {
+          layer = HostLayer(ingress.metadata.namespace, host)
+        }
+        if a := ReadLayers("ingress", ingress, layer); a.settings or a.closed {
           options["annotations"] = a
         }
       -%%}
@@ -62,7 +92,8 @@ templateSnippets:
       {%%-
         own := ReadAnnotations(service, true)
         s := merge(options.annotations.settings, own.settings)
-        a := map[string]any{"object": ingress, "settings": s, "sources": merge(options.annotations.sources, own.sources)}
+        sources := merge(options.annotations.sources, own.sources)
+        a := map[string]any{"object": ingress, "settings": s, "sources": sources}
         add := func(option string, text string) {
           serverOpts[option] = append(toSlice(serverOpts[option]), text)
         }
@@ -72,42 +103,55 @@ templateSnippets:
         options["backendClosed"] = a.closed or own.closed
       -%%}
 
+  # Each annotation-path-* snippet may change how the path matches.
+  ingress-claim-500-annotations:
+    template: |
+      {%%-
+        if not options.annotations {
+          return
+        }
+        var a map[string]any = options.annotations
+        var s map[string]any = a.settings
+        route["skip"] = s.canary
+        if not route.skip {
+          _ = render_glob "annotation-path-*" inherit_context
+        }
+      -%%}
+
+  ingress-claim-900-rejected-aliases:
+    template: |
+      {%%-
+        if s := options.annotations.settings; renderSubject.rejected and s and not route.skip {
+          _ = render "annotation-hosts-100-aliases" inherit_context
+        }
+      -%%}
+
   ingress-route-500-annotations:
     template: |
       {%%-
         canaryKey := join_key(" ", ingress.metadata.namespace, route.host, path.path)
         canary, _ := shared.Select("route-inputs", "canaries", canaryKey)
-        if options.annotations.settings.canary {
-          route["skip"] = true
-        } else if options.annotations or options.backendClosed or canary {
+        if not route.skip and (options.annotations or options.backendClosed or canary) {
           _ = render "annotation-route" inherit_context
         }
       -%%}
 
-  # Each annotation-policy-* snippet prints steps for haproxy/*.lua, which run in this order.
   annotation-route:
     template: |
-      {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-backends" for RespondStep, Response -%}
+      {%- import "util-route-paths" for ServiceStep -%}
       {%%-
-        const chunkSize = 7000
-        var a map[string]any = options.annotations | fallback(map[string]any{"object": ingress, "settings": map[string]any{}})
+        var a map[string]any = fallback(options.annotations, map[string]any{"object": ingress, "settings": map[string]any{}})
         var s map[string]any = a.settings
-        route["closed"] = options.backendClosed
-        policy := render_glob "annotation-policy-*" inherit_context
-        if policy contains "service_" {
-          policy = Filter("service", path.backend.service.name, coalesce(dig(path, "backend", "service", "port", "name"), path.backend.service.port.number)) + policy
+        route["closed"] = route.closed or options.backendClosed
+        route["policy"] = render_glob "annotation-policy-*" inherit_context
+        if route.policy contains "service_" {
+          port := coalesce(dig(path, "backend", "service", "port", "name"), path.backend.service.port.number)
+          route["policy"] = ServiceStep(path.backend.service.name, tostring(port)) + route.policy
         }
         if a.closed or route.closed {
-          route["backend"], route["closed"], policy = "service_unavailable", true, Filter("respond", 503, "", "")
-        } else if len(policy) > chunkSize {
-          // A map entry is limited to 12 KiB.
-          id, count := sha256(policy)[:32], 0
-          for ; count * chunkSize < len(policy); count++ {
-            MapEntry("annotation-data.map", id + "/" + count, policy[count * chunkSize:min(len(policy), (count + 1) * chunkSize)], rank)
-          }
-          policy = "@" + id + "/" + count
+          route["backend"], route["closed"] = "service_unavailable", true
+          route["policy"] = RespondStep(Response{Status: 503})
         }
-        route["policy"] = policy
         _ = render_glob "annotation-hosts-*" inherit_context
       -%%}

@@ -1,71 +1,30 @@
 templateSnippets:
   util-read-annotations:
     template: |
+      {%- import "util-annotation-entries" for AnnotationEntry, DefaultEntry, OwnSettings -%}
       {%- import "util-annotation-values" for ParseValue -%}
       {%- import "util-annotations" for Derive, Invalid, Report -%}
+      {%- import "util-route-layers" for ClusterLayer, Layer -%}
       {%%
-        var looksProtective = func(name string) bool {
-          return regex_search(toLower(name), extraContext.annotations.securityPattern)
-        }
-
-        // A misspelled security annotation fails closed like an invalid one.
-        var unknownName = func(dialect any, name string) map[string]any {
-          entry := map[string]any{"status": "unknown", "security": looksProtective(name)}
-          best := 3
-          for _, known := range keys(dialect.annotations) {
-            if distance := editDistance(toLower(name), known); distance < best and distance * 4 <= len(name) {
-              best = distance
-              meant := dialect.annotations[known]
-              meant = extraContext.annotationSettings[meant | dig_string(known, "setting")] | merge(meant)
-              entry["suggestion"] = known
-              entry["security"] = looksProtective(name) or meant.security == true
-            }
+        // Returns the reference as NAMESPACE/NAME, and the option that it needs.
+        var resolveReference = func(entry map[string]any, value string) (string, string) {
+          own := tostring(entry.namespace) + "/"
+          value = trimPrefix(value, "secret://")
+          if value not contains "/" {
+            return own + value, ""
           }
-          return entry
-        }
-
-        // The limit keeps out the prefixes of other products, such as alb.ingress.kubernetes.io/.
-        var misspelledPrefix = func(key string, prefix string) map[string]any {
-          for library, dialect := range extraContext.migrationCoverage {
-            for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
-              distance := editDistance(prefix, known)
-              lacksSlash := prefix == "" and hasPrefix(key, trimSuffix(known, "/"))
-              if lacksSlash or distance <= 3 and distance * 6 <= len(known) {
-                return map[string]any{"key": key, "library": library, "status": "unknown", "security": true, "suggestion": known}
-              }
-            }
+          if hasPrefix(value, own) or entry.layer == "extraContext.routeDefaults" {
+            return value, ""
           }
-          return nil
-        }
-
-        // The coverage entry of an annotation over the fields of its setting, or nil if no library knows its prefix.
-        var lookUp = func(key string) map[string]any {
-          prefix := key[:index(key, "/") + 1]
-          name := key[len(prefix):]
-          for library, dialect := range extraContext.migrationCoverage {
-            if toSlice(dialect.detect.annotationPrefixes) not contains prefix {
-              continue
-            }
-            entry := dialect.annotations[name]
-            if isNil(entry) {
-              entry = unknownName(dialect, name)
-            }
-            setting := entry | dig_string(name, "setting")
-            inherited := extraContext.annotationSettings[setting]
-            return inherited | merge(entry) | merge(map[string]any{
-              "key": key, "library": library, "setting": setting, "defaults": merge(inherited.defaults, entry.defaults),
-            })
-          }
-          if library := extraContext.annotations.libraries[prefix]; library {
-            return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
-          }
-          if looksProtective(name) {
-            return misspelledPrefix(key, prefix)
-          }
-          return nil
+          return value, "allowCrossNamespaceSecrets"
         }
 
         var readValue = func(a map[string]any, entry map[string]any, text string) {
+          setting := tostring(entry.setting)
+          other := a.sources[setting]
+          if other and (entry.yields or other.layer != entry.layer) {
+            return
+          }
           for from, to := range entry.replace {
             text = replace(text, from, to)
           }
@@ -81,38 +40,34 @@ templateSnippets:
           if entry["type"] == "snippet" {
             optIn = "allowSnippets"
           } else if entry["type"] == "reference" {
-            own := tostring(a.object.metadata.namespace) + "/"
-            value = trimPrefix(value, "secret://")
-            if value not contains "/" {
-              value = own + value
-            } else if not hasPrefix(value, own) {
-              optIn = "allowCrossNamespaceSecrets"
-            }
+            value, optIn = resolveReference(entry, value)
           }
-          setting := tostring(entry.setting)
           if optIn != "" and extraContext.annotations[optIn] != true {
             Report(a, entry, "AnnotationNotAllowed", "the value needs extraContext.annotations." + optIn, false)
-          } else if other := a.sources[setting]; isNil(other) {
+          } else if isNil(other) {
             a.settings[setting] = value
             a.sources[setting] = entry
           } else if toJSON(value) != toJSON(a.settings[setting]) {
-            Report(a, entry, "AnnotationFamilyConflict", "it contradicts " + other.key + ". Remove one of the two", false)
+            problem := "it contradicts " + other.key + ". Remove one of the two"
+            Report(a, entry, "AnnotationFamilyConflict", problem, false)
           }
         }
 
         var read = func(a map[string]any, entry map[string]any, text string) {
           switch tostring(entry.status) {
           case "disabled":
-            Report(a, entry, "AnnotationLibraryDisabled", "this prefix needs the library " + entry.library + ", even for access rules", true)
+            problem := "this prefix needs the library " + entry.library + ", even for access rules"
+            Report(a, entry, "AnnotationLibraryDisabled", problem, true)
           case "unknown":
-            advice := "Check its spelling"
+            problem := "the library " + entry.library + " has no such annotation. Check its spelling"
             if entry.suggestion {
-              advice += " against " + toJSON(entry.suggestion)
+              problem += " against " + toJSON(entry.suggestion)
             }
-            Report(a, entry, "UnknownAnnotation", "the library " + entry.library + " has no such annotation. " + advice, not entry.security)
+            Report(a, entry, "UnknownAnnotation", problem, not entry.security)
           case "unsupported":
             if text != "" and toStringSlice(entry.accepts) not contains toLower(text) {
-              Report(a, entry, "UnsupportedAnnotation", "the annotation is not supported. " + trimSuffix(entry.note, "."), not entry.security)
+              problem := "the annotation is not supported. " + trimSuffix(entry.note, ".")
+              Report(a, entry, "UnsupportedAnnotation", problem, not entry.security)
             }
           default:
             // Charts often render an unset value as "". An empty access rule is more likely a mistake.
@@ -122,27 +77,46 @@ templateSnippets:
           }
         }
 
-        // Returns the context that context.yaml describes.
-        var ReadAnnotations = func(object any, isService bool) map[string]any {
-          s := map[string]any{}
-          a := map[string]any{"object": object, "isService": isService, "settings": s, "sources": map[string]any{}}
-          for key, text := range to_str_map(object.metadata.annotations) {
-            entry := lookUp(key)
-            if not entry or toSlice(extraContext.annotations.ignore) contains key {
-              continue
+        // The object's own layer has no source.
+        var readLayer = func(a map[string]any, layer Layer) {
+          entries := []map[string]any{}
+          for key, text := range layer.Values {
+            var entry map[string]any
+            if layer.Source == "extraContext.routeDefaults" {
+              entry = DefaultEntry(key)
+            } else if toSlice(extraContext.annotations.ignore) not contains key {
+              entry = AnnotationEntry(key, layer.Values)
             }
-            if entry.service or not isService {
-              read(a, entry, strip(text))
-            } else if extraContext.migrationCoverage[tostring(entry.library)].readsServices and text != "false" {
-              Report(a, entry, "UnsupportedAnnotation", "the annotation is not supported on a Service. Move it to the Ingress", true)
+            // Only the claims of a rejected object are needed, and a large value may be why it was rejected.
+            isSkipped := renderSubject.rejected and len(text) > 4096
+            if entry and not isSkipped and not (layer.Source and regex_search(tostring(entry.setting), OwnSettings)) {
+              entry["text"], entry["layer"], entry["namespace"] = strip(text), layer.Source, layer.Namespace
+              entries = append(entries, entry)
             }
           }
-          if not s {
-            return a
+          for entry in append(entries | reject(each => each.yields == true), (entries | filter(each => each.yields == true))...) {
+            if entry.service or not a.isService {
+              read(a, entry, entry.text)
+            } else if extraContext.migrationCoverage[tostring(entry.library)].readsServices and entry.text != "false" {
+              problem := "the annotation is not supported on a Service. Move it to the Ingress"
+              Report(a, entry, "UnsupportedAnnotation", problem, true)
+            }
           }
-          written := keys(s)
-          _ = render_glob "annotation-dialect-*" inherit_context
-          for _, setting := range written | filter(name => s[name]) {
+        }
+
+        var readAll = func(a map[string]any, inherited []Layer) map[string]any {
+          s, object := map[string]any{}, a.object
+          a["settings"], a["sources"] = s, map[string]any{}
+          own := Layer{Namespace: object.metadata.namespace, Values: to_str_map(object.metadata.annotations)}
+          for layer in append([]Layer{own}, inherited...) {
+            written := keys(s)
+            readLayer(a, layer)
+            // A layer's derived values also override the layers below it.
+            if len(s) > len(written) and not renderSubject.rejected {
+              _ = render_glob "annotation-dialect-*" inherit_context
+            }
+          }
+          for _, setting := range keys(s) | filter(name => s[name] and a.sources[name].setting == name) {
             origin := a.sources[setting]
             if origin.needs and not s[tostring(origin.needs)] {
               Invalid(a, setting, "it needs a valid annotation for " + origin.needs)
@@ -154,4 +128,36 @@ templateSnippets:
           }
           return a
         }
+
+        // These return the context that context.yaml describes. This one reads only the object's own annotations.
+        var ReadAnnotations = func(object any, isService bool) map[string]any {
+          return readAll(map[string]any{"object": object, "isService": isService}, nil)
+        }
+
+        var ReadLayers = func(kind string, object any, host Layer) map[string]any {
+          a := map[string]any{"object": object, "kind": kind, "cache": map[string]any{}}
+          return readAll(a, []Layer{host, ClusterLayer()})
+        }
       %%}
+
+  features-030-check-route-defaults:
+    template: |
+      {%- import "util-annotation-entries" for DefaultEntry, OwnSettings -%}
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%-
+        for name, value := range extraContext.routeDefaults {
+          entry, subject := DefaultEntry(name), "extraContext.routeDefaults." + name
+          if entry.status == "unknown" or entry.status == "unsupported" {
+            fail(subject + " is not a supported annotation. Use a name from haproxy-haptic.org/, without the prefix.")
+          }
+          if regex_search(tostring(entry.setting), OwnSettings) or hasPrefix(name, "auth-tls-") {
+            fail(subject + " cannot be a default. Set it on the Ingress.")
+          }
+          if regex_search(toJSON(value), `^[\[{n]`) {
+            fail(subject + " must be text, as in an annotation. Separate the items of a list with commas.")
+          }
+          if _, expected := ParseValue(entry, strip(tostring(value))); expected != "" {
+            fail(subject + " is " + toJSON(value) + ". Use " + expected + ".")
+          }
+        }
+      -%%}

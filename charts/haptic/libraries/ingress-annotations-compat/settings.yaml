@@ -23,3 +23,4 @@ templatingSettings:
         nginx.ingress.kubernetes.io/: nginx-ingress
         haproxy.org/: haproxytech
         haproxy-ingress.github.io/: haproxy-ingress
+        ingress.kubernetes.io/: haproxy-ingress or haproxytech

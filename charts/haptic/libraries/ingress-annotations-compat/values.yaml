@@ -1,20 +1,26 @@
 templateSnippets:
   util-annotation-values:
     template: |
+      {%- import "util-expressions" for ExpressionError, ToPCRE -%}
       {%- import "util-names" for IsCIDR, IsHostname -%}
       {%- import "util-route-filters" for IsModifiableHeader -%}
       {%- import "util-services" for IsExternalHost -%}
       {%%
-        // HAProxy runs PCRE. This accepts RE2 with lookahead, minus the forms that PCRE rejects or reads differently.
+        // Annotations may also use lookahead.
         var IsRegex = func(pattern string) bool {
           plain := pattern | replace("(?=", "(?:") | replace("(?!", "(?:")
-          return len(pattern) <= 1024 and regex_error(plain) == "" and not regex_search(pattern, `[^ -~]|\\[QpPC]|\\x\{|\[[^\]]*\\[wdsWDS]-[^\]]|(^|[^\\\[])[$^][*+?{]`)
+          return len(pattern) <= 1024 and not regex_search(pattern, `[^ -~]`) and ExpressionError(plain) == ""
         }
 
-        // Whether annotation-variables.lua knows every variable in the text.
+        const variableNames = "host|best_http_host|server_name|server_port|scheme|pass_access_scheme|uri|request_uri|" +
+          "escaped_request_uri|args|query_string|is_args|request_method|remote_addr|binary_remote_addr|" +
+          `proxy_add_x_forwarded_for|request_id|req_id|namespace|ingress_name|service_name|service_port|` +
+          `(?:http|cookie|arg)_\w+`
+
+        // Whether route-variables.lua knows every variable in the text.
         var IsTemplate = func(text string) bool {
-          names := `(?:host|best_http_host|server_name|server_port|scheme|pass_access_scheme|uri|request_uri|escaped_request_uri|args|query_string|is_args|request_method|remote_addr|binary_remote_addr|proxy_add_x_forwarded_for|request_id|req_id|namespace|ingress_name|service_name|service_port|(?:http|cookie|arg)_\w+)`
-          return regexp(`\$(\d|` + names + `\b|\{(\d|` + names + `)\})`).ReplaceAll(text, "") not contains "$"
+          known := regexp(`\$(\d|(?:` + variableNames + `)\b|\{(\d|` + variableNames + `)\})`)
+          return known.ReplaceAll(text, "") not contains "$"
         }
 
         var Unquote = func(text string) string {
@@ -52,7 +58,7 @@ templateSnippets:
           case "origins":
             return trimSuffix(text, "/"), true
           case "regex":
-            return text, IsRegex(text)
+            return ToPCRE(text), IsRegex(text)
           case "template", "location", "url":
             return text, IsTemplate(text)
           case "header":
@@ -103,7 +109,8 @@ templateSnippets:
             if len(each) > 6000 {
               return nil, "at most 6000 bytes"
             }
-            if regex_search(each, `[\x00-\x08\x0b-\x1f\x7f]`) or not regex_search(each, "^(?:" + kind.pattern + ")$") {
+            hasControls := regex_search(each, `[\x00-\x08\x0b-\x1f\x7f]`)
+            if hasControls or not regex_search(each, "^(?:" + kind.pattern + ")$") {
               return nil, kind.expected
             }
             value, valid := convert(entry["type"], each)

@@ -25,8 +25,12 @@ templateSnippets:
           // status-patches-500-ingress reports the claims that an older Ingress has won.
           claims := append(PublishPaths(ingress, options, rank), PublishCertificates(ingress, options, rank)...)
           shared.Publish("ingress-claims", ingress.metadata.namespace + "/" + ingress.metadata.name, claims)
-        } else if class := tostring(ingress.spec.ingressClassName); class != "" and isNil(resources.ingressClasses.GetSingle(class)) {
-          recordEvent(ingress, "IngressClassNotFound", "IngressClass " + toJSON(class) + " does not exist. Create it or correct spec.ingressClassName.")
+          return
+        }
+        class := tostring(ingress.spec.ingressClassName)
+        if class != "" and isNil(resources.ingressClasses.GetSingle(class)) {
+          problem := "IngressClass " + toJSON(class) + " does not exist."
+          recordEvent(ingress, "IngressClassNotFound", problem + " Create it or correct spec.ingressClassName.")
         }
       -%%}
 
@@ -34,7 +38,7 @@ templateSnippets:
     template: |
       {%- import "util-service-backend" for UseService -%}
       {%%
-        // The name of the backend for a path. A broken reference returns 503 instead of falling through to another route.
+        // The name of the backend for a path. A broken reference returns 503 instead of falling to another route.
         var BackendFor = func(ingress any, options map[string]any, path any) string {
           if renderSubject.rejected {
             return "service_unavailable"
@@ -67,6 +71,7 @@ templateSnippets:
       {%- import "ingress-backend" for BackendFor -%}
       {%- import "ingress-certificates" for HasTLS -%}
       {%- import "ingress-publish-route" for PublishRoute -%}
+      {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-names" for IsHostname -%}
       {%%
         // Publishes every path and the default backend, and returns their claims.
@@ -91,6 +96,8 @@ templateSnippets:
             if extraContext.sslRedirect.enabled and HasTLS(ingress, host) {
               route["flags"] = []string{"https-redirect"}
             }
+            // These decide what the route matches, so they run for a rejected Ingress too.
+            _ = render_glob "ingress-claim-*" inherit_context
             if not renderSubject.rejected {
               _ = render_glob "ingress-route-*" inherit_context
             }
@@ -107,9 +114,14 @@ templateSnippets:
           for _, rule := range rules {
             host := tostring(rule.host)
             if host != "" and not IsHostname(host) {
-              recordEvent(ingress, "InvalidHost", "The rule for " + toJSON(host) + " is not served. Use a lower-case DNS name.")
+              problem := "The rule for " + toJSON(host) + " is not served."
+              recordEvent(ingress, "InvalidHost", problem + " Use a lower-case DNS name.")
               continue
             }
+            if IsReserved(ingress, host) {
+              continue
+            }
+            _ = render_glob "ingress-host-*" inherit_context
             for _, path := range rule.http.paths {
               if path.pathType == "Exact" {
                 add(host, path, "exact")
@@ -122,61 +134,5 @@ templateSnippets:
             }
           }
           return claims
-        }
-      %%}
-
-  ingress-publish-route:
-    template: |
-      {%- import "util-names" for IsPath, NormalizePath -%}
-      {%- import "util-publish" for MapEntry -%}
-      {%%
-        var checkPath = func(ingress any, path string) bool {
-          subject := "The path " + toJSON(abbreviate(path, 200))
-          if not IsPath(path) or regex_search(path, `[?#]|/\.\.?(/|$)`) {
-            rules := "A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments."
-            if renderMode == "admission" {
-              fail("spec.rules[].http.paths[].path: " + subject + " is invalid. " + rules)
-            }
-            recordEvent(ingress, "InvalidPath", subject + " is not served. " + rules)
-            return false
-          }
-          if indexAny(path, "*|^[") >= 0 {
-            recordEvent(ingress, "LiteralPath", subject + " looks like a pattern, but is matched literally.")
-          }
-          return true
-        }
-
-        // Publishes the route's map entries, and returns its claim if it is valid.
-        // A snippet that sets match to "regex" must have validated the expression.
-        var PublishRoute = func(ingress any, route map[string]any, rank string) []any {
-          hostKey := trimPrefix(route.host, "*")
-          path := NormalizePath(route.path)
-          if route.match != "regex" and not checkPath(ingress, path) {
-            return []any{}
-          }
-          cell, key, order := "path-prefix.map", hostKey + trimSuffix(path, "/") + "/", ""
-          switch route.match {
-          case "exact":
-            cell, key = "path-exact.map", hostKey + path
-          case "regex":
-            // Longer expressions are tried first.
-            cell, key = "path-regex.map", "^" + replace(hostKey, ".", `\.`) + "(?=/)(?:" + tostring(route.path) + ")"
-            order = tostring(999999 - len(route.path))
-          case "default":
-            // A rule for / wins over a default backend of any age.
-            order = "~"
-          }
-          value := join_key(":", "BACKEND", route.backend, route.id)
-          if route.flags or route.policy {
-            value += ":," + join(route.flags, ",") + ","
-          }
-          if route.policy {
-            value += ":" + route.policy
-          }
-          if hostKey != "" {
-            MapEntry("host.map", hostKey, hostKey, rank)
-          }
-          MapEntry(cell, key, value, order + rank)
-          return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}
         }
       %%}

@@ -1,6 +1,7 @@
 templateSnippets:
   ingress-certificates:
     template: |
+      {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-certificates" -%}
       {%- import "util-names" for IsHostname -%}
       {%- import "util-serve-certificate" for CertificateLine -%}
@@ -66,6 +67,9 @@ templateSnippets:
         var PublishCertificates = func(ingress resources.ingresses.T, options map[string]any, rank string) []any {
           // All lines of a host are one value, so that no other Ingress can add a certificate to it.
           publish := func(host string, certificates []Certificate, rank string, variant string) string {
+            if IsReserved(ingress, host) {
+              return ""
+            }
             lines := ""
             for _, certificate := range certificates {
               tls := map[string]any{"host": host, "options": ""}
@@ -81,6 +85,9 @@ templateSnippets:
           for host, listed := range byHost {
             selected := SelectCertificates(listed, host)
             lines := publish(host, selected, rank, "")
+            if lines == "" {
+              continue
+            }
             claims = append(claims, map[string]any{"cell": "certificates.list", "key": host, "line": lines})
             if len(selected) < len(unique(listed | map(each => each.PEM))) {
               problem := "spec.tls has certificates for " + toJSON(host) + " that are not served."

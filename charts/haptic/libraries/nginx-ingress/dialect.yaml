@@ -9,9 +9,9 @@ templateSnippets:
           Derive(a, "proxy-read-timeout", "timeout-server", time)
           Derive(a, "proxy-read-timeout", "timeout-tunnel", time)
         }
-        for from, to := range map[string]string{"limit-rate": "download-bandwidth-limit", "limit-rate-after": "download-bandwidth-threshold"} {
+        for from, to := range map[string]string{"limit-rate": "limit", "limit-rate-after": "threshold"} {
           if s[from] {
-            Derive(a, from, to, toint(s[from]) * 1024)
+            Derive(a, from, "download-bandwidth-" + to, toint(s[from]) * 1024)
           }
         }
         if s["session-cookie-expires"] {
@@ -30,7 +30,12 @@ templateSnippets:
     template: |
       {%- import "util-annotations" for Derive, Invalid -%}
       {%%-
-        names := map[string]string{"error": "conn-failure empty-response", "timeout": "conn-failure response-timeout", "invalid_header": "junk-response", "off": "none"}
+        names := map[string]string{
+          "error": "conn-failure empty-response",
+          "timeout": "conn-failure response-timeout",
+          "invalid_header": "junk-response",
+          "off": "none",
+        }
         conditions := []string{}
         for word in toStringSlice(s["proxy-next-upstream"]) {
           if names contains word {
@@ -70,22 +75,26 @@ templateSnippets:
       -%%}
 
   # Expressions are matched one by one for every request, so paths stay prefixes where possible.
-  annotation-policy-005-nginx-regex:
+  annotation-path-100-nginx:
     template: |
       {%%-
-        if route.match == "prefix" and route.path != "/" and (s["use-regex"] or s["rewrite-target"] and indexAny(route.path, `()[]{}*+?|^$\`) >= 0) {
+        isPattern := s["use-regex"] or s["rewrite-target"] and indexAny(route.path, `()[]{}*+?|^$\`) >= 0
+        if route.match == "prefix" and route.path != "/" and isPattern {
           route["pattern"] = "(?i)" + trimPrefix(route.path, "^")
         }
       -%%}
 
   annotation-policy-710-nginx-rewrite:
     template: |
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-paths" for Redirect, RedirectStep, Rewrite, RewriteStep -%}
       {%%-
         target := tostring(s["rewrite-target"])
         if regex_search(target, `^(https?|\$scheme)://`) {
-          show Filter("redirect", 302, trimSuffix(target, "?") + map[bool]string{false: "$is_args$args"}[target contains "?"])
+          if target not contains "?" {
+            target += "$is_args$args"
+          }
+          show RedirectStep(Redirect{Status: 302, Location: trimSuffix(target, "?")})
         } else if target != "" and target != tostring(path.path) {
-          show Filter("rewrite", "^(?:" + tostring(route.pattern) + ")", target)
+          show RewriteStep(Rewrite{Pattern: "^(?:" + tostring(route.pattern) + ")", Target: target})
         }
       -%%}

@@ -27,7 +27,8 @@ templateSnippets:
           // The filter keeps the names in the default certificate from hiding a route's own certificate.
           lines = fileRegistry.Register("cert", "default.pem", standard.PEM) + " *\n" + lines
         } else if not isNil(standard.Secret) {
-          recordEvent(standard.Secret, standard.Reason, standard.Message + ". TLS handshakes fail for hosts without their own certificate.")
+          effect := ". TLS handshakes fail for hosts without their own certificate."
+          recordEvent(standard.Secret, standard.Reason, standard.Message + effect)
         }
         list := fileRegistry.Register("crt-list", "certificates.list", lines)
         planRegistry.CrtListMeta(list, standard.Reason == "")
@@ -40,11 +41,12 @@ templateSnippets:
   frontends-300-https:
     template: |
       {% import "util-bind" for Bind %}
+      {% import "util-internal-socket" for InternalSocket %}
       {% port := toint(extraContext.ports.https) %}
       {% ssl := strip(render "ssl-bind-options") %}
       {% bind := Bind(port) %}
       {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}
-          {% socket := `"abns@haptic-https-${HAPTIC_BIND_ADDRESS-any}"` %}
+          {% socket := InternalSocket("https") %}
       {{ render "ssl-passthrough" inherit_context }}
           {% bind = "bind " + socket + " name internal accept-proxy" %}
       {% end %}
@@ -66,7 +68,10 @@ templateSnippets:
       {{ render "frontend-routing" }}
       {{ render "frontend-dispatch" }}
 
-  # While any host uses passthrough, a TCP frontend owns the port and hands all other connections to the HTTPS frontend.
+  internal-hops-300-passthrough:
+    template: '{{ min(1, incremental_value_count("routes", "ssl-passthrough.map")) }}'
+
+  # While any host uses passthrough, a TCP frontend owns the port and hands other connections to the HTTPS frontend.
   ssl-passthrough:
     template: |
       {% hosts := pathResolver.GetPath("ssl-passthrough.map", "map") %}
@@ -80,7 +85,9 @@ templateSnippets:
           tcp-request content set-var(txn.host) req.ssl_sni,lower
           tcp-request content set-var(txn.backend_name) var(txn.host),map_str({{ hosts }})
           # A wildcard does not capture a host that has routes of its own.
-          tcp-request content set-var(txn.backend_name,ifnotset) var(txn.host),regsub(^[^.]+,*),map_str({{ hosts }}) unless { var(txn.host),map_str({{ pathResolver.GetPath("host.map", "map") }}) -m found }
+          acl has_routes var(txn.host),map_str({{ pathResolver.GetPath("host.map", "map") }}) -m found
+          {% wildcard := "var(txn.host),regsub(^[^.]+,*),map_str(" + hosts + ")" %}
+          tcp-request content set-var(txn.backend_name,ifnotset) {{ wildcard }} unless has_routes
       {{- on_own_lines(render_glob "ssl-tcp-request-*") }}
           use_backend %[var(txn.backend_name)]
           default_backend ssl-loopback

@@ -5,6 +5,7 @@ templateSnippets:
       {% import "util-bind" for Bind %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
+      {% import "util-route-phases" for ClientKey %}
       {%%
         var tlsOptions = func(bind any, alpn string) string {
           if not bind.crtList {
@@ -39,8 +40,9 @@ templateSnippets:
 
       {# Sets a variable to the entry of the most specific hostname below `parent`. #}
       {% macro LookUpHost(rule string, variable string, host string, parent string) %}
-          {{ rule }} set-var({{ variable }}) {{ host }},concat(|,{{ parent }}),map_str({{ MapPath("gateway-hosts") }})
-          {{ rule }} set-var({{ variable }}) {{ host }},concat(|,{{ parent }}),map_end({{ MapPath("gateway-wildcards") }}) unless { var({{ variable }}) -m found }
+          {% set := sprintf("%s set-var(%s) %s,concat(|,%s)", rule, variable, host, parent) %}
+          {{ set }},map_str({{ MapPath("gateway-hosts") }})
+          {{ set }},map_end({{ MapPath("gateway-wildcards") }}) unless { var({{ variable }}) -m found }
       {%- end %}
 
       {% macro SelectListener(rule string) %}
@@ -48,19 +50,27 @@ templateSnippets:
           {{ rule }} set-var(txn.gateway_listener_id) var(txn.gateway_listener),field(1,:)
       {%- end %}
 
-      {% macro ReadTarget(rule string) %}
-          {{ rule }} set-var(txn.backend_name) var(txn.gateway_target),field(1,:)
-          {{ rule }} set-var(txn.route_id) var(txn.gateway_target),field(2,:)
-          {{ rule }} set-var(txn.filters,ifnotempty) var(txn.gateway_target),field(3,:)
-      {%- end %}
-
       {% macro RouteStream() %}
-      {{ LookUpHost("tcp-request content", "txn.gateway_target", "var(txn.host,-)", "txn.gateway_listener_id") }}
-      {{ ReadTarget("tcp-request content") }}
-          tcp-request content lua.route_filters if { var(txn.filters) -m found }
-          tcp-request content reject if { var(txn.backend_name,internal_error) -m str internal_error }
+      {{ LookUpHost("tcp-request content", "txn.path_match", "var(txn.host,-)", "txn.gateway_listener_id") }}
+          acl has_steps var(txn.policy) -m found
+          tcp-request content set-var(txn.backend_name) var(txn.path_match),field(2,:)
+          tcp-request content set-var(txn.route_id) var(txn.path_match),field(3,:)
+          tcp-request content set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:)
+          tcp-request content set-var(txn.route_state) var(txn.path_match),field(6,:) if has_steps
+          tcp-request content set-var(txn.client_key) {{ ClientKey }} if has_steps
+          tcp-request content lua.route_access if { var(txn.route_state) -m beg a }
+          tcp-request content lua.route_filters if { var(txn.route_state) -m beg f }
+          tcp-request content reject if { var(txn.route_state) -m found }
+          tcp-request content reject if { var(txn.backend_name,internal_error) -m str internal_error service_unavailable }
           use_backend %[var(txn.backend_name)]
       {%- end %}
+
+  # A port that several protocols share adds a hop, and a backend can need two relays.
+  internal-hops-500-gateway:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {{ min(1, incremental_value_count("routes", "gateway-binds/tls")) }}
+      {{ min(2, incremental_value_count("routes", "gateway-relays")) }}
 
   frontends-500-gateway-http:
     requires: [gatewayClasses, gateways, referenceGrants]
@@ -77,13 +87,21 @@ templateSnippets:
           # A connection that was opened for one listener must not carry requests for another.
       {{ LookUpHost("http-request", "txn.gateway_sni_listener", "ssl_fc_sni,lower", "sess.gateway_port") }}
           acl has_listener var(txn.gateway_listener) -m found
-          http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !{ var(txn.gateway_listener),strcmp(txn.gateway_sni_listener) eq 0 }
+          acl same_listener var(txn.gateway_listener),strcmp(txn.gateway_sni_listener) eq 0
+          http-request return status 421 if { var(txn.gateway_sni_listener) -m found } has_listener !same_listener
       {{ LookUpHost("http-request", "txn.gateway_scope", "var(txn.host,-)", "txn.gateway_listener_id") }}
-          acl has_target var(txn.gateway_target) -m found
-          http-request set-var(txn.gateway_target) str(=),concat(,txn.gateway_scope),concat(,txn.path),map_str({{ MapPath("gateway-paths") }})
-          http-request set-var(txn.gateway_target) var(txn.gateway_scope),concat(,txn.path,/),map_beg({{ MapPath("gateway-paths") }}) if !has_target
-          http-request lua.gateway_match if !has_target { var(txn.gateway_scope) -m found }
-      {{ ReadTarget("http-request") }}
+          {% paths, match := MapPath("gateway-paths"), "http-request set-var(txn.path_match)" %}
+          {% exact := "str(=),concat(,txn.gateway_scope),concat(,txn.path)" %}
+          {% prefix := "var(txn.gateway_scope),concat(,txn.path,/)" %}
+          {% const needsLua = "BACKEND:internal_error:unmatched" -%}
+          acl routed var(txn.path_match) -m found
+          http-request set-var(txn.matcher) str(gateway)
+          {{ match }} {{ exact }},regsub(^,grpc|),map_str({{ paths }}) if grpc
+          {{ match }} {{ exact }},map_str({{ paths }}) if !routed
+          {{ match }} {{ prefix }},map_beg_key({{ paths }}),regsub(^,grpc|),map_str({{ paths }}) if grpc !routed
+          {{ match }} {{ prefix }},map_beg({{ paths }}) if !routed
+          {{ match }} str({{ needsLua }}) if !routed { var(txn.gateway_scope) -m found }
+          http-request lua.gateway_match if { var(txn.path_match) -m str {{ needsLua }} }
       {{ render "frontend-dispatch" }}
       {% end %}
 
@@ -125,7 +143,8 @@ templateSnippets:
     template: |
       {% import "util-backend" for Backend %}
       {% import "util-internal-socket" for InternalSocket %}
-      {% for bind in append(incremental_values("routes", "gateway-binds/http"), incremental_values("routes", "gateway-binds/tcp")...) %}
+      {% httpBinds := incremental_values("routes", "gateway-binds/http") %}
+      {% for bind in append(httpBinds, incremental_values("routes", "gateway-binds/tcp")...) %}
           {% if bind.relay %}
 
       backend {{ bind.relay }} from haptic-base

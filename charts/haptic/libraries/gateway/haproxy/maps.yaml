@@ -1,13 +1,12 @@
 # gateway-hosts.map has exact hostnames. gateway-wildcards.map has suffixes: ".example.com", or nothing for any host.
 #   HOST|POD PORT      LISTENER ID:LISTENER PORT:RELAY BACKEND
-#   HOST|LISTENER ID   SCOPE (the key itself) or "conditional" for HTTP; TARGET for TLS and TCP
+#   HOST|LISTENER ID   SCOPE (the key itself) or "conditional" for HTTP; ROUTE for TLS and TCP
 # gateway-paths.map has the matches on a path alone:
-#   =SCOPE/exact/path  TARGET
-#   SCOPE/prefix/      TARGET
-# gateway-matches.map has all other matches, numbered from 0 under the same keys, and under ~SCOPE for regular expressions:
-#   N|KEY              CONDITIONS:TARGET
-#
-# TARGET is BACKEND:ROUTE ID[:FILTER CHAIN]. It is one value, so a rule's backend and filters change together.
+#   =SCOPE/exact/path  ROUTE
+#   SCOPE/prefix/      ROUTE
+#   grpc|KEY           a GRPCRoute's ROUTE again, which gRPC calls prefer to an HTTPRoute's under the same key
+# All other matches are candidates under the same keys, and under ~SCOPE for regular expressions.
+# base/route/model.yaml has the format of ROUTE.
 templateSnippets:
   global-settings-500-gateway:
     requires: [gatewayClasses, gateways, referenceGrants]
@@ -15,12 +14,12 @@ templateSnippets:
       {%- import "util-lua" for LoadLua -%}
       {%- import "util-register-map" for RegisterMap -%}
       {%%-
-        register := func(group string, name string, ordered bool) string {
-          return RegisterMap(name, incremental_ranked_text_fragment(group, name), ordered)
+        register := func(name string, ordered bool) string {
+          return RegisterMap(name, incremental_ranked_text_fragment("routes", name), ordered)
         }
-        hosts, wildcards := register("routes", "gateway-hosts.map", false), register("routes", "gateway-wildcards.map", true)
-        paths, matches := register("routes", "gateway-paths.map", false), register("gateway-matches", "gateway-matches.map", false)
-        show LoadLua("gateway-match.lua", render "gateway-match.lua", hosts, wildcards, paths, matches)
+        hosts, wildcards := register("gateway-hosts.map", false), register("gateway-wildcards.map", true)
+        paths := register("gateway-paths.map", false)
+        show LoadLua("gateway-match.lua", render "gateway-match.lua", hosts, wildcards, paths)
         show LoadLua("gateway-verify-san.lua", render "gateway-verify-san.lua")
 
         // All binds share the session cache, so a client could resume a session from a bind with another CA.

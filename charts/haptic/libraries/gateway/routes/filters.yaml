@@ -1,48 +1,49 @@
-# Turns a valid rule into a backend and a filter chain (base/filters).
+# Translates a valid rule to a backend and steps of the route model.
 templateSnippets:
-  uses-route-filters-gateway:
-    requires: [gatewayClasses, gateways, referenceGrants]
-    template: "{# The name of this snippet loads the route filters. #}"
-
   util-gateway-filters:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-backends" for ErrorBackend, UseBackend -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
+      {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
+      {%- import "util-route-paths" for Redirect, RedirectStep, ReplacePrefixStep, SetPathStep -%}
       {%%
+        // CORS is apart, because a preflight request is answered before any guard.
+        type Action struct { Backend, CORS, Steps string }
+
         var headerSteps = func(side string, modifier any) string {
-          chain := ""
+          steps := ""
           for _, name := range modifier.remove {
-            chain += Filter("remove_" + side + "_header", name)
+            steps += HeaderStep(Header{Operation: "remove", Side: side, Name: name})
           }
           for _, operation := range []string{"set", "add"} {
             for _, header := range toSlice(modifier[operation]) | unique_by(each => toLower(each.name)) {
-              chain += Filter(operation + "_" + side + "_header", header.name, header.value)
+              steps += HeaderStep(Header{Operation: operation, Side: side, Name: header.name, Value: header.value})
             }
           }
-          return chain
+          return steps
         }
 
         var pathStep = func(modifier any, prefix string) string {
           switch tostring(modifier["type"]) {
           case "ReplaceFullPath":
-            return Filter("set_path", modifier.replaceFullPath)
+            return SetPathStep(modifier.replaceFullPath)
           case "ReplacePrefixMatch":
-            return Filter("replace_prefix", trimSuffix(prefix, "/"), trimRight(modifier.replacePrefixMatch, "/"))
+            return ReplacePrefixStep(prefix, modifier.replacePrefixMatch)
           }
           return ""
         }
 
         var corsStep = func(cors any) string {
-          list := func(values any) string {
-            if toSlice(values) contains "*" {
-              return "*"
-            }
-            return join(toSlice(values), ", ")
-          }
-          origins := join(toSlice(cors.allowOrigins), " ")
-          return Filter("cors", origins, list(cors.allowMethods), list(cors.allowHeaders), list(cors.exposeHeaders), cors.allowCredentials, fallback(cors.maxAge, 5))
+          return CORSStep(CORS{
+            Origins: toStringSlice(cors.allowOrigins),
+            Methods: toStringSlice(cors.allowMethods),
+            Headers: toStringSlice(cors.allowHeaders),
+            ExposedHeaders: toStringSlice(cors.exposeHeaders),
+            Credentials: cors.allowCredentials == true,
+            MaxAge: toint(fallback(cors.maxAge, 5)),
+          })
         }
 
         var mirrorStep = func(attachment Attachment, mirror any) string {
@@ -50,52 +51,61 @@ templateSnippets:
           if backend == ErrorBackend(attachment.Route) {
             return ""
           }
-          numerator := mirror.fraction.numerator | fallback(mirror.percent) | fallback(100)
-          return Filter("mirror", backend, toint(numerator), max(1, toint(fallback(mirror.fraction.denominator, 100))))
+          numerator := toint(mirror.fraction.numerator | fallback(mirror.percent) | fallback(100))
+          denominator := max(1, toint(fallback(mirror.fraction.denominator, 100)))
+          return MirrorStep(Mirror{Backend: backend, Numerator: numerator, Denominator: denominator})
+        }
+
+        var redirectSteps = func(to any, prefix string) string {
+          status := toint(fallback(to.statusCode, 302))
+          redirect := Redirect{Status: status, Scheme: to.scheme, Host: to.hostname, Port: tostring(to.port)}
+          return pathStep(to.path, prefix) + RedirectStep(redirect)
         }
 
         // A redirect ends the chain, so it comes last.
-        var filterChain = func(attachment Attachment, filters any, prefix string) string {
-          chain, last := "", ""
+        var translate = func(attachment Attachment, filters any, prefix string) Action {
+          action, last := Action{}, ""
           for _, each := range filters {
             switch tostring(each["type"]) {
             case "RequestHeaderModifier":
-              chain += headerSteps("request", each.requestHeaderModifier)
+              action.Steps += headerSteps("request", each.requestHeaderModifier)
             case "ResponseHeaderModifier":
-              chain += headerSteps("response", each.responseHeaderModifier)
+              action.Steps += headerSteps("response", each.responseHeaderModifier)
             case "CORS":
-              chain += corsStep(each.cors)
+              action.CORS += corsStep(each.cors)
             case "RequestMirror":
-              chain += mirrorStep(attachment, each.requestMirror)
+              action.Steps += mirrorStep(attachment, each.requestMirror)
             case "URLRewrite":
-              chain += pathStep(each.urlRewrite.path, prefix)
-              if each.urlRewrite.hostname {
-                chain += Filter("set_request_header", "host", each.urlRewrite.hostname)
+              action.Steps += pathStep(each.urlRewrite.path, prefix)
+              if host := each.urlRewrite.hostname; host {
+                action.Steps += HeaderStep(Header{Operation: "set", Side: "request", Name: "host", Value: host})
               }
             case "RequestRedirect":
-              to := each.requestRedirect
-              last = pathStep(to.path, prefix) + Filter("redirect", fallback(to.statusCode, 302), to.scheme, to.hostname, to.port)
+              last = redirectSteps(each.requestRedirect, prefix)
             }
           }
-          return chain + last
+          action.Steps += last
+          return action
         }
 
-        // Returns the backend and the chain for requests that matched `prefix`. An invalid backend keeps its share of them.
-        var RuleAction = func(attachment Attachment, rule any, prefix string) (string, string) {
-          chain := filterChain(attachment, rule.filters, prefix)
-          refs := toSlice(rule.backendRefs) | filter(ref => toint(fallback(ref.weight, 1)) > 0)
-          if len(refs) == 1 {
-            return UseBackend(attachment, rule, refs[0]), chain + filterChain(attachment, refs[0].filters, prefix)
+        // For the requests that matched `prefix`. An invalid backend keeps its share of them.
+        var RuleAction = func(attachment Attachment, rule any, prefix string) Action {
+          action, choices := translate(attachment, rule.filters, prefix), []Choice{}
+          for _, ref := range rule.backendRefs {
+            if weight := toint(fallback(ref.weight, 1)); weight > 0 {
+              own := translate(attachment, ref.filters, prefix)
+              choices = append(choices, Choice{weight, UseBackend(attachment, rule, ref), own.CORS + own.Steps})
+            }
           }
-          total, choices := 0, []any{}
-          for _, ref := range refs {
-            weight := toint(fallback(ref.weight, 1))
-            total += weight
-            choices = append(choices, weight, Filter("backend", UseBackend(attachment, rule, ref)) + filterChain(attachment, ref.filters, prefix))
+          action.Backend = ErrorBackend(attachment.Route)
+          if choices {
+            action.Backend = choices[0].Backend
           }
-          if total > 0 {
-            chain += Filter("split", append([]any{total}, choices...)...)
+          if len(choices) == 1 {
+            action.Steps += choices[0].Steps
+          } else if choices {
+            action.Steps += SplitStep(choices)
           }
-          return ErrorBackend(attachment.Route), chain
+          return action
         }
       %%}

@@ -2,24 +2,30 @@ templateSnippets:
   util-gateway-matches:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
-      {%- import "util-gateway" for ObjectKey -%}
+      {%- import "util-expressions" for ExpressionError -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-hostnames" for HostEntry, HostKey -%}
       {%- import "util-names" for AgeRank, IsPath, NormalizePath -%}
       {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route" for GuardedSpelling -%}
+      {%- import "util-route-candidates" -%}
+      {%- import "util-route-owner" for OwnerID -%}
       {%%
         // Marker is "=" for an exact path, "~" for a regular expression and "" for a prefix. Conditions is what
         // gateway-match.lua must check. Among the matches of one path, the smallest Precedence wins.
         type Match struct { Marker, Path, Conditions, Precedence, Error string }
 
         var require = func(match *Match, subject string, name string, comparison string, value string) {
-          if comparison != "Exact" and comparison != "RegularExpression" {
+          isPattern := comparison == "RegularExpression"
+          if not isPattern and comparison != "Exact" {
             match.Error = "the match type " + toJSON(comparison) + " is not supported"
-          } else if comparison == "RegularExpression" and regex_error(value) != "" {
-            match.Error = regex_error(value)
+          } else if isPattern and ExpressionError(value) != "" {
+            match.Error = ExpressionError(value)
+          } else if subject == "path" {
+            match.Conditions += WholePathCondition(value)
+          } else {
+            match.Conditions += ValueCondition(subject, name, value, isPattern)
           }
-          match.Conditions += Filter(subject, name, comparison, value)
         }
 
         var preferMore = func(match *Match, count int) {
@@ -43,7 +49,8 @@ templateSnippets:
         }
 
         var readHTTPMatch = func(match *Match, spec any) {
-          comparison, value := tostring(fallback(spec.path["type"], "PathPrefix")), tostring(fallback(spec.path.value, "/"))
+          comparison := tostring(fallback(spec.path["type"], "PathPrefix"))
+          value := tostring(fallback(spec.path.value, "/"))
           switch comparison {
           case "Exact":
             match.Marker, match.Path = "=", NormalizePath(value)
@@ -55,7 +62,7 @@ templateSnippets:
             preferMore(match, len(value))
           }
           if spec.method {
-            require(match, "method", "", "Exact", spec.method)
+            match.Conditions += MethodCondition(spec.method)
             preferMore(match, 1)
           } else {
             preferMore(match, 0)
@@ -102,59 +109,84 @@ templateSnippets:
             requireAll(match, "header", spec.headers)
             requireAll(match, "query", spec.queryParams)
             if match.Marker != "~" and match.Path != "/" and not IsPath(trimSuffix(match.Path, "/")) {
-              match.Error = "the path " + toJSON(match.Path) + " must start with a slash and contain no control characters"
+              match.Error = "the path " + toJSON(match.Path) + " must start with / and contain no control characters"
             }
             matches = append(matches, match)
           }
           return matches
         }
 
-        // `position` is that of the rule in its route.
-        var PublishMatch = func(attachment Attachment, position int, match *Match, target string) {
-          age := AgeRank(attachment.Route)
-          for _, hostname := range attachment.Hostnames {
-            scope := HostKey(hostname, attachment.Listener.id)
-            key := match.Marker + scope + match.Path
-            if match.Conditions == "" {
-              HostEntry(hostname, attachment.Listener.id, scope, "2")
-              MapEntry("gateway-paths.map", key, target, age)
-              continue
-            }
-            // No path has this scope, so the native lookups miss and the matcher runs.
-            HostEntry(hostname, attachment.Listener.id, "conditional", "1")
-            rank := sprintf("%s %s %04d", match.Precedence, age, position)
-            shared.PublishRanked("gateway-matches/" + key, match.Conditions, rank, map[string]any{"rank": rank, "value": match.Conditions + ":" + target})
-            shared.PublishRanked("gateway-match-owners", key, age, ObjectKey(attachment.Route))
-            shared.Publish("gateway-match-keys/" + ObjectKey(attachment.Route), key, key)
+        var publishPath = func(route any, key string, value string, rank string) {
+          if route.kind == "GRPCRoute" {
+            MapEntry("gateway-paths.map", "grpc|" + key, value, rank)
+            rank = "~" + rank
           }
+          MapEntry("gateway-paths.map", key, value, rank)
         }
 
-        // Several routes can have conditional matches on one path. The oldest of them sorts and numbers them all.
-        var NumberMatches = func(route any) {
-          for _, key := range shared.SelectValues("routes", "gateway-match-keys/" + ObjectKey(route)) {
-            if owner, _ := shared.Select("routes", "gateway-match-owners", key); owner == ObjectKey(route) {
-              for i, entry := range shared.SelectValues("routes", "gateway-matches/" + key) | sort_by([]string{"rank"}) {
-                MapEntry("gateway-matches.map", i + "|" + key, entry.value, key)
+        // `position` is that of the rule in its route, and `value` the encoded route.
+        var PublishMatch = func(attachment Attachment, position int, match *Match, value string) {
+          route := attachment.Route
+          ranks := map[string]string{match.Path: AgeRank(route)}
+          if decoded := GuardedSpelling(match.Path, value); decoded != "" {
+            ranks[decoded] = "~~" + AgeRank(route)
+          }
+          for _, hostname := range attachment.Hostnames {
+            scope := HostKey(hostname, attachment.Listener.id)
+            for path, rank := range ranks {
+              key := match.Marker + scope + path
+              if match.Conditions == "" {
+                HostEntry(hostname, attachment.Listener.id, scope, "2")
+                publishPath(route, key, value, rank)
+                continue
               }
+              // No path has this scope, so the native lookups miss and the matcher runs.
+              HostEntry(hostname, attachment.Listener.id, "conditional", "1")
+              PublishCandidate(Candidate{
+                Key: key,
+                Conditions: match.Conditions,
+                Route: value,
+                Owner: OwnerID(route.kind, route),
+                Age: sprintf("%s %04d", rank, position),
+                Precedence: match.Precedence,
+              })
             }
           }
         }
       %%}
 
-  # Declares the group, so that its map renders without any route CRD.
-  features-500-gateway-matches:
-    requires: [gatewayClasses, gateways, referenceGrants]
-    incremental: {bindingsTemplate: "{}", group: gateway-matches, effects: [publishValue]}
-    template: '{{- "" -}}'
-
-  features-501-gateway-http-matches:
+  features-501-gateway-http-lists:
     requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
-    incremental: {source: httpRoutes, group: gateway-matches, consumes: [routes], effects: [publishValue]}
-    template: &number |
-      {%- import "util-gateway-matches" for NumberMatches -%}
-      {%- NumberMatches(item) -%}
+    incremental:
+      source: httpRoutes
+      group: route-lists
+      consumes: [routes]
+      effects: [publishValue, recordEvent]
+      runsWhenRejected: true
+    template: &lists |
+      {%- import "util-route-owner" for HasListRequest, OwnerID -%}
+      {%%-
+        var route any = item
+        if owner := OwnerID(route.kind, route); HasListRequest(owner) {
+          _ = render "gateway-lists" inherit_context
+        }
+      -%%}
 
-  features-502-gateway-grpc-matches:
+  features-502-gateway-grpc-lists:
     requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
-    incremental: {source: grpcRoutes, group: gateway-matches, consumes: [routes], effects: [publishValue]}
-    template: *number
+    incremental:
+      source: grpcRoutes
+      group: route-lists
+      consumes: [routes]
+      effects: [publishValue, recordEvent]
+      runsWhenRejected: true
+    template: *lists
+
+  gateway-lists:
+    template: |
+      {%- import "util-route-candidates" for ListCandidates -%}
+      {%- import "util-route-userlist" for ListPasswords -%}
+      {%%-
+        ListCandidates(owner, func(members []any) string { return join(map_extract(members, "id"), ",") })
+        ListPasswords(owner, route)
+      -%%}

@@ -12,42 +12,59 @@ templateSnippets:
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-names" for AgeRank -%}
-      {%- import "util-route-filters" for MaxChainLength -%}
+      {%- import "util-gateway-reservations" for WithoutReservedHosts -%}
+      {%- import "util-route" for EncodeRoute, Route -%}
       {%%
         const maxParents = 32
-        const tooLarge = "its matches, filters and backends exceed 10 kB when encoded"
+        const maxEncodedLength = 200000
+        const tooLarge = "its matches, filters and backends exceed 200 kB when encoded"
+
+        // Each gateway-route-* snippet sees the route's `object`, its `attachment` and the scratch map `options`, and
+        // changes `route`: it may add flags, set policy to steps that run before the filters, or set closed.
+        var policyOf = func(attachment Attachment, id string, options map[string]any) map[string]any {
+          object, route := attachment.Route, map[string]any{"id": id, "flags": []string{}}
+          _ = render_glob "gateway-route-*" inherit_context
+          if route.closed {
+            options["closed"] = true
+          }
+          return route
+        }
 
         // Returns why the rule is invalid, or "". A rule with an invalid match is dropped. Any other invalid rule answers
         // with an error, so that its requests do not reach a less specific rule.
-        var publishRule = func(route any, attachments []Attachment, position int, rule any) string {
+        var publishRule = func(route any, attachments []Attachment, position int, rule any, options map[string]any) string {
           matches := ReadMatches(route, rule)
           for _, match := range matches {
             if match.Error != "" {
               return match.Error
-            } else if len(match.Conditions) > MaxChainLength {
-              return tooLarge
             }
           }
           invalid := RuleError(rule)
           id := toLower(ObjectKey(route)) + "/" + position
           for _, attachment := range attachments {
+            policy := map[string]any{"closed": true}
+            if not renderSubject.rejected {
+              policy = policyOf(attachment, id, options)
+            }
             for _, match := range matches {
-              target := ErrorBackend(route) + ":" + id
-              if renderSubject.rejected {
-                target = "service_unavailable:" + id
+              translated := Route{ID: id, Backend: ErrorBackend(route)}
+              if policy.closed {
+                translated.Backend = "service_unavailable"
               } else if invalid == "" {
-                if backend, chain := RuleAction(attachment, rule, match.Path); len(chain) + len(match.Conditions) > MaxChainLength {
+                action := RuleAction(attachment, rule, match.Path)
+                if len(action.Steps) + len(match.Conditions) > maxEncodedLength {
                   invalid = tooLarge
                 } else {
-                  target = trimSuffix(backend + ":" + id + ":" + chain, ":")
+                  steps := action.CORS + tostring(policy.policy) + action.Steps
+                  translated = Route{id, action.Backend, toStringSlice(policy.flags), steps}
                 }
               }
               if not IsStreamRoute(route) {
-                PublishMatch(attachment, position, match, target)
+                PublishMatch(attachment, position, match, EncodeRoute(translated))
                 continue
               }
               for _, hostname := range attachment.Hostnames {
-                HostEntry(hostname, attachment.Listener.id, target, AgeRank(route))
+                HostEntry(hostname, attachment.Listener.id, EncodeRoute(translated), AgeRank(route))
               }
             }
           }
@@ -64,7 +81,8 @@ templateSnippets:
               message := abbreviate("Dropped Rule " + join(errors, "; "), 1024)
               conditions = append(conditions, TrueCondition(route, "PartiallyInvalid", "UnsupportedValue", message))
             }
-            entries = append(entries, map[string]any{"parentRef": parent.Ref, "controllerName": controllerName, "conditions": conditions})
+            entry := map[string]any{"parentRef": parent.Ref, "controllerName": controllerName, "conditions": conditions}
+            entries = append(entries, entry)
           }
           PatchStatusEntries(route, "parents", entries)
         }
@@ -78,21 +96,23 @@ templateSnippets:
           for _, parent := range parents {
             attachments = append(attachments, parent.Attachments...)
             if parent.Rejected {
-              recordEvent(route, parent.Rejected.reason, "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". " + parent.Rejected.message)
+              problem := "Not attached to " + parent.Ref.kind + " " + parent.Ref.name + ". "
+              recordEvent(route, parent.Rejected.reason, problem + parent.Rejected.message)
             }
           }
-          served := attachments | filter(attachment => IsValid(attachment.Listener))
+          served := attachments | filter(each => IsValid(each.Listener)) | map(each => WithoutReservedHosts(each))
 
           rules := toSlice(fallback(route.spec.rules, []any{nil}))
-          errors := []string{}
+          errors, options := []string{}, map[string]any{}
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
-            if message := publishRule(route, served, position, rule); message != "" {
+            if message := publishRule(route, served, position, rule, options); message != "" {
               errors = append(errors, field + ": " + message)
             }
             if ignored := IgnoredFields(rule); ignored {
-              recordEvent(route, "UnsupportedField", field + " is served without these unsupported settings: " + join(ignored, ", "))
+              problem := field + " is served without these unsupported settings: "
+              recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
             }
             unresolved = fallback(unresolved, ReferenceProblem(route, rule))
           }
@@ -104,6 +124,10 @@ templateSnippets:
           }
           if renderSubject.rejected {
             rejected = Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
+          } else if options.closed {
+            rejected = Problem("UnsupportedValue", "A guard cannot be enforced, so the route answers 503. See its Events.")
+          } else if served and not (served | filter(each => len(each.Hostnames) > 0)) {
+            rejected = Problem("NotAllowedByListeners", "Its hostnames are reserved for another namespace")
           } else if errors and len(errors) == len(rules) {
             rejected = Problem("UnsupportedValue", join(errors, "; "))
           } else {
@@ -120,9 +144,9 @@ templateSnippets:
     incremental:
       source: httpRoutes
       group: routes
-      consumes: [gateway-parents]
-      optionalConsumes: [gateway-backend-tls]
-      effects: [publishValue, recordEvent, statusPatch]
+      consumes: [gateway-parents, route-inputs]
+      optionalConsumes: [gateway-backend-tls, gateway-reservations]
+      effects: [publishValue, recordEvent, registerFile, statusPatch]
       runsWhenRejected: true
     template: &publish |
       {%- import "util-gateway-routes" for PublishRoute -%}
@@ -133,9 +157,9 @@ templateSnippets:
     incremental:
       source: grpcRoutes
       group: routes
-      consumes: [gateway-parents]
-      optionalConsumes: [gateway-backend-tls]
-      effects: [publishValue, recordEvent, statusPatch]
+      consumes: [gateway-parents, route-inputs]
+      optionalConsumes: [gateway-backend-tls, gateway-reservations]
+      effects: [publishValue, recordEvent, registerFile, statusPatch]
       runsWhenRejected: true
     template: *publish
 
@@ -144,9 +168,9 @@ templateSnippets:
     incremental:
       source: tlsRoutes
       group: routes
-      consumes: [gateway-parents]
-      optionalConsumes: [gateway-backend-tls]
-      effects: [publishValue, recordEvent, statusPatch]
+      consumes: [gateway-parents, route-inputs]
+      optionalConsumes: [gateway-backend-tls, gateway-reservations]
+      effects: [publishValue, recordEvent, registerFile, statusPatch]
       runsWhenRejected: true
     template: *publish
 
@@ -155,8 +179,8 @@ templateSnippets:
     incremental:
       source: tcpRoutes
       group: routes
-      consumes: [gateway-parents]
-      optionalConsumes: [gateway-backend-tls]
-      effects: [publishValue, recordEvent, statusPatch]
+      consumes: [gateway-parents, route-inputs]
+      optionalConsumes: [gateway-backend-tls, gateway-reservations]
+      effects: [publishValue, recordEvent, registerFile, statusPatch]
       runsWhenRejected: true
     template: *publish

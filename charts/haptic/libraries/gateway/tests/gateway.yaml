@@ -41,9 +41,9 @@ validationTests:
                 backendRefs: [{namespace: haptic-test-other, name: web, port: 80}]
     assertions:
       - type: haproxy_valid
-      - {type: contains, target: "map:gateway-paths.map", pattern: '/cart/ haptic-test_web_80:.*x-note,%25%5bsrc%5d%20%23'}
-      - {type: contains, target: "map:gateway-paths.map", pattern: "/foreign/ internal_error:"}
-      - {type: contains, target: "map:gateway-matches.map", pattern: "method,,Exact,PUT.:haptic-test_web_80"}
+      - {type: contains, target: "map:gateway-paths.map", pattern: '/cart/ BACKEND:haptic-test_web_80:.*x-note,%25%5bsrc%5d%20%23'}
+      - {type: contains, target: "map:gateway-paths.map", pattern: "/foreign/ BACKEND:internal_error:"}
+      - {type: contains, target: "map:candidate-entries.map", pattern: "if_method,PUT.:BACKEND:haptic-test_web_80"}
       - {type: contains, target: "status:haptic-test/shop:deployed", pattern: RefNotPermitted}
       - {type: contains, target: "status:haptic-test/edge:deployed", pattern: InvalidCertificateRef}
       - {type: contains, target: "status:haptic-test/edge:deployed", pattern: UnsupportedProtocol}
@@ -62,7 +62,7 @@ validationTests:
           spec: {parentRefs: [{name: edge}], hostnames: ["*.vault.test"], rules: [{backendRefs: [{name: web, port: 80}]}]}
     assertions:
       - type: haproxy_valid
-      - {type: contains, target: "map:gateway-wildcards.map", pattern: '\.vault\.test\|\w+ haptic-test_web_80_\w+:tlsroute/haptic-test/vault'}
+      - {type: contains, target: "map:gateway-wildcards.map", pattern: '\.vault\.test\|\w+ BACKEND:haptic-test_web_80_\w+:tlsroute/haptic-test/vault'}
 
   gateway-invalid-backend-tls:
     description: A BackendTLSPolicy without a valid CA never falls back to plain text
@@ -85,5 +85,5 @@ validationTests:
             targetRefs: [{group: "", kind: Service, name: web}]
             validation: {hostname: web.test, caCertificateRefs: [{group: "", kind: ConfigMap, name: absent}]}
     assertions:
-      - {type: contains, target: "map:gateway-paths.map", pattern: "/shop.Cart/Get service_unavailable:"}
+      - {type: contains, target: "map:gateway-paths.map", pattern: "/shop.Cart/Get BACKEND:service_unavailable:"}
       - {type: contains, target: "status:haptic-test/verify:deployed", pattern: NoValidCACertificate}

@@ -166,19 +166,20 @@ validationTests:
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni var\(txn.host\) verifyhost pod.test ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256'}
       - {type: contains, pattern: 'agent-check agent-addr 192.0.2.2 agent-inter 9000 agent-port 99 agent-send \\x61'}
       - {type: contains, pattern: '(?s)spread-checks 9.*option tcpka.*option nolinger.*option allbackups'}
-      - {type: contains, target: "map:path-exact.map", pattern: 'https_redirect,301,.*redirect,307,%2ft!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: 'old.test/ .*redirect,301,'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!redirect,303,%2fd!'}
+      - {type: contains, target: "map:path-exact.map", pattern: 'https_redirect,301,.*redirect_url,307,%2ft!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: 'old.test/ .*redirect_url,301,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!redirect_url,303,%2fd!'}
       - {type: contains, target: "map:host.map", pattern: alias.test}
-      - {type: contains, target: "map:host-alias-regex.map", pattern: 'preview alias_'}
+      - {type: contains, target: "map:candidate-entries.map", pattern: 'if_unclaimed_host,[^!]*preview'}
       - {type: contains, target: "crt-list:certificates.list", pattern: 'ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256 alpn h2'}
       - {type: contains, target: "map:hsts.map", pattern: 'max-age%3d9.*includeSubDomains.*preload'}
       - {type: contains, pattern: 'check inter 3000'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,o,.*body_size,1024!.*X-In,i!forwarded_for,ifmissing!rewrite,.*%2fb%241!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,[^!]*,o!.*body_size,1024!.*X-In,i!forwarded_for,ifmissing!replace_prefix,,%2fb!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*external_auth,.*%2fo%2fauth,.*X-O'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,10.1.0.0%2f16!allow,10.0.0.0%2f8!.*10.2.0.0%2f16!connection_limit,3,1,429!.*rate_limit,4,2,.*rate_limit,5,3,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,[\w.]+!allow,[\w.]+!.*connection_limit,,[\w.]+,1,429!.*rps.*,2,.*rpm.*,3,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*POST,auth.test,%2fa,%2fs[^,]*,X-R,X-S,X-F,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
+      - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

@@ -115,10 +115,11 @@ validationTests:
       - {type: contains, pattern: '(?s)balance first.*option abortonclose.*timeout check 6000ms.*meth HEAD uri ./h.*cookie c insert indirect nocache.*option allbackups'}
       - {type: contains, pattern: 'ssl verify required ca-file \S+ alpn h2 crt .* send-proxy-v2 check inter 9000 maxconn 7'}
       - {type: contains, pattern: 'cookie pod\b'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*capture,9,src!.*X-Out,o!.*X-In,i!.*Host,h!forwarded_for,ignore!rewrite,%2fa,%2fb!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,o,,PUT,X-A,,true,60!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*capture,9,src!.*X-Out,o!.*X-In,i!.*Host,h!forwarded_for,ignore!rewrite,%2fa,%2fb,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*cors,,PUT,X-A,,true,60,o!'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'redirects.test/ BACKEND:haptic-test_web_80_'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https_redirect,301,%3a9!deny,10.3.0.0%2f16!redirect,307,.*r.test'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_header,X-IP!deny,10.1.0.0%2f16!allow,10.0.0.0%2f8!.*basic_auth,[-\w]+,r!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*9000-2048,,10.2.0.0%2f16!rate_limit,6,5,429!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https_redirect,301,9!deny,[\w.]+!redirect_url,307,.*r.test'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_header,X-IP!deny,[\w.]+!allow,[\w.]+!.*basic_auth,[-\w]+,r!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*rate_limit,requests,[^,]+,9000,,[\w.]+,5,429!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
+      - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

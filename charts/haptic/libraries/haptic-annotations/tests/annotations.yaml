@@ -114,6 +114,7 @@ validationTests:
             name: redirects
             annotations:
               haproxy-haptic.org/standalone-backend: 'true'
+              haproxy-haptic.org/host-defaults: 'false'
               haproxy-haptic.org/path-type: regex
               haproxy-haptic.org/https-redirect: 'true'
               haproxy-haptic.org/https-redirect-code: '301'
@@ -259,25 +260,26 @@ validationTests:
       - {type: contains, pattern: '(?s)spread-checks 9.*option tcpka.*option nolinger.*option allbackups'}
       - {type: contains, pattern: '(?s)algo deflate\s+compression type text/csv.*upload default-limit 1024.*download default-limit 2048.* le 3072'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,9,!'}
-      - {type: contains, target: "map:path-regex.map", pattern: 'web_80_.*https_redirect,301,%3a9!.*redirect,307,%2ft!redirect,308,%2fp!respond,410,gone,text%2fx!'}
+      - {type: contains, target: "map:candidate-entries.map", pattern: 'web_80_.*https_redirect,301,9!.*redirect_url,307,%2ft!redirect_url,308,%2fp!respond,410,gone,text%2fx!'}
       - {type: contains, target: "map:host.map", pattern: www.redirects.test}
-      - {type: contains, target: "map:path-prefix.map", pattern: 'old.test/ .*redirect,301,'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!redirect,303,%2fd!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: 'old.test/ .*redirect_url,301,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*root_redirect,%2fr!redirect_url,303,%2fd!'}
       - {type: contains, target: "map:host.map", pattern: alias.test}
-      - {type: contains, target: "map:host-alias-regex.map", pattern: 'preview alias_'}
+      - {type: contains, target: "map:candidate-entries.map", pattern: 'if_unclaimed_host,[^!]*preview'}
       - {type: contains, target: "crt-list:certificates.list", pattern: 'ciphers HIGH ciphersuites TLS_AES_128_GCM_SHA256 alpn h2'}
       - {type: contains, target: "map:hsts.map", pattern: 'max-age%3d9.*includeSubDomains.*preload'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*capture,9,src!.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!cors,o,'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*capture,9,src!.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!cors,[^!]*,o!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*hash_key,%24uri!error_pages,haptic-test_web_81,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*request_id,X-ID,true!forwarded_for,append!rewrite,%2fa,%2fb!rewrite,.*%2fc%241!filter,mirror,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*request_id,X-ID,true!forwarded_for,append!rewrite,%2fa,%2fb,.*rewrite,[^!]*%2fc,true!mirror,'}
       - {type: contains, pattern: '(?s)set-header Host .copy.test.*maxconn 77'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*external_auth,.*%2fo%2fauth,.*X-O'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,10.1.0.0%2f16!allow,10.0.0.0%2f8!body_size,1024!allowed_methods,get!require_headers,x-h!require_content_type,text%2fcsv!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,3,1,403!.*rate_limit,4,20,.*rate_limit,5,30,.*90000-2048,%24host,10.2.0.0%2f16!rate_limit,6,40,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*X-IP!deny,[\w.]+!body_size,1024!allowed_methods,GET!require_headers,x-h!require_content_type,text%2fcsv!allow,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,%24host,[\w.]+,1,403!.*rps.*,20,.*rpm.*,30,.*,90000,%24host,[\w.]+,40,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*POST,auth.test,%2fa,%2fs[^,]*,X-R,X-S,X-F,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256-\w+,i,a,exp,sub%3aX-U!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,i,a,exp,sub%3aX-U,'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
+      - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

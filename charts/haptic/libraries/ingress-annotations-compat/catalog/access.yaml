@@ -17,7 +17,7 @@ templatingSettings:
       rate-limit-burst-multiplier: {type: weight, doc: Multiplies both the limit and its period.}
       rate-limit-connections: {type: number, security: true, doc: Concurrent requests per client.}
       rate-limit-key: {type: template, security: true, doc: "Identifies a client, such as `$http_x_tenant`. The default is its address."}
-      rate-limit-size: {type: size, doc: "Clients tracked, up to 1m. The default is 100k."}
+      rate-limit-size: {type: size, doc: "Clients tracked per namespace, from the default of 100k up to 1m. The largest value in the namespace counts."}
       rate-limit-status-code: {type: status, doc: The default is 429.}
       rate-limit-allowlist: {type: networks, doc: Clients without limits.}
 
@@ -52,7 +52,7 @@ templatingSettings:
       api-key-header: {type: header, security: true, needs: api-key-secret, doc: The default is X-API-Key.}
       api-key-query: {type: token, security: true, needs: api-key-secret, doc: Query parameter that may carry the key instead.}
       api-key-consumer-header: {type: header, security: true, needs: api-key-secret, doc: Sends the consumer's name to pods.}
-      jwt-secret: {type: reference, security: true, defaults: {jwt-algorithm: RS256}, doc: "Secret whose `pubkey.pem` verifies bearer tokens. `exp` and `nbf` are checked if present."}
+      jwt-secret: {type: reference, security: true, defaults: {jwt-algorithm: RS256}, doc: "Secret whose `pubkey.pem` has up to eight keys that verify bearer tokens. `exp` and `nbf` are checked if present."}
       jwt-algorithm: {values: [RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384, ES512], security: true, needs: jwt-secret, doc: The only accepted algorithm.}
       jwt-issuer: {type: text, security: true, needs: jwt-secret, doc: "Required `iss`."}
       jwt-audience: {type: text, security: true, needs: jwt-secret, doc: "Required in `aud`."}

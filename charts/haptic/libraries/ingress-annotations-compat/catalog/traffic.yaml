@@ -1,15 +1,16 @@
 templatingSettings:
   extraContext:
     annotationSettings:
-      path-type: {values: [exact, prefix, begin, regex], doc: How ImplementationSpecific paths match. Begin ignores case and segment boundaries. Expressions match from the start of the path.}
+      path-type: {values: [exact, prefix, string-prefix, begin, regex], doc: How ImplementationSpecific paths match. A string prefix ignores segment boundaries. Begin also ignores case. Expressions match from the start of the path.}
+      host-defaults: {type: bool, security: true, doc: The other annotations are the defaults for all Ingresses of these hosts in this namespace.}
       path-rewrite: {type: rewrites, doc: 'Replaces the path. `\1` is the first group.'}
-      prefix-rewrite: {type: path, doc: Replaces the matched prefix.}
+      prefix-rewrite: {type: target, doc: 'Replaces the matched prefix. With `\1`, it replaces the whole path, using the groups of an expression path.'}
       host-alias: {type: hosts, doc: Further hosts for the paths of this Ingress.}
       host-alias-regex: {type: regex, doc: Serves the paths of this Ingress on matching hosts that have no rules.}
       ssl-passthrough: {type: bool, security: true, doc: Sends the host's TLS connections to the Service undecrypted. HTTP is redirected.}
       ssl-passthrough-http-port: {type: token, doc: Service port that serves HTTP for a passthrough host.}
       default-backend: {type: service, doc: Serves requests while the rule's Service has no ready pod.}
-      custom-errors: {type: errors, needs: default-backend, doc: "Replaces these responses with a page of up to 12 KiB from the default backend, which gets `X-Code` and `X-Format`."}
+      custom-errors: {type: errors, needs: default-backend, doc: "Replaces these responses with a page of up to 24 KiB from the default backend, which gets `X-Code` and `X-Format`."}
 
       https-redirect: {type: bool, security: true, doc: Redirects HTTP to HTTPS.}
       https-redirect-tls-hosts: {type: bool, security: true, doc: Redirects HTTP to HTTPS for hosts in spec.tls.}
@@ -69,5 +70,5 @@ templatingSettings:
       canary-weight: {type: number, doc: Share of the remaining requests.}
       canary-weight-total: {type: positive, doc: The default is 100.}
       canary-sticky: {type: bool, doc: "With affinity, a cookie keeps each client on its side of the split, unless this is false."}
-      mirror-target: {type: url, doc: Gets a copy of each request whose body has a known length of up to about 15 KiB.}
+      mirror-target: {type: url, doc: Gets a copy of each request whose body has a known length of up to about 23 KiB.}
       mirror-host: {type: host, doc: Host header of the copies.}

@@ -29,6 +29,7 @@ templatingSettings:
       networks: {pattern: '!?[\da-fA-F.:/]+', separator: '[,\s]+', expected: a list of IP addresses or CIDRs}
       origins: {pattern: '\*|null|[a-z][-+.a-z\d]*://(\*\.)?[-.\w]+(:\d+)?/?', separator: '[,\s]+', expected: "a list of origins such as https://*.example.com"}
       path: {pattern: '/[-.~\w/%@:+=]*', expected: a path}
+      target: {pattern: '/([-.~\w/%@:+=]|\\\d)*', expected: a path}
       pair: {pattern: '[^\s;~$][^\s$]*[ ]+[^$\n]+|off', expected: "the old and the new text, separated by a space"}
       regex: {pattern: ".+", expected: a regular expression}
       rewrites: {pattern: '\S+( +\S+)?', separator: '\n', expected: "a path, or a regular expression and its replacement, on each line"}

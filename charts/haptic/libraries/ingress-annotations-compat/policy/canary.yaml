@@ -10,7 +10,8 @@ templateSnippets:
         claim := func(host string, path any) {
           key := join_key(" ", item.metadata.namespace, host, path.path)
           claimed = append(claimed, key)
-          shared.PublishRanked("canaries", key, rank, map[string]any{"name": item.metadata.name, "path": path, "settings": s})
+          canary := map[string]any{"name": item.metadata.name, "path": path, "settings": s}
+          shared.PublishRanked("canaries", key, rank, canary)
         }
         for _, rule := range item.spec.rules {
           for _, path := range rule.http.paths {
@@ -26,10 +27,10 @@ templateSnippets:
   annotation-policy-550-canary:
     template: |
       {%- import "ingress-backend" for BackendFor -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-backends" for Canary, CanaryStep, HashKeyStep -%}
       {%%-
         if s["consistent-hash-by"] {
-          show Filter("hash_key", s["consistent-hash-by"])
+          show HashKeyStep(s["consistent-hash-by"])
         }
         if not canary {
           return
@@ -42,8 +43,16 @@ templateSnippets:
           cookie = s["session-cookie-name"] + "-canary-" + sha256(canary.name)[:6]
         }
         if not inherited.backendClosed {
-          show Filter("canary", backend, own["canary-by-header"], own["canary-by-header-value"], own["canary-by-header-pattern"],
-            own["canary-by-cookie"], toint(own["canary-weight"]), own["canary-weight-total"] | fallback(100), cookie)
+          show CanaryStep(Canary{
+            Backend: backend,
+            Header: own["canary-by-header"],
+            HeaderValue: own["canary-by-header-value"],
+            HeaderPattern: own["canary-by-header-pattern"],
+            Cookie: own["canary-by-cookie"],
+            Weight: own["canary-weight"],
+            TotalWeight: own["canary-weight-total"] | fallback(100),
+            StickyCookie: cookie,
+          })
         }
       -%%}
 
@@ -60,7 +69,8 @@ templateSnippets:
         for _, key := range claimed {
           if used, _ := shared.Select("routes", "canaries", key); used != item.metadata.name {
             rule := toJSON(join(split(key, " ")[1:], ""))
-            recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. It needs a main Ingress with this host and path in its namespace, and no older canary.")
+            advice := "It needs a main Ingress with this host and path in its namespace, and no older canary."
+            recordEvent(item, "CanaryUnused", "The canary for " + rule + " gets no traffic. " + advice)
           }
         }
       -%%}

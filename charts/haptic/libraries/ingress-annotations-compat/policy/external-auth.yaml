@@ -4,9 +4,8 @@ templateSnippets:
       {%- import "util-annotation-references" for ConfigMapHeaders -%}
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotation-values" for IsTemplate -%}
-      {%- import "util-annotations" for Derive, Flag, Invalid, Rule, Unresolved -%}
-      {%- import "util-optional-maps" for MapPath -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-annotations" for Derive, Flag, Invalid, Unresolved -%}
+      {%- import "util-route-access" for ExternalAuth, ExternalAuthStep -%}
       {%%-
         if s.oauth {
           prefix := trimSuffix(s["oauth-uri-prefix"], "/")
@@ -28,25 +27,36 @@ templateSnippets:
         } else if s.oauth {
           // Only the rule for this prefix may answer. A catch-all that returns 200 would let everyone in.
           backend = trimSuffix(s["oauth-uri-prefix"], "/") + "/"
-          Rule("subrequest", "http-request set-var(txn.path_match) var(txn.host_match),concat(,txn.target),map_str(" + MapPath("path-prefix") + ") if { var(txn.target) -m beg / }")
         }
 
-        signin := tostring(s["auth-signin"])
-        if parameter := tostring(s["auth-signin-redirect-param"]); signin and parameter and not regex_search(signin, "[?&]" + sanitize_regex(parameter) + "=") {
-          signin += map[bool]string{false: "?", true: "&"}[signin contains "?"] + parameter + "=$scheme://$http_host$escaped_request_uri"
+        // Tell the sign-in page where to send the user back to, unless its URL already does.
+        signin, parameter := tostring(s["auth-signin"]), tostring(s["auth-signin-redirect-param"])
+        hasReturnURL := regex_search(signin, "[?&]" + sanitize_regex(parameter) + "=")
+        if signin != "" and parameter != "" and not hasReturnURL {
+          separator := "?"
+          if signin contains "?" {
+            separator = "&"
+          }
+          signin += separator + parameter + "=$scheme://$http_host$escaped_request_uri"
         }
-        succeed := join(s["auth-headers-succeed"], " ")
-        arguments := []any{
-          backend, s["auth-method"] | fallback("GET"), url.Authority, url.Path, signin,
-          join(s["auth-headers-request"] | fallback([]string{"*"}), " "), succeed, join(s["auth-headers-fail"], " "),
-          "x-auth-request-redirect", s["auth-request-redirect"] | fallback("$request_uri"),
-        }
+
+        headers := map[string]string{"x-auth-request-redirect": s["auth-request-redirect"] | fallback("$request_uri")}
         for name, value := range ConfigMapHeaders(a, "auth-headers-configmap") {
           if not IsTemplate(value) {
             Unresolved(a, "auth-headers-configmap", "the header " + name + " has an unsupported variable")
           }
-          arguments = append(arguments, toLower(name), value)
+          headers[toLower(name)] = value
         }
         Flag(route, "external-auth")
-        show Filter("external_auth", arguments...), Filter("identity_headers", succeed)
+        show ExternalAuthStep(ExternalAuth{
+          Backend: backend,
+          Method: s["auth-method"] | fallback("GET"),
+          Authority: url.Authority,
+          Path: url.Path,
+          SignIn: signin,
+          Forwarded: toStringSlice(s["auth-headers-request"] | fallback([]string{"*"})),
+          Identity: toStringSlice(s["auth-headers-succeed"]),
+          Relayed: toStringSlice(s["auth-headers-fail"]),
+          Headers: headers,
+        })
       -%%}

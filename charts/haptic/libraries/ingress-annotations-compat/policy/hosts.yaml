@@ -3,24 +3,15 @@ templateSnippets:
   annotation-hosts-100-aliases:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
-      {%- import "util-publish" for MapEntry -%}
       {%%-
-        aliases := toStringSlice(s["host-alias"])
-        if pattern := s["host-alias-regex"]; pattern {
-          key := "alias_" + sha256(pattern)[:16]
-          MapEntry("host-alias-regex.map", "(?i)" + replace(pattern, " ", `\x20`), key, rank)
-          aliases = append(aliases, key)
+        for alias in toStringSlice(s["host-alias"]) {
+          _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias}), "~" + rank)
         }
-        for alias in aliases {
-          // The flag regex|LENGTH|HOST| names the host whose prefixes compete with the expression.
-          flags := toStringSlice(route.flags) | map(flag => regexp(`[^|]*\|$`).ReplaceAll(flag, trimPrefix(alias, "*") + "|"))
-          _ = PublishRoute(ingress, merge(route, map[string]any{"host": alias, "flags": flags}), "~" + rank)
+        // An expression competes with the rules that have no host.
+        if pattern := s["host-alias-regex"]; pattern {
+          _ = PublishRoute(ingress, merge(route, map[string]any{"host": "", "hostPattern": pattern}), rank)
         }
       -%%}
-
-  map-hostaliasregex-500-annotations:
-    template: |
-      {{ incremental_ranked_text_fragment("routes", "host-alias-regex.map") }}
 
   util-annotation-hosts:
     template: |
@@ -45,24 +36,26 @@ templateSnippets:
     template: |
       {%- import "ingress-publish-route" for PublishRoute -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
       {%%-
         catchAll := func(name string, steps string) {
           id := join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, "default")
-          _ = PublishRoute(ingress, map[string]any{"id": id, "host": name, "path": "/", "match": "default", "backend": "default_backend", "policy": steps}, "~" + rank)
+          other := map[string]any{"id": id, "host": name, "path": "/", "match": "default", "policy": steps}
+          _ = PublishRoute(ingress, merge(other, map[string]any{"backend": "default_backend"}), "~" + rank)
         }
         for other in RedirectingHosts(s, route.host) {
           // Two hosts of one Ingress would redirect to each other.
           if not (toSlice(ingress.spec.rules) | filter(rule => rule.host == other)) {
-            catchAll(other, Filter("redirect", s["redirect-from-code"] | fallback(308), "$scheme://" + route.host + "$host_port$request_uri"))
+            location := "$scheme://" + route.host + "$host_port$request_uri"
+            catchAll(other, RedirectStep(Redirect{Status: s["redirect-from-code"] | fallback(308), Location: location}))
           }
         }
         steps := ""
         if s["root-redirect"] {
-          steps += Filter("root_redirect", s["root-redirect"])
+          steps += RootRedirectStep(s["root-redirect"])
         }
-        if s["default-backend-redirect"] {
-          steps += Filter("redirect", s["default-backend-redirect-code"], s["default-backend-redirect"])
+        if location := s["default-backend-redirect"]; location {
+          steps += RedirectStep(Redirect{Status: s["default-backend-redirect-code"], Location: location})
         }
         if steps != "" {
           catchAll(route.host, steps)

@@ -1,8 +1,8 @@
 templateSnippets:
   annotation-policy-560-default-backend:
     template: |
-      {%- import "util-annotations" for Rule, Unresolved -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-route-backends" for DefaultBackend, DefaultBackendSteps -%}
       {%- import "util-service-backend" for UseService -%}
       {%%-
         if not s["default-backend"] {
@@ -10,7 +10,8 @@ templateSnippets:
         }
         // The port defaults to the Service's first.
         target := split(s["default-backend"], ":")
-        for _, port := range toSlice(dig(resources.services.GetSingle(ingress.metadata.namespace, target[0]), "spec", "ports")) {
+        service := resources.services.GetSingle(ingress.metadata.namespace, target[0])
+        for _, port := range toSlice(dig(service, "spec", "ports")) {
           target = append(target, tostring(port.port))
         }
         backend := UseService(ingress.metadata.namespace, target[0], append(target, "80")[1], nil)
@@ -18,18 +19,11 @@ templateSnippets:
           Unresolved(a, "default-backend", backend.Message)
           return
         }
-        for _, status := range s["custom-errors"] {
-          Rule("response", "http-response lua.annotations_response if annotated")
-          Rule("response", "http-response return status " + status + " content-type text/html lf-string %[var(txn.policy_body)] if { var(txn.policy_status) -m int " + status + " }")
-        }
-        if s["custom-errors"] {
-          show Filter("error_pages", backend.Name, join(s["custom-errors"], " "), path.backend.service.name)
-        }
-        if toSlice(s["custom-errors"]) contains "503" {
-          show Filter("require_endpoints")
-        } else {
-          show Filter("fallback", backend.Name)
-        }
+        show DefaultBackendSteps(DefaultBackend{
+          Backend: backend.Name,
+          ErrorStatuses: toStringSlice(s["custom-errors"]),
+          Service: path.backend.service.name,
+        })
       -%%}
 
   annotation-policy-800-mirror:
@@ -37,7 +31,7 @@ templateSnippets:
       {%- import "util-annotation-urls" for ParseURL, URLBackend -%}
       {%- import "util-annotations" for Invalid -%}
       {%- import "util-escape" for QuoteFormat -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-backends" for Mirror, MirrorStep -%}
       {%%-
         if not s["mirror-target"] {
           return
@@ -49,10 +43,12 @@ templateSnippets:
           return
         }
         lines := []string{"http-request set-header Host " + QuoteFormat(s["mirror-host"] | fallback(url.Authority))}
-        if prefix != "" {
-          lines = append(lines, "http-request set-pathq " + QuoteFormat(prefix) + map[bool]string{true: "%[pathq]"}[prefix != url.Path])
+        if prefix != "" and prefix != url.Path {
+          lines = append(lines, "http-request set-pathq " + QuoteFormat(prefix) + "%[pathq]")
+        } else if prefix != "" {
+          lines = append(lines, "http-request set-pathq " + QuoteFormat(prefix))
         }
         if backend := URLBackend(a, "mirror-target", url, lines); backend != "" {
-          show Filter("filter", "mirror", backend, 1, 1)
+          show MirrorStep(Mirror{Backend: backend, Numerator: 1, Denominator: 1})
         }
       -%%}

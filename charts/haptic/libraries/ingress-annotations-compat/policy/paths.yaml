@@ -1,16 +1,15 @@
 templateSnippets:
   # A dialect may set route.pattern, an expression that matches from the start of the path, in an earlier snippet.
-  annotation-policy-010-path-type:
+  annotation-path-500-path-type:
     template: |
       {%- import "util-annotation-values" for IsRegex -%}
-      {%- import "util-annotations" for Flag, Report, Rule -%}
-      {%- import "util-optional-maps" for MapPath -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-annotations" for Report -%}
+      {%- import "util-expressions" for LiteralStart, ToPCRE -%}
       {%%-
         if route.match == "prefix" and path.pathType != "Prefix" {
           switch tostring(s["path-type"]) {
-          case "exact":
-            route["match"] = "exact"
+          case "exact", "string-prefix":
+            route["match"] = s["path-type"]
           case "regex":
             route["pattern"] = trimPrefix(route.path, "^")
           case "begin":
@@ -20,36 +19,54 @@ templateSnippets:
         if not route.pattern {
           return
         }
-        if not IsRegex(route.pattern) or route.pattern contains " " {
-          // The literal start is closed, so that its requests do not fall through to a less protected route.
-          Report(merge(a, nil), map[string]any{"key": "The path " + toJSON(route.path), "security": true}, "InvalidPath", "it is not a supported regular expression", false)
-          route["path"], route["match"], route["closed"] = "/" + trimPrefix(regexp(`^[-~\w/]*`).Find(route.path), "/"), "default", true
+        route["length"] = len(route.path)
+        if IsRegex(route.pattern) and route.pattern not contains " " {
+          route["match"], route["path"], route["pattern"] = "regex", route.pattern, ToPCRE(route.pattern)
           return
         }
-        // Expressions are tried before prefixes. This gives the request back to a prefix that is at least as long.
-        key := "var(txn.path_match),field(3,|),concat(,txn.path,/)"
-        Flag(route, join_key("|", "regex", len(route.path), trimPrefix(route.host, "*"), ""))
-        Rule("matchers",
-          "http-request set-var(req.regex_length,ifnotempty) var(txn.path_match),field(2,|)",
-          "http-request set-var(txn.path_match) " + key + ",map_beg(" + MapPath("path-prefix") + ") if { var(req.regex_length) -m found } { " +
-            key + ",map_beg_key(" + MapPath("path-prefix") + "),regsub(^[^/]*,),length,sub(req.regex_length) gt 0 }")
-        route["match"], route["path"] = "regex", route.pattern
-        show Filter("groups", "^(?:" + route.pattern + ")")
+
+        // The literal start is closed, so that its requests do not fall through to a less protected route. Only a
+        // guarded route takes them from a rule that has the same path.
+        origin := map[string]any{"key": "The path " + toJSON(route.path), "security": true}
+        Report(merge(a, nil), origin, "InvalidPath", "it is not a supported regular expression", false)
+        start := LiteralStart(trimPrefix(route.path, "^"))
+        route["path"], route["match"], route["pattern"], route["closed"] = start, "default", nil, true
+        if keys(s) | filter(name => s[name] and a.sources[name].security) {
+          route["path"], route["match"] = "(?i)" + sanitize_regex(start), "regex"
+        }
       -%%}
 
   annotation-policy-700-rewrites:
     template: |
+      {%- import "util-expressions" for ToPCRE -%}
       {%- import "util-names" for NormalizePath -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-paths" for GroupsStep, ReplacePrefixStep, Rewrite, RewriteStep -%}
       {%%-
-        for _, rewrite := range s["path-rewrite"] {
-          show Filter("rewrite", rewrite[0], rewrite[1])
+        if route.pattern and regex_search(toJSON(s), `\$\{?\d`) {
+          show GroupsStep(route.pattern)
         }
-        if target := s["prefix-rewrite"]; target {
-          prefix := "(?i)^" + sanitize_regex(trimSuffix(NormalizePath(path.path), "/"))
-          if hasSuffix(target, "/") {
-            prefix += "/?"
-          }
-          show Filter("rewrite", prefix + "(.*)", target + "$1")
+        for _, rewrite := range s["path-rewrite"] {
+          show RewriteStep(Rewrite{Pattern: ToPCRE(rewrite[0]), Target: rewrite[1]})
+        }
+        target := tostring(s["prefix-rewrite"])
+        if target == "" {
+          return
+        }
+        if route.pattern and target contains `\` {
+          target = regexp(`\\(\d)`).ReplaceAll(target, "$${$1}")
+          show RewriteStep(Rewrite{Pattern: "^(?:" + route.pattern + ")", Target: target})
+          return
+        }
+        prefix := "(?i)" + sanitize_regex(trimSuffix(NormalizePath(path.path), "/"))
+        if route.pattern and s["path-type"] != "begin" {
+          prefix = "(?:" + route.pattern + ")"
+        }
+        target = regexp(`\\\d`).ReplaceAll(target, "")
+        if route.match == "prefix" and not hasSuffix(target, "/") and not s["path-rewrite"] {
+          show ReplacePrefixStep(NormalizePath(path.path), target)
+        } else if hasSuffix(target, "/") {
+          show RewriteStep(Rewrite{Pattern: prefix + "/?", Target: target, KeepRest: true})
+        } else {
+          show RewriteStep(Rewrite{Pattern: prefix, Target: target, KeepRest: true})
         }
       -%%}

@@ -5,7 +5,7 @@ templateSnippets:
       {%- import "util-annotations" for Flag -%}
       {%- import "util-escape" for MapValue -%}
       {%- import "util-publish" for MapEntry -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-paths" for HTTPSRedirectStep -%}
       {%%-
         redirect := route.flags contains "https-redirect"
         if not isNil(coalesce(s["https-redirect"], s["https-redirect-tls-hosts"])) {
@@ -13,8 +13,8 @@ templateSnippets:
         }
         route["flags"] = toStringSlice(route.flags) | reject(flag => flag == "https-redirect")
         if redirect and (s["https-redirect-code"] or s["https-redirect-port"]) {
-          port := trimSuffix(":" + dig_string(s, extraContext.publicPorts.https, "https-redirect-port"), ":443")
-          show Filter("https_redirect", s["https-redirect-code"] | fallback(extraContext.sslRedirect.code), port)
+          port := toint(s["https-redirect-port"] | fallback(extraContext.publicPorts.https))
+          show HTTPSRedirectStep(s["https-redirect-code"] | fallback(extraContext.sslRedirect.code), port)
         } else if redirect {
           Flag(route, "https-redirect")
         }
@@ -36,17 +36,22 @@ templateSnippets:
 
   annotation-policy-500-redirects:
     template: |
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-backends" for RespondStep, Response -%}
+      {%- import "util-route-paths" for Redirect, RedirectStep, RootRedirectStep -%}
       {%%-
         if s["root-redirect"] {
-          show Filter("root_redirect", s["root-redirect"])
+          show RootRedirectStep(s["root-redirect"])
         }
         for name in []string{"temporary-redirect", "permanent-redirect"} {
           if s[name] {
-            show Filter("redirect", s[name + "-code"], s[name])
+            show RedirectStep(Redirect{Status: s[name + "-code"], Location: s[name]})
           }
         }
         if s["fixed-response"] {
-          show Filter("respond", s["fixed-response-code"], s["fixed-response-body"], s["fixed-response-content-type"])
+          show RespondStep(Response{
+            Status: s["fixed-response-code"],
+            Body: s["fixed-response-body"],
+            ContentType: s["fixed-response-content-type"],
+          })
         }
       -%%}

@@ -6,7 +6,8 @@ templateSnippets:
       {%%-
         if s["auth-tls-secret"] and fallback(s["auth-tls-verify-client"], true) and not s.canary {
           ca := CAOptions(a, "auth-tls-secret", "")
-          for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), (toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts)))...) {
+          tlsHosts := toSlice(item.spec.tls) | flat_map(entry => toSlice(entry.hosts))
+          for _, host := range append(toSlice(item.spec.rules) | map(rule => rule.host), tlsHosts...) {
             if ca != "" {
               shared.PublishRanked("client-cas", item.metadata.namespace + " " + tostring(host), rank, ca)
             }
@@ -18,18 +19,19 @@ templateSnippets:
     template: |
       {%%-
         ca, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + tls.host)
-        if ca or options.annotations {
+        if ca or options.ownAnnotations {
           _ = render "annotation-tls" inherit_context
         }
       -%%}
 
   annotation-tls:
     template: |
+      {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-serve-certificate" for ServeCertificate -%}
       {%%-
-        s, words := options.annotations.settings, tostring(tls.options)
+        s, words := options.ownAnnotations.settings, tostring(tls.options)
         for name in []string{"ciphers", "ciphersuites"} {
           if value := s["ssl-" + name]; value {
             words += " " + name + " " + value
@@ -46,7 +48,9 @@ templateSnippets:
 
         ranks := map[string]string{}
         for other in append(RedirectingHosts(s, tls.host), toStringSlice(s["host-alias"])...) {
-          if names := certificate.Info.dnsNames; names contains other or names contains regexp(`^[^.]+`).ReplaceAll(other, "*") {
+          names := certificate.Info.dnsNames
+          isCovered := names contains other or names contains regexp(`^[^.]+`).ReplaceAll(other, "*")
+          if isCovered and not IsReserved(ingress, other) {
             ranks[other] = "~" + rank
             _ = ServeCertificate("certificates.list", certificate, other, tls.options, ranks[other])
           }
@@ -60,11 +64,12 @@ templateSnippets:
       -%%}
 
   # A resumed session is not verified again, even under another SNI name. The reload for a new CA discards all sessions.
+  # The variables tell route-access.lua which CAs this worker has loaded.
   global-settings-610-client-certificates:
     template: |
       {% cas := incremental_values("routes", "client-cas") %}
-      {% if cas %}
-          # Client CAs: {{ sha256(join(sort_strings(cas), " "))[:16] }}
+      {% for ca in sort_strings(cas) %}
+          set-var proc.client_ca_{{ sha256(ca)[:32] }} int(1)
       {% end %}
       {% if len(cas) > 1 %}
           ssl-default-bind-options no-tls-tickets
@@ -75,17 +80,25 @@ templateSnippets:
     template: |
       {%- import "util-annotation-references" for CAOptions -%}
       {%- import "util-annotations" for Unresolved -%}
-      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
       {%%-
         mode := s["auth-tls-verify-client"] | fallback("required")
         if not s["auth-tls-secret"] or not mode {
           return
         }
         ca := CAOptions(a, "auth-tls-secret", "")
-        if winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host); ca != "" and winner and winner != ca {
+        winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host)
+        hasCertificate := toSlice(ingress.spec.tls) | filter(entry => entry.secretName)
+        if ca != "" and winner and winner != ca {
           Unresolved(a, "auth-tls-secret", "an older Ingress uses another CA for " + toJSON(route.host))
-        } else if not (toSlice(ingress.spec.tls) | filter(entry => entry.secretName)) {
+        } else if not hasCertificate and not a.sources["auth-tls-secret"].layer {
           Unresolved(a, "auth-tls-secret", "it needs an entry with a secretName in spec.tls")
         }
-        show Filter("client_certificate", sha256(ca)[:32], mode, s["auth-tls-match-cn"], s["auth-tls-error-page"], s["auth-tls-cert-header"])
+        show ClientCertificateStep(ClientCertificate{
+          CA: sha256(ca)[:32],
+          Mode: mode,
+          SubjectPattern: s["auth-tls-match-cn"],
+          ErrorPage: s["auth-tls-error-page"],
+          Forward: s["auth-tls-cert-header"],
+        })
       -%%}

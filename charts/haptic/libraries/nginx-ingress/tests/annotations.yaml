@@ -176,20 +176,21 @@ validationTests:
       - {type: contains, pattern: 'cookie c insert .* secure attr Domain=d.test attr Path=/p attr Max-Age=9 attr SameSite=Lax'}
       - {type: contains, pattern: 'default-limit 2048 .*\n.* le 1024'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,9,!'}
-      - {type: contains, target: "map:path-regex.map", pattern: '\(\?i\)/a/.*https-redirect.*hash_key,%24uri!rewrite,.*,%2f%241!'}
+      - {type: contains, target: "map:candidate-entries.map", pattern: '%3fi%29%2fa%2f.*https-redirect.*hash_key,%24uri!.*rewrite,.*,%2f%241,'}
       - {type: contains, pattern: 'attr Max-Age=8'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https-redirect.*root_redirect,%2fr!redirect,307,%2ft!redirect,308,%2fp!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https-redirect.*root_redirect,%2fr!redirect_url,307,%2ft!redirect_url,308,%2fp!'}
       - {type: contains, target: "map:host.map", pattern: www.redirects.test}
       - {type: contains, target: "map:host.map", pattern: alias.test}
       - {type: contains, target: "crt-list:certificates.list", pattern: 'ciphers HIGH. redirects.test'}
       - {type: contains, target: "map:hsts.map", pattern: 'max-age%3d9.*includeSubDomains.*preload'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!.*X-S,s!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!filter,mirror,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!mirror,'}
       - {type: contains, pattern: 'set-header Host .copy.test'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,10.1.0.0%2f16!allow,10.0.0.0%2f8!body_size,1024!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,[\w.]+!body_size,1024!allow,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,cn,%2fe,true!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*10.2.0.0%2f16!connection_limit,3,1,503!.*rate_limit,4,20,.*rate_limit,5,30,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,,[\w.]+,1,503!.*rps.*,20,.*rpm.*,30,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*authorize,any!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*POST,auth.test,%2fa,%2fs%3fto%3d.*,X-U,.*,back,x-map,m!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
+      - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

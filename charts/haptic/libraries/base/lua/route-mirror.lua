@@ -1,8 +1,8 @@
--- Copies a request to the backends in txn.filters_mirrors, through the frontend "route-mirror". Responses are discarded.
+-- Copies a request to the backends of its mirror steps, through the frontend "route-mirror". Responses are discarded.
 
-local ADDRESS = table.pack(...)[1]
--- Per thread. Further copies are dropped, so a slow mirror cannot use up HAProxy's connections.
-local MAX_IN_FLIGHT = 128
+local R = Routes
+-- Per thread and namespace. Further copies are dropped, so a slow mirror cannot use up HAProxy's connections.
+local MAX_IN_FLIGHT = 64
 local TIMEOUT_SECONDS = 5
 local GRPC_WAIT_MS, GRPC_POLL_MS = 20, 2
 local HAS_BODY = { POST = true, PUT = true, PATCH = true }
@@ -11,7 +11,13 @@ local NOT_COPIED = {
   ["transfer-encoding"] = true, ["x-haptic-mirror"] = true,
 }
 
-local in_flight = 0
+-- By namespace.
+local in_flight = {}
+
+function R.request.mirror(context, step)
+  if math.random(step.denominator) > step.numerator then return end
+  R.append_line(context.txn, "txn.filters_mirrors", step.backend)
+end
 
 -- gRPC requests have no Content-Length; each message has a length prefix.
 local function first_grpc_message(txn)
@@ -25,18 +31,19 @@ end
 
 -- Returns nil unless the whole body is in HAProxy's buffer.
 local function complete_body(txn)
-  if txn.sf:req_fhdr("content-type"):find("^application/grpc") then return first_grpc_message(txn) end
+  if txn:get_var("txn.grpc") then return first_grpc_message(txn) end
   local body = txn.f:req_body() or ""
   local length = tonumber(txn.sf:req_fhdr("content-length"))
   -- HTTP/2 and HTTP/3 can stream a body without any header that announces it.
-  local streamed = txn.f:req_fhdr("transfer-encoding") or not length and txn.f:fc_http_major() > 1 and HAS_BODY[txn.sf:method()]
+  local streamed = txn.f:req_fhdr("transfer-encoding")
+    or not length and txn.f:fc_http_major() > 1 and HAS_BODY[txn.sf:method()]
   if not streamed and #body == (length or 0) then return body end
 end
 
 local function send(request)
   local socket = core.tcp()
   socket:settimeout(TIMEOUT_SECONDS)
-  if socket:connect(ADDRESS) and socket:send(request) then socket:receive("*l") end
+  if socket:connect(R.sockets.mirror) and socket:send(request) then socket:receive("*l") end
   socket:close()
 end
 
@@ -49,12 +56,14 @@ core.register_action("route_mirror", { "http-req" }, function(txn)
   end
   local head = table.concat(lines, "\r\n")
 
+  local namespace = R.namespace(txn)
+  in_flight[namespace] = in_flight[namespace] or 0
   for backend in txn:get_var("txn.filters_mirrors"):gmatch("%S+") do
-    if in_flight < MAX_IN_FLIGHT then
-      in_flight = in_flight + 1
+    if in_flight[namespace] < MAX_IN_FLIGHT then
+      in_flight[namespace] = in_flight[namespace] + 1
       core.register_task(function()
         pcall(send, head .. "\r\nx-haptic-mirror: " .. backend .. "\r\n\r\n" .. body)
-        in_flight = in_flight - 1
+        in_flight[namespace] = in_flight[namespace] - 1
       end)
     end
   end

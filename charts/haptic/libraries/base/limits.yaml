@@ -1,0 +1,59 @@
+# Connection limits and buffer sizes. The Helm chart derives maxconn from the memory limit and buffers.size.
+templateSnippets:
+  util-connection-limits:
+    template: |
+      {%%
+        const StatusLimit, CheckLimit, MirrorLimit = 100, 256, 256
+
+        var SubrequestLimit = func() int {
+          return max(64, toint(extraContext.maxconn) / 2)
+        }
+      %%}
+
+  # HAProxy derives its global limit from the open files. They cover the sum of all other limits, so that full frontends
+  # cannot block the probes or an internal hop. Unlike a global maxconn, this also works where the system allows fewer.
+  # Each internal-hops-* snippet prints how many further connections a client's connection can need.
+  global-settings-200-limits:
+    template: |
+      {% import "util-connection-limits" %}
+      {%%
+        connections := 1
+        for hops in regexp(`\d+`).FindAll(on_own_lines(render_glob "internal-hops-*"), -1) {
+          connections += toint(hops)
+        }
+        internal := StatusLimit + CheckLimit + MirrorLimit + SubrequestLimit()
+        const listenersAndChecks = 20000
+      %%}
+          fd-hard-limit {{ 2 * (toint(extraContext.maxconn) * connections + internal) + listenersAndChecks }}
+          no strict-limits
+          tune.bufsize {{ toint(extraContext.buffers.size) }}
+          tune.maxrewrite {{ toint(extraContext.buffers.reserve) }}
+          tune.http.maxhdr {{ toint(extraContext.buffers.headers) }}
+          # Counters 0 to 2 stay free for users' own snippets.
+          tune.stick-counters 7
+          .if version_atleast(3.2)
+          # A plain request should pass all rules without being rescheduled.
+          tune.max-rules-at-once 200
+          .endif
+
+  # All client frontends share maxconn. Connections from an internal hop have no source address yet.
+  frontend-client-limit:
+    template: |
+      {# A single full frontend stops accepting instead, and its clients wait. #}
+          tcp-request connection track-sc4 int(0) table client_connections if { src -m found }
+          tcp-request connection reject if { sc_conn_cur(4) gt {{ extraContext.maxconn }} }
+
+  backends-110-client-connections:
+    template: |
+
+      backend client_connections from haptic-base
+          stick-table type integer size 10 expire 1h store conn_cur
+
+  # A hanging Service must leave connections for the others.
+  backend-profile-200-share:
+    template: |
+      {% if share := toint(extraContext.budgets.backendShare); share < 100 %}
+      {% exceeded := sprintf("{ be_conn gt %d }", toint(extraContext.maxconn) * share / 100) %}
+      http-request set-var(txn.reason) str(backend_share) if {{ exceeded }}
+      http-request deny deny_status 503 if {{ exceeded }}
+      {% end %}

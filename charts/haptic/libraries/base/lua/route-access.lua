@@ -1,0 +1,120 @@
+-- Guards on the client's address, the request's shape and the client certificate, and the combination of access checks.
+
+local R = Routes
+local prepare, request, check = R.prepare, R.request, R.check
+local address_lists = Map.new(R.maps.addresses, Map._beg)
+
+-- route/addresses.yaml describes the map. Every list has an entry for all addresses, so no result means no list.
+function R.is_listed(txn, list)
+  if list == "" then return false end
+  local key = txn:get_var("txn.client_key") or R.fail("no_client_address")
+  return (address_lists:lookup(list .. key) or R.fail("route_changed", 503)) == "1"
+end
+
+function prepare.client_header(context, step)
+  local address = context.txn.sf:req_hdr_ip(step.name, -1)
+  if address ~= "" then R.set_var(context.txn, "txn.policy_client", address) end
+end
+
+function request.deny(context, step)
+  return R.is_listed(context.txn, step.list) and { status = 403, reason = "address_denied" }
+end
+
+function check.allow(context, step)
+  return not R.is_listed(context.txn, step.list) and { status = 403, reason = "address_denied" }
+end
+
+local function content_length(txn) return tonumber(txn.sf:req_fhdr("content-length")) or 0 end
+
+function request.body_size(context, step) return content_length(context.txn) > step.limit and { status = 413 } end
+
+function request.allowed_methods(context, step)
+  if R.has_word(step.methods, context.txn.sf:method()) then return end
+  return { status = 405, headers = { { "allow", (step.methods:gsub(" ", ", ")) } } }
+end
+
+function request.require_headers(context, step)
+  for name in step.names:gmatch("%S+") do
+    if not context.txn.f:req_fhdr(name) then return { status = 400 } end
+  end
+end
+
+function request.require_content_type(context, step)
+  local txn = context.txn
+  local has_body = R.has_word("POST PUT PATCH", txn.sf:method()) or content_length(txn) > 0
+    or txn.f:req_fhdr("transfer-encoding")
+  local media_type = txn.sf:req_fhdr("content-type"):lower():match("^[^;%s]*")
+  return has_body and not R.has_word(step.types, media_type) and { status = 415 }
+end
+
+local function checks_before(chain, authorize)
+  local checks = {}
+  for _, step in ipairs(chain) do
+    if step == authorize then return checks end
+    if step.step == "authorize" then checks = {} elseif check[step.step] then checks[#checks + 1] = step end
+  end
+  return checks
+end
+
+-- Only an access check may set its identity headers. A lone "*" would remove every header, so it only overwrites.
+local function set_identity(txn, checks, identity)
+  local reserved = ""
+  for _, step in ipairs(checks) do reserved = reserved .. (" " .. (step.identity or "") .. " "):gsub(" %* ", " ") end
+  for _, header in ipairs(identity) do reserved = reserved .. " " .. header[1] end
+  if reserved:find("%S") then R.remove_request_headers(txn, reserved) end
+  for _, header in ipairs(identity) do
+    if not R.is_framing(header[1]) then R.add_request_header(txn, header[1], header[2]) end
+  end
+end
+
+-- Runs the checks since the previous authorize step. Those that pass add headers to context.identity.
+function request.authorize(context, step)
+  local checks, rejection = checks_before(context.running, step), nil
+  context.identity = {}
+  for _, each in ipairs(checks) do
+    local reply = check[each.step](context, each) or nil
+    if reply then reply.reason = reply.reason or each.step end
+    if reply and step.satisfy ~= "any" then return reply end
+    -- Prefer the reply that lets the client sign in.
+    if not reply or not rejection or rejection.status == 403 then rejection = reply end
+    if not reply and step.satisfy == "any" then break end
+  end
+  return rejection or set_identity(context.txn, checks, context.identity)
+end
+
+local function forward_certificate(txn, subject, whole)
+  local function set(name, value) R.set_request_header(txn, name, value) end
+  set("ssl-client-subject-dn", subject)
+  set("ssl-client-issuer-dn", txn.sf:ssl_c_i_dn("", 0, "rfc2253"))
+  set("x-ssl-client-dn", txn.sf:ssl_c_s_dn())
+  set("x-ssl-client-cn", txn.sf:ssl_c_s_dn("cn"))
+  set("x-ssl-client-sha1", txn.c:hex(txn.f:ssl_c_sha1()))
+  if whole then
+    local encoded = txn.c:base64(txn.f:ssl_c_der())
+    local lines = encoded:gsub(("."):rep(64), "%0\n"):gsub("\n$", "")
+    set("x-ssl-client-cert", encoded)
+    set("ssl-client-cert", R.encode("-----BEGIN CERTIFICATE-----\n" .. lines .. "\n-----END CERTIFICATE-----\n"))
+  end
+end
+
+-- The SNI name selects the CA, and the Host header the route. A certificate counts only if that CA is the route's.
+-- The CA must be loaded too: its map entry can arrive before the reload that brings it.
+function request.client_certificate(context, step)
+  local txn = context.txn
+  local sni = txn.sf:ssl_fc_sni():lower()
+  if sni ~= "" and sni ~= txn:get_var("txn.host") then return { status = 421 } end
+  local verified_by = R.data:lookup("ca/" .. sni) or R.data:lookup("ca/" .. sni:gsub("^[^.]+", "*"))
+  local verified = verified_by == step.ca and (txn:get_var("proc.client_ca_" .. step.ca) ~= nil)
+    and R.is_true(txn.f:ssl_c_used()) and txn.f:ssl_c_verify() == 0
+  R.set_request_header(txn, "ssl-client-verify", verified and "SUCCESS" or "NONE")
+  if verified then
+    local subject = txn.sf:ssl_c_s_dn("", 0, "rfc2253")
+    if step.subject ~= "" and not R.matches(context, R.anywhere(step.subject), subject) then return { status = 403 } end
+    forward_certificate(txn, subject, step.forward)
+  elseif step.mode == "required" or step.subject ~= "" then
+    return step.error_page ~= "" and R.redirect(302, R.expand(context, step.error_page)) or { status = 403 }
+  end
+end
+
+-- The client reused a connection to another host. 421 makes it open a new one.
+function request.passthrough(context) return R.is_true(context.txn.f:ssl_fc()) and { status = 421 } end

@@ -1,0 +1,81 @@
+-- Steps that choose the backend, or respond in its place.
+
+local R = Routes
+local request = R.request
+local CHOICES = { always = true, never = false }
+
+function R.has_endpoints(txn, backend) return (txn.c:nbsrv(backend or txn:get_var("txn.backend_name")) or 0) > 0 end
+
+function request.backend(context, step) R.set_var(context.txn, "txn.backend_name", step.name) end
+
+function request.respond(_, step)
+  local headers = step.content_type ~= "" and { { "content-type", step.content_type } } or nil
+  return { status = step.status, body = step.body ~= "" and step.body or nil, headers = headers }
+end
+
+-- Each choice has `width` fields: its weight first, and its chain last. Returns the position of one.
+local function choose(step, width)
+  local remaining = math.random(step.total)
+  for i = 1, #step.choices, width do
+    remaining = remaining - tonumber(step.choices[i])
+    if remaining <= 0 then return i end
+  end
+  R.fail("invalid_step")
+end
+
+function request.split(context, step)
+  return R.run(request, context, R.decode_chain(step.choices[choose(step, 2) + 1]))
+end
+
+-- The backend is a field of its own, so that the controller can find it while its reload is pending.
+function request.split_backends(context, step)
+  local position = choose(step, 3)
+  request.backend(context, { name = step.choices[position + 1] })
+  return R.run(request, context, R.decode_chain(step.choices[position + 2]))
+end
+
+function request.hash_key(context, step)
+  local key = R.expand(context, step.key)
+  if key ~= "" then R.set_var(context.txn, "txn.hash_key", context.txn.c:sha1(key)) end
+end
+
+function request.fallback(context, step)
+  if not R.has_endpoints(context.txn) then R.set_var(context.txn, "txn.backend_name", step.backend) end
+end
+
+function request.require_endpoints(context)
+  if not R.has_endpoints(context.txn) then return { status = 503, reason = "no_endpoints" } end
+end
+
+-- The cookie keeps the client's draw, so raising the weight only moves clients towards the canary.
+local function draw(txn, step)
+  local is_sticky = step.sticky_cookie ~= "" and step.weight > 0 and step.weight < step.total
+  local number = is_sticky and tonumber(txn.sf:req_cook(step.sticky_cookie))
+  if number then return number end
+  number = math.random(step.total)
+  if is_sticky then
+    R.on_response(txn, "add", "set-cookie", step.sticky_cookie .. "=" .. number .. "; Path=/; HttpOnly")
+  end
+  return number
+end
+
+local function selects_canary(context, step)
+  local txn = context.txn
+  local sent = step.header ~= "" and txn.f:req_fhdr(step.header)
+  if sent and step.value ~= "" then
+    if sent == step.value then return true end
+  elseif sent and step.pattern ~= "" then
+    if R.matches(context, R.anywhere(step.pattern), sent) then return true end
+  elseif CHOICES[sent] ~= nil then
+    return CHOICES[sent]
+  end
+  local choice = CHOICES[step.cookie ~= "" and txn.sf:req_cook(step.cookie)]
+  if choice ~= nil then return choice end
+  return draw(txn, step) <= step.weight
+end
+
+function request.canary(context, step)
+  if R.has_endpoints(context.txn, step.backend) and selects_canary(context, step) then
+    R.set_var(context.txn, "txn.backend_name", step.backend)
+  end
+end

@@ -1,0 +1,64 @@
+-- Decodes what route/steps.yaml and route/model.yaml encode.
+
+local R = Routes
+
+local definitions = {}
+for name, traits, fields in R.step_table:gmatch("(%S+) +(%S+)([^\n]*)") do
+  local definition = { guard = traits:find("g") ~= nil, fields = {} }
+  for field, type in fields:gmatch("([%w_]+):?(%a*)") do table.insert(definition.fields, { field, type }) end
+  definitions[name] = definition
+end
+
+local function decode_step(text)
+  local words = {}
+  for word in (text .. ","):gmatch("([^,]*),") do words[#words + 1] = R.decode(word) end
+  local definition = definitions[words[1]] or R.fail("unknown_step")
+  local step = { step = words[1], text = text, guard = definition.guard }
+  for i, field in ipairs(definition.fields) do
+    local name, type, value = field[1], field[2], words[i + 1] or ""
+    if type == "int" then
+      step[name] = math.tointeger(tonumber(value)) or R.fail("invalid_step")
+    elseif type == "bool" then
+      step[name] = value == "true"
+    elseif type == "rest" then
+      step[name] = table.move(words, i + 1, #words, 1, {})
+    else
+      step[name] = value
+    end
+  end
+  return step
+end
+
+-- "@ID/COUNT" stands for a text that is stored in several map entries.
+function R.stored_text(text)
+  local id, count = text:match("^@(%x+)/(%d+)$")
+  if not id then return text end
+  local parts = {}
+  for i = 1, tonumber(count) do parts[i] = R.data:lookup(id .. "/" .. (i - 1)) or R.fail("route_changed", 503) end
+  return table.concat(parts)
+end
+
+-- Access checks that no authorize step follows must all pass.
+local function authorize_remaining_checks(chain)
+  for i = #chain, 1, -1 do
+    if chain[i].step == "authorize" then return end
+    if R.check[chain[i].step] then return table.insert(chain, i + 1, decode_step("authorize,all")) end
+  end
+end
+
+-- Returns the list of steps, with `last_guard` (a position) and `named` (the last step of each name).
+R.decode_chain = R.memoize(function(text)
+  local chain = { last_guard = 0, named = {} }
+  for entry in R.stored_text(text):gmatch("[^!]+") do chain[#chain + 1] = decode_step(entry) end
+  authorize_remaining_checks(chain)
+  for i, step in ipairs(chain) do
+    chain.named[step.step] = step
+    if step.guard then chain.last_guard = i end
+  end
+  return chain
+end)
+
+function R.decode_route(value)
+  local backend, id, flags, steps = value:match("^[^:]*:?([^:]*):?([^:]*):?([^:]*):?([^:]*)")
+  return { backend = backend, id = id, flags = flags, steps = steps }
+end

@@ -1,0 +1,85 @@
+-- Shared by all route-*.lua files. They add to the global Routes, which the generated route-settings.lua creates.
+
+local R = Routes
+local MAX_CACHED = 4096
+
+-- Handlers by phase and step name. route-policy.lua describes the phases.
+R.prepare, R.request, R.check, R.response, R.condition = {}, {}, {}, {}, {}
+R.data = Map.new(R.maps.data, Map._str)
+
+-- Caches results other than nil by the first argument.
+function R.memoize(compute)
+  local cache, size = {}, 0
+  return function(key, ...)
+    local value = cache[key]
+    if value == nil then
+      value = compute(key, ...)
+      if value == nil then return nil end
+      if size >= MAX_CACHED then cache, size = {}, 0 end
+      cache[key], size = value, size + 1
+    end
+    return value
+  end
+end
+
+-- Ends the phase and fails the request. The reason goes to the access log.
+function R.fail(reason, status) error({ status = status or 500, reason = reason }) end
+
+function R.encode(text, class)
+  return (text:gsub(class or "[^%w._~-]", function(byte) return ("%%%02X"):format(byte:byte()) end))
+end
+
+function R.decode(text)
+  return (text:gsub("%%(%x%x)", function(hex) return string.char(tonumber(hex, 16)) end))
+end
+
+function R.decode_query(text) return R.decode((text:gsub("+", " "))) end
+
+-- HAProxy 3.0 passes booleans to Lua as numbers.
+function R.is_true(value) return value == true or value == 1 end
+
+function R.has_word(words, word) return (" " .. words .. " "):find(" " .. word .. " ", 1, true) ~= nil end
+
+function R.has_prefix(text, prefix) return text:sub(1, #prefix) == prefix end
+
+-- HAProxy would cut a value that exceeds its buffer.
+function R.set_var(txn, name, value)
+  local too_long = type(value) == "string" and #value >= R.buffer_size
+  if too_long or not txn:set_var(name, value) then R.fail("buffer_exceeded") end
+end
+
+function R.append_line(txn, name, line) R.set_var(txn, name, (txn:get_var(name) or "") .. line .. "\n") end
+
+function R.sha256(txn, text) return txn.c:hex(txn.c:sha2(text, 256)):lower() end
+
+-- A route id is KIND/NAMESPACE/NAME/SUFFIX.
+function R.namespace_of(route_id) return (route_id or ""):match("^[^/]*/([^/]*)") or "" end
+
+function R.namespace(txn) return R.namespace_of(txn:get_var("txn.route_id")) end
+
+function R.milliseconds()
+  local now = core.now()
+  return now.sec * 1000 + now.usec // 1000
+end
+
+local Budget = {}
+Budget.__index = Budget
+
+-- Token buckets by key. A bucket may go into debt, so that work larger than its capacity is still possible.
+function R.budget(per_second, capacity)
+  return setmetatable({ per_second = per_second, capacity = capacity, buckets = {} }, Budget)
+end
+
+function Budget:balance(key)
+  local now = R.milliseconds()
+  local bucket = self.buckets[key] or { tokens = self.capacity, time = now }
+  local earned = math.max(0, now - bucket.time) * self.per_second / 1000
+  bucket.tokens, bucket.time = math.min(self.capacity, bucket.tokens + earned), now
+  self.buckets[key] = bucket
+  return bucket.tokens
+end
+
+function Budget:spend(key, cost)
+  local tokens = self:balance(key)
+  self.buckets[key].tokens = tokens - cost
+end

@@ -1,0 +1,60 @@
+-- The access check that asks an auth service.
+
+local R = Routes
+
+-- The client's headers that the step forwards, and those that describe the request, which the client cannot set.
+local function request_headers(context, step)
+  local own = {
+    ["host"] = step.authority,
+    ["x-original-url"] = "$scheme://$http_host$request_uri",
+    ["x-original-uri"] = "$request_uri",
+    ["x-forwarded-uri"] = "$request_uri",
+    ["x-original-method"] = "$request_method",
+    ["x-forwarded-method"] = "$request_method",
+  }
+  for i = 1, #step.headers, 2 do own[step.headers[i]] = step.headers[i + 1] end
+  own["x-haptic-target"] = ""
+  local lines = {}
+  for name, template in pairs(own) do
+    if template ~= "" then lines[#lines + 1] = name .. ": " .. R.expand(context, template) .. "\r\n" end
+  end
+  for line, name in context.txn.sf:req_hdrs():gmatch("(([^:\r\n]+):[^\n]*\n)") do
+    local is_forwarded = not R.is_framing(name) and R.matches_header(step.forwarded, name)
+    if is_forwarded and not own[name:gsub("_", "-")] then lines[#lines + 1] = line end
+  end
+  return table.concat(lines)
+end
+
+local function relay(response, step)
+  local headers = {}
+  for _, header in ipairs(R.select_headers(response, step.relayed .. " content-type content-encoding")) do
+    if response.body or not R.has_prefix(header[1], "content-") then headers[#headers + 1] = header end
+  end
+  return { status = response.status, body = response.body, headers = headers }
+end
+
+function R.check.external_auth(context, step)
+  local txn = context.txn
+  local function is_relayed(response) return response.status >= 300 and step.relayed ~= "" end
+  local method = step.method == "*" and txn.sf:method() or step.method
+  local target = R.expand_target(context, step.path)
+  local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed)
+  if not response or response.status >= 500 then return { status = 500, reason = "auth_service_unavailable" } end
+  if is_relayed(response) and step.signin == "" then return relay(response, step) end
+
+  -- The auth service refreshes its session with these.
+  for _, cookie in ipairs(R.select_headers(response, "set-cookie")) do R.on_response(txn, "add", table.unpack(cookie)) end
+  if response.status < 300 then
+    for _, header in ipairs(R.select_headers(response, step.identity)) do
+      if not R.has_prefix(header[1], "content-") then table.insert(context.identity, header) end
+    end
+  elseif step.signin ~= "" and (response.status == 401 or is_relayed(response)) then
+    return R.redirect(302, R.expand(context, step.signin))
+  elseif response.status == 401 then
+    return { status = 401, headers = R.select_headers(response, "www-authenticate") }
+  elseif response.status == 403 then
+    return { status = 403 }
+  else
+    return { status = 500, reason = "auth_service_status_" .. response.status }
+  end
+end

@@ -1,0 +1,146 @@
+-- Header steps. Lua's header functions fail silently when the buffer is full, so each addition is verified.
+
+local R = Routes
+local prepare, request, response = R.prepare, R.request, R.response
+
+function R.is_framing(name)
+  return R.has_word("host connection content-length transfer-encoding keep-alive upgrade te trailer expect", name:lower())
+end
+
+local function matches_wildcard(pattern, name)
+  local first, rest = pattern:match("^([^*]*)(.*)")
+  if rest == "" or not R.has_prefix(name, first) then return name == pattern end
+  local position, last = #first + 1, rest:match("[^*]*$")
+  for part in rest:sub(1, #rest - #last):gmatch("[^*]+") do
+    local _, stop = name:find(part, position, true)
+    if not stop then return false end
+    position = stop + 1
+  end
+  return #name - #last + 1 >= position and name:sub(#name - #last + 1) == last
+end
+
+-- Whether a header name is in a list of names with * wildcards. Some applications read "_" as "-".
+function R.matches_header(patterns, name)
+  name = name:lower():gsub("_", "-")
+  for pattern in patterns:lower():gsub("_", "-"):gmatch("%S+") do
+    if matches_wildcard(pattern, name) then return true end
+  end
+  return false
+end
+
+function R.add_request_header(txn, name, value)
+  local before = txn.f:req_fhdr_cnt(name)
+  txn.http:req_add_header(name, (value:gsub("[%z\1-\8\10-\31\127]", " ")))
+  if txn.f:req_fhdr_cnt(name) == before then R.fail("request_headers_too_large") end
+end
+
+function R.set_request_header(txn, name, value)
+  -- A native rule sets Host, because it also updates the authority of the URI.
+  if name:lower() == "host" then return R.set_var(txn, "txn.filters_host", value) end
+  txn.http:req_del_header(name)
+  R.add_request_header(txn, name, value)
+end
+
+function R.remove_request_headers(txn, patterns)
+  for name in pairs(txn.http:req_get_headers()) do
+    if not R.is_framing(name) and R.matches_header(patterns, name) then txn.http:req_del_header(name) end
+  end
+end
+
+local function add_response_header(txn, name, value)
+  local before = txn.f:res_fhdr_cnt(name)
+  txn.http:res_add_header(name, value)
+  return txn.f:res_fhdr_cnt(name) > before
+end
+
+-- Queues "set", "add" or "remove" for the response, also for one that HAProxy generates.
+function R.on_response(txn, operation, name, value)
+  R.append_line(txn, "txn.filters_response", operation .. " " .. name .. " " .. (value or ""))
+end
+
+function request.set_request_header(context, step) R.set_request_header(context.txn, step.name, step.value) end
+function request.add_request_header(context, step) R.add_request_header(context.txn, step.name, step.value) end
+function request.remove_request_header(context, step) context.txn.http:req_del_header(step.name) end
+function request.set_response_header(context, step) R.on_response(context.txn, "set", step.name, step.value) end
+function request.add_response_header(context, step) R.on_response(context.txn, "add", step.name, step.value) end
+function request.remove_response_header(context, step) R.on_response(context.txn, "remove", step.name) end
+
+-- A header whose value expands to nothing is not sent.
+function request.header(context, step)
+  local operation, side = step.operation:match("^(%a+)(_%a+_header)$")
+  local value = R.expand(context, step.value)
+  if value ~= "" then return request[step.operation](context, { name = step.name, value = value }) end
+  if operation == "set" and step.name:lower() ~= "host" then request["remove" .. side](context, step) end
+end
+
+function request.request_id(context, step)
+  if step.keep_inbound and context.txn.f:req_fhdr(step.name) then return end
+  R.set_request_header(context.txn, step.name, R.expand(context, "$request_id"))
+end
+
+function prepare.forwarded_for(context, step) R.set_var(context.txn, "txn.policy_xff", step.mode) end
+
+function prepare.capture(context, step)
+  local fetches, values = context.txn.sf, {}
+  for fetch, name in step.samples:gmatch("([%a._]+)%(?([%w_-]*)") do
+    fetch = fetch:find("hdr") and "req_fhdr" or fetch:find("cook") and "req_cook" or fetch:find("url") and "url_param"
+      or fetch
+    values[#values + 1] = (name == "" and fetches[fetch](fetches) or fetches[fetch](fetches, name)):sub(1, step.length)
+  end
+  R.set_var(context.txn, "txn.policy_capture", table.concat(values, "|"))
+end
+
+local function replace_prefix(text, from, to) return R.has_prefix(text, from) and to .. text:sub(#from + 1) or text end
+
+local function edit_header(txn, name, edit)
+  local values = txn.http:res_get_headers()[name]
+  if not values then return end
+  txn.http:res_del_header(name)
+  for i = 0, #values do
+    if not add_response_header(txn, name, (edit(values[i]))) then R.fail("response_headers_too_large") end
+  end
+end
+
+local function edit_cookies(txn, attribute, edit)
+  edit_header(txn, "set-cookie", function(cookie)
+    return cookie:gsub(";%s*(%a+)=([^;]*)", function(name, value)
+      if name:lower() == attribute then return "; " .. name .. "=" .. edit(value) end
+    end)
+  end)
+end
+
+function R.await_response(context) R.set_var(context.txn, "txn.route_response", 1) end
+request.cookie_domain, request.cookie_path = R.await_response, R.await_response
+
+function response.cookie_domain(context, step)
+  local function bare(domain) return domain:lower():match("^%.?(.*)") end
+  edit_cookies(context.txn, "domain", function(domain) return bare(domain) == bare(step.from) and step.to or domain end)
+end
+
+function response.cookie_path(context, step)
+  edit_cookies(context.txn, "path", function(path) return replace_prefix(path, step.from, step.to) end)
+end
+
+-- The request is no longer readable when the response arrives.
+function request.location(context, step)
+  R.set_var(context.txn, "txn.location_from", R.expand(context, step.from))
+  R.set_var(context.txn, "txn.location_to", R.expand(context, step.to))
+  R.await_response(context)
+end
+
+function response.location(context)
+  local from, to = context.txn:get_var("txn.location_from"), context.txn:get_var("txn.location_to")
+  edit_header(context.txn, "location", function(url) return replace_prefix(url, from, to) end)
+end
+
+-- Lua cannot fail a response at this point. A native rule does if txn.filters_response is still set.
+core.register_action("route_response_filters", { "http-after-res" }, function(txn)
+  for operation, name, value in txn:get_var("txn.filters_response"):gmatch("(%S+) (%S+) ([^\n]*)\n") do
+    if operation ~= "add" then txn.http:res_del_header(name) end
+    if operation ~= "remove" and not add_response_header(txn, name, value) then
+      txn:set_var("txn.reason", "response_headers_too_large")
+      return
+    end
+  end
+  txn:unset_var("txn.filters_response")
+end)

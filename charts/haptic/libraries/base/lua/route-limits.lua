@@ -1,0 +1,54 @@
+-- Limits on concurrent requests and on request rates. route/limits.yaml declares the tables.
+
+local R = Routes
+local CONNECTION_COUNTER = 3
+
+-- All routes of one object share a limit.
+local function client_key(context, step)
+  local txn, key = context.txn, R.expand(context, step.key)
+  local client = key ~= "" and "=" .. key or txn:get_var("txn.policy_client") or txn.sf:src()
+  return txn:get_var("txn.route_id"):match(".*/") .. client
+end
+
+-- A native rule tracks this key between the two phases.
+function R.prepare.connection_limit(context, step)
+  R.set_var(context.txn, "txn.limit_key", client_key(context, step))
+end
+
+function R.request.connection_limit(context, step)
+  if R.is_listed(context.txn, step.exempt) then return end
+  local current = context.txn.f:sc_conn_cur(CONNECTION_COUNTER) or R.fail("limit_not_loaded", 503)
+  return current > step.limit and { status = step.status }
+end
+
+local function read(txn, stick_table, key)
+  local loaded, count = pcall(txn.c.table_gpc0, txn.c, key, stick_table)
+  if not loaded then R.fail("limit_not_loaded", 503) end
+  return count or 0
+end
+
+-- HAProxy 3.0 has no converter for this, so a rule of the internal frontend counts.
+local function increment(txn, stick_table, key)
+  if txn.c.table_inc_gpc0 then return txn.c:table_inc_gpc0(key, stick_table) end
+  local response = R.internal_check("/count", "x-table: " .. stick_table .. "\r\nx-key: " .. key .. "\r\n")
+  return tonumber(response.fields["x-count"] or "")
+end
+
+-- A sliding window over two fixed ones. The period is part of the key, so one table serves any period.
+-- Rejected requests are not counted, so a client that keeps sending still gets its share.
+function R.request.rate_limit(context, step)
+  local txn, now = context.txn, R.milliseconds()
+  if R.is_listed(txn, step.exempt) then return end
+  local client, window = client_key(context, step), now // step.period
+  local function key(number)
+    return txn.c:hex(txn.c:sha1(("%s %d %d %s"):format(step.name, step.period, number, client))):sub(1, 20)
+  end
+
+  local overlap = 1 - now % step.period / step.period
+  local allowed = step.limit - math.floor(read(txn, step.table, key(window - 1)) * overlap + 0.5)
+  local current = key(window)
+  if read(txn, step.table, current) >= allowed then return { status = step.status } end
+  -- Another thread may have counted meanwhile.
+  local count = increment(txn, step.table, current) or R.fail("limit_table_full", 503)
+  return count > allowed and { status = step.status }
+end

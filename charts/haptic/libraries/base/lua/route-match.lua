@@ -1,0 +1,48 @@
+-- Matches a request against the path maps, like the rules of frontend-routing, but including expression paths.
+
+local R = Routes
+local hosts = Map.new(R.maps.hosts, Map._str)
+local exact, prefixes = Map.new(R.maps.exact, Map._str), Map.new(R.maps.prefixes, Map._beg)
+local custom_expressions = Map.new(R.maps.expressions, Map._reg)
+local custom_exact = R.maps.prefix_exact and Map.new(R.maps.prefix_exact, Map._str)
+
+local function start_length(member) return #member.candidate.conditions.named.if_path.start:gsub("/$", "") end
+
+-- Within a namespace, a prefix wins if it is at least as long as the expression. Between namespaces, an expression
+-- counts as the literal text that it starts with: the longer one wins, and then the older.
+local function beats_prefix(member, prefix, scope, path)
+  if not prefix then return true end
+  local function prefix_exceeds(length) return prefixes:lookup(scope .. (path .. "/"):sub(1, length)) ~= prefix end
+  local id = R.decode_route(prefix).id
+  if R.namespace_of(id) == member.candidate.namespace then
+    return not prefix_exceeds(member.candidate.conditions.named.if_path.length)
+  end
+  local wins_tie = member.wins_tie or id:find("/default$")
+  return not prefix_exceeds(start_length(member) + (wins_tie and 1 or 0))
+end
+
+local function match_scope(query, scope)
+  local key = scope .. query.path
+  local route = exact:lookup(key) or custom_expressions:lookup(key)
+  if route then return route end
+  local prefix, best = prefixes:lookup(key .. "/"), nil
+  -- There is one group for each namespace, oldest first.
+  for _, group in ipairs(R.candidate_groups(scope .. "~")) do
+    local candidate, member = R.first_candidate(query, group)
+    local is_longer = candidate and (not best or start_length(member) > start_length(best))
+    if is_longer and beats_prefix(member, prefix, scope, query.path) then route, best = candidate, member end
+  end
+  return route or custom_exact and custom_exact:lookup(key) or prefix
+end
+
+-- The host's own paths come first, then those of its wildcard, then rules without a host.
+function R.match_path(query)
+  local own = query.txn:get_var("txn.host_match")
+  local wildcard = hosts:lookup((query.txn:get_var("txn.host") or ""):match("^[^.]*(.*)"))
+  return own and match_scope(query, own)
+    or wildcard and wildcard ~= own and match_scope(query, wildcard)
+    or match_scope(query, "")
+end
+
+R.matchers = { paths = R.match_path }
+R.register_matcher("route_match", R.match_path)

@@ -1,0 +1,67 @@
+-- The access check for JSON Web Tokens.
+
+local R = Routes
+
+local function decode_object(txn, part)
+  local node = R.parse_json(txn.sc:ub64dec(part))
+  return node and node.type == "object" and node or nil
+end
+
+-- Returns the claims if one of the step's keys signed the token.
+local verified_claims = R.memoize(function(_, txn, step, token)
+  local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
+  header = header and decode_object(txn, header)
+  if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
+  local response = R.internal_check("/token", "x-keys: " .. step.keys .. "\r\nauthorization: Bearer " .. token .. "\r\n")
+  return response.status == 204 and decode_object(txn, payload) or nil
+end)
+
+-- A name with dots also selects a nested claim. null counts as absent.
+local function claim(claims, name)
+  local node = claims.members[name]
+  if not node then
+    node = claims
+    for part in name:gmatch("[^.]+") do node = node and node.members and node.members[part] end
+  end
+  return node and node.type ~= "null" and node or nil
+end
+
+local function is_current(claims)
+  local function date(name, default)
+    local node = claims.members[name]
+    if not node then return default end
+    return tonumber(node.text)
+  end
+  local expires, starts, now = date("exp", math.huge), date("nbf", 0), R.milliseconds() / 1000
+  return expires and starts and now < expires and now >= starts
+end
+
+local function is_text(node, text) return node and node.type == "string" and node.text == text end
+
+local function has_audience(node, audience)
+  for _, member in ipairs(node and node.type == "array" and node.members or { node }) do
+    if is_text(member, audience) then return true end
+  end
+  return false
+end
+
+local function satisfies(claims, step)
+  for name in step.required:gmatch("%S+") do
+    if not claim(claims, name) then return false end
+  end
+  return is_current(claims)
+    and (step.issuer == "" or is_text(claims.members.iss, step.issuer))
+    and (step.audience == "" or has_audience(claims.members.aud, step.audience))
+end
+
+function R.check.jwt(context, step)
+  local txn = context.txn
+  local token = R.authorization(txn, "bearer")
+  if not token then return R.challenge("Bearer") end
+  local claims = verified_claims(step.keys .. R.sha256(txn, token), txn, step, token)
+  if not claims or not satisfies(claims, step) then return R.challenge('Bearer error="invalid_token"') end
+  for name, header in step.forwarded:gmatch("(%S+):(%S+)") do
+    local node = claim(claims, name)
+    if node then table.insert(context.identity, { header, node.text }) end
+  end
+end

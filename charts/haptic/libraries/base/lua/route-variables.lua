@@ -1,0 +1,72 @@
+-- Expands $name, ${name} and the groups $1 to $9 in a step's values. Expanded text is not scanned again.
+
+local R = Routes
+local variables = {}
+
+local function service_field(field)
+  return function(_, context) return (context.chain.named.service or {})[field] end
+end
+
+function variables.host(txn) return txn:get_var("txn.host") end
+function variables.best_http_host(txn) return txn.sf:req_fhdr("host") end
+function variables.host_port(txn) return txn.sf:req_fhdr("host"):match(":%d+$") end
+function variables.server_port(txn) return txn:get_var("txn.listener_port") end
+function variables.scheme(txn) return txn:get_var("txn.scheme") end
+function variables.uri(txn) return txn:get_var("txn.path") end
+function variables.request_uri(txn) return txn:get_var("txn.request_uri") or txn.sf:pathq() end
+function variables.escaped_request_uri(txn) return R.encode(variables.request_uri(txn)) end
+function variables.args(txn) return txn.sf:query() end
+function variables.is_args(txn) return txn.sf:query() ~= "" and "?" end
+function variables.request_method(txn) return txn.sf:method() end
+function variables.remote_addr(txn) return txn.sf:src() end
+function variables.proxy_add_x_forwarded_for(txn) return txn.sf:req_fhdr("x-forwarded-for") end
+function variables.ingress_name(txn) return txn:get_var("txn.resource_name") end
+function variables.request_id(txn)
+  if not txn:get_var("txn.request_id") then R.set_var(txn, "txn.request_id", (txn.sf:uuid(4):gsub("-", ""))) end
+  return txn:get_var("txn.request_id")
+end
+function variables.req_id(txn) return txn.f:req_fhdr("x-request-id") or variables.request_id(txn) end
+variables.namespace, variables.binary_remote_addr = R.namespace, variables.remote_addr
+variables.service_name, variables.service_port = service_field("name"), service_field("port")
+variables.server_name, variables.query_string = variables.host, variables.args
+variables.pass_access_scheme = variables.scheme
+
+-- Matches the path as the client sent it, so that groups keep its spelling. Routing has matched the normalized form.
+function R.path_captures(context, pattern)
+  local original, normalized = variables.request_uri(context.txn):match("^[^?]*"), context.txn:get_var("txn.path")
+  local groups = R.captures(context, pattern, original)
+  if groups or normalized == original then return groups, original end
+  return R.captures(context, pattern, normalized), normalized
+end
+
+local function group(context, number)
+  local step = context.chain.named.groups
+  context.groups = context.groups or step and R.path_captures(context, step.pattern) or {}
+  return context.groups[number + 1] or ""
+end
+
+local function look_up(context, name)
+  local txn = context.txn
+  if variables[name] then return variables[name](txn, context) end
+  local number, rest = name:match("^(%d)(.*)")
+  if number then return group(context, tonumber(number)) .. rest end
+  local kind, key = name:match("^(%a+)_(.+)")
+  if kind == "http" then return txn.sf:req_fhdr((key:gsub("_", "-"))) end
+  if kind == "cookie" then return txn.sf:req_cook(key) end
+  -- Not decoded, so that it cannot contain a line break.
+  if kind == "arg" then return ("&" .. txn.sf:query()):match("&" .. key .. "=([^&]*)") end
+end
+
+function R.expand(context, text)
+  return (text:gsub("%$({?)([%w_]+)(}?)", function(open, name, close)
+    return (look_up(context, name) or "") .. (open == "" and close or "")
+  end))
+end
+
+-- Expands a path with an optional query. The client's text must not produce a ".." segment.
+function R.expand_target(context, text, suffix)
+  local target = R.encode(R.expand(context, text) .. (suffix or ""), "[%c #\128-\255]")
+  if target:sub(1, 1) ~= "/" then target = "/" .. target end
+  if (R.decode(target:match("^[^?]*")) .. "/"):find("[/\\]%.%.[/\\;]") then R.fail("dot_segment", 400) end
+  return target
+end

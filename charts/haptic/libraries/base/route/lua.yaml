@@ -1,0 +1,91 @@
+templateSnippets:
+  util-lua:
+    template: |
+      {%%
+        // Registers a script and returns the global lines that load it. Before 3.4, per-thread loading ignores default-path.
+        var LoadLua = func(name string, script string, arguments ...string) string {
+          path := fileRegistry.Register("file", name, script)
+          words := strip(path + " " + join(arguments, " "))
+          loads := "    lua-load-per-thread " + words + "\n    .else\n    lua-load " + words
+          return "    .if version_atleast(3.4)\n" + loads + "\n    .endif\n"
+        }
+      %%}
+
+  # A map whose entries others refer to has a name that sorts before theirs, because maps are updated in that order.
+  route-settings.lua:
+    template: |
+      {% import "util-optional-maps" for HasSnippets, MapPath %}
+      {% import "util-register-map" for RegisterMap %}
+      {% import "util-acme" for AcmeChallengePath %}
+      {% import "util-route-filters" for StepTable %}
+      {%%
+        register := func(group string, name string) string {
+          return RegisterMap(name, incremental_ranked_text_fragment(group, name), false)
+        }
+        credentials := register("routes", "annotation-credentials.map")
+        planRegistry.SensitiveMap(credentials)
+        data := incremental_ranked_text_fragment("routes", "annotation-data.map")
+        data += incremental_ranked_text_fragment("route-lists", "annotation-data.map")
+      %%}
+      -- The settings of the route-*.lua files.
+      local subrequest, check, mirror = ...
+
+      Routes = {
+        sockets = { subrequest = subrequest, check = check, mirror = mirror },
+        maps = {
+          addresses = "{{ register("routes", "address-lists.map") }}",
+          credentials = "{{ credentials }}",
+          data = "{{ RegisterMap("annotation-data.map", data, false) }}",
+          candidate_entries = "{{ register("routes", "candidate-entries.map") }}",
+          candidate_lists = "{{ register("route-lists", "candidate-lists.map") }}",
+          hosts = "{{ MapPath("host") }}",
+          exact = "{{ MapPath("path-exact") }}",
+          expressions = "{{ MapPath("path-regex") }}",
+          prefixes = "{{ MapPath("path-prefix") }}",
+          {% if HasSnippets("map-pfxexact-*") %}
+          prefix_exact = "{{ MapPath("path-prefix-exact") }}",
+          {% end %}
+        },
+        buffer_size = {{ toint(extraContext.buffers.size) }},
+        buffer_reserve = {{ toint(extraContext.buffers.reserve) }},
+        budgets = {
+          expressions = {{ toint(extraContext.budgets.expressions) }},
+          hashing = {{ toint(extraContext.budgets.hashing) }},
+        },
+        acme_path = "{{ AcmeChallengePath }}",
+        step_table = [[{{ StepTable }}]],
+      }
+
+  # A file may use the ones before it while it loads.
+  global-settings-400-route-filters:
+    template: |
+      {%- import "util-internal-socket" for InternalSocket -%}
+      {%- import "util-lua" for LoadLua -%}
+      {%%-
+        // The steps are always loaded. A snippet with such a name has no effect, and is not reported as unused.
+        _ = render_glob "uses-route-filters-*"
+        show "    .if version_atleast(3.1)\n    tune.lua.bool-sample-conversion normal\n    .endif\n"
+        sockets := []string{InternalSocket("subrequest"), InternalSocket("check"), InternalSocket("mirror")}
+        show LoadLua("route-settings.lua", render "route-settings.lua", sockets...)
+        show LoadLua("route-core.lua", render "route-core.lua")
+        show LoadLua("route-codec.lua", render "route-codec.lua")
+        show LoadLua("route-policy.lua", render "route-policy.lua")
+        show LoadLua("route-regex.lua", render "route-regex.lua")
+        show LoadLua("route-variables.lua", render "route-variables.lua")
+        show LoadLua("route-subrequests.lua", render "route-subrequests.lua")
+        show LoadLua("route-candidates.lua", render "route-candidates.lua")
+        show LoadLua("route-match.lua", render "route-match.lua")
+        show LoadLua("route-ambiguity.lua", render "route-ambiguity.lua")
+        show LoadLua("route-headers.lua", render "route-headers.lua")
+        show LoadLua("route-paths.lua", render "route-paths.lua")
+        show LoadLua("route-cors.lua", render "route-cors.lua")
+        show LoadLua("route-backends.lua", render "route-backends.lua")
+        show LoadLua("route-mirror.lua", render "route-mirror.lua")
+        show LoadLua("route-errors.lua", render "route-errors.lua")
+        show LoadLua("route-access.lua", render "route-access.lua")
+        show LoadLua("route-limits.lua", render "route-limits.lua")
+        show LoadLua("route-passwords.lua", render "route-passwords.lua")
+        show LoadLua("route-json.lua", render "route-json.lua")
+        show LoadLua("route-tokens.lua", render "route-tokens.lua")
+        show LoadLua("route-external-auth.lua", render "route-external-auth.lua")
+      -%%}

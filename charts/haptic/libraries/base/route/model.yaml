@@ -1,0 +1,130 @@
+# Routing libraries translate their objects to a Route. Its encoded form is one map value, so a route and its guards
+# change in one operation:
+#   BACKEND:<backend>:<id>[:<flags>[:<steps>:<phases>[:<native form>]]]
+templateSnippets:
+  util-route:
+    template: |
+      {%%
+        type Route struct {
+          // KIND/NAMESPACE/NAME/SUFFIX.
+          ID string
+          Backend string
+          // For native rules, which test txn.route_flags.
+          Flags []string
+          // A chain from the constructors in this folder.
+          Steps string
+        }
+
+        var EncodeRoute = func(route Route) string {
+          value := "BACKEND:" + route.Backend + ":" + route.ID
+          if route.Flags or route.Steps {
+            value += ":," + join(route.Flags, ",") + ","
+          }
+          if steps := route.Steps; steps != "" {
+            value += ":" + (render "route-encode-steps" inherit_context)
+          }
+          return value
+        }
+
+        // An application takes /%40team and /@team for the same path, so a guarded route must have both. Returns the
+        // decoded form of a normalized path, or "" if the encoded route needs none.
+        var GuardedSpelling = func(path string, route string) string {
+          if path not contains "%" or not regex_search(route, `^BACKEND:(service_unavailable|internal_error)|,waf=|:p?af?(:|$)`) {
+            return ""
+          }
+          decoded := regexp(`%(2[1-9A-F]|[3-6][\dA-F]|7[\dA-E])`).ReplaceAllFunc(path, func(escape string) string {
+            code, _ := parseInt(escape[1:], 16)
+            return string(rune(code))
+          })
+          if decoded == path {
+            return ""
+          }
+          return regexp(`//+`).ReplaceAll(decoded, "/")
+        }
+      %%}
+
+  # A separate snippet, so that routes without steps do not pay for its imports.
+  route-encode-steps:
+    template: |
+      {%- import "util-route-filters" for StepTraits -%}
+      {%- import "util-route-native" for NativeForm -%}
+      {%- import "util-stored-text" for StoreText -%}
+      {%%-
+        if not regex_search(steps, `^[-\w.,%!]+!$`) {
+          fail("A route's steps contain other text: " + toJSON(abbreviate(steps, 200)) + ". Print only encoded steps.")
+        }
+        // route-policy.lua describes the phases.
+        prepare, access, filters := "", "", ""
+        for step in split(trimSuffix(steps, "!"), "!") {
+          traits := StepTraits(splitN(step, ",", 2)[0])
+          filters = "f"
+          if traits contains "p" {
+            prepare = "p"
+          }
+          if traits contains "g" {
+            access, filters = "a", ""
+          }
+        }
+        show StoreText(steps, 5000), ":", prepare, access, filters
+        if native := NativeForm(steps); native != "" {
+          show ":", native
+        }
+      -%%}
+
+  util-stored-text:
+    template: |
+      {%- import "util-publish" for MapEntry -%}
+      {%%
+        const chunkSize = 7000
+
+        // A map entry is limited to 12 KiB, so a longer text is stored in chunks and referred to as @ID/COUNT.
+        // The chunks are added before the entry that refers to them, because their map's name sorts first.
+        var StoreText = func(text string, limit int) string {
+          if len(text) <= limit {
+            return text
+          }
+          id, count := sha256(text)[:32], 0
+          for ; count * chunkSize < len(text); count++ {
+            chunk := text[count * chunkSize:min(len(text), (count + 1) * chunkSize)]
+            MapEntry("annotation-data.map", id + "/" + count, chunk, id)
+          }
+          return "@" + id + "/" + count
+        }
+      %%}
+
+  util-route-rules:
+    template: |
+      {%%
+        // Adds lines to a place in rules.yaml. Routes share equal text, so only its first and last use reload.
+        var Rule = func(place string, lines ...string) {
+          text := join(lines, "\n    ") + "\n"
+          if place != "sections" {
+            text = "    " + text
+          }
+          shared.PublishRanked("route-rules/" + place, sha256(text), lines[0], text)
+        }
+      %%}
+
+  # The stage after routes-*. Its snippets see what all objects have published, and build lists across objects.
+  features-000-route-lists:
+    incremental: {bindingsTemplate: "{}", group: route-lists, effects: [publishValue]}
+    template: '{{- "" -}}'
+
+  util-route-owner:
+    template: |
+      {%%
+        // KIND/NAMESPACE/NAME, as at the start of a route id.
+        var OwnerID = func(kind string, object any) string {
+          return toLower(kind) + "/" + object.metadata.namespace + "/" + object.metadata.name
+        }
+
+        // Asks for the owner's route-lists snippet to do its work. It skips all other objects.
+        var RequestLists = func(owner string) {
+          shared.Publish("list-requests", owner, true)
+        }
+
+        var HasListRequest = func(owner string) bool {
+          _, found := shared.Select("routes", "list-requests", owner)
+          return found
+        }
+      %%}

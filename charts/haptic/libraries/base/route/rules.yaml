@@ -1,0 +1,112 @@
+# Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native.yaml the fields of
+# txn.native.
+templateSnippets:
+  util-route-phases:
+    template: |
+      {%%
+        // The key of the client in address-lists.map. A proxy may report an IPv4 client in its IPv6 form.
+        const ClientKey = "src,hex,regsub(^0{20}FFFF,),set-var(txn.client_key),length,concat(-,txn.client_key)"
+      %%}
+
+  global-settings-600-routes:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/global") }}'
+
+  defaults-settings-800-routes:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/defaults") }}'
+
+  forwarded-for-mode-500-routes:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/forwarded-for") }}'
+
+  log-fields-500-routes:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/log") }}'
+
+  frontend-routing-owner-500-routes:
+    template: |
+      {# A value from a user's map may lack the phases, and then runs all of them. #}
+          acl has_steps var(txn.policy) -m found
+          acl native var(txn.native) -m found
+          http-request set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:)
+          .if version_atleast(3.4)
+          http-request set-var(txn.native,ifnotempty) var(txn.path_match),field(7,:) if has_steps
+          .else
+          http-request set-var(txn.native) var(txn.path_match),field(7,:) if has_steps { var(txn.path_match) -m end || }
+          .endif
+          http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps !native
+          http-request lua.route_prepare if { var(txn.route_state) -m beg p }
+          http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
+          http-request track-sc3 var(txn.limit_key),sha1 table route_connections if { var(txn.limit_key) -m found }
+      {{ incremental_ranked_fragments("routes", "route-rules/prepared") -}}
+
+  frontend-filters-200-routes:
+    template: |
+      {% import "util-route-phases" for ClientKey %}
+      {% lookUp := "concat(,txn.client_key),map_beg(" + pathResolver.GetPath("address-lists.map", "map") + ")" %}
+      {% deny, allow := "var(txn.native),field(1,|)", "var(txn.native),field(2,|)" %}
+      {{ incremental_ranked_fragments("routes", "route-rules/frontend") }}
+          http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
+      {% for list, passes := range map[string]int{deny: 0, allow: 1} %}
+          {% rejects := sprintf("{ %s -m len gt 0 } !{ %s,%s -m str %d }", list, list, lookUp, passes) %}
+          http-request set-var(txn.route_state) str(403) if native {{ rejects }}
+      {% end %}
+          http-request lua.route_access if { var(txn.route_state) -m beg a }
+
+  frontend-filters-400-route-filters:
+    template: |
+      {% hasBody := "{ req.hdr_val(content-length) gt 0 }" %}
+          acl pending var(txn.route_state) -m found
+          acl mirrored var(txn.filters_mirrors) -m found
+          http-request set-var(txn.route_state,ifnotempty) var(txn.native),field(3,|) if native !pending
+          .if version_atleast(3.4)
+          http-request set-headers-bin var(txn.native),field(7,|),b64dec if native { var(txn.native),field(7,|) -m len gt 0 }
+          http-after-response set-headers-bin var(txn.native),field(8,|),b64dec if native !{ var(txn.native) -m end | }
+          .endif
+          http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if { var(txn.filters) -m found }
+          http-request lua.route_filters if { var(txn.route_state) -m beg f u }
+          http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
+          http-request wait-for-body time {{ extraContext.timeouts.client }} if mirrored !pending {{ hasBody }}
+          http-request lua.route_mirror if mirrored !pending
+          acl edits_response var(txn.route_response) -m found
+          http-response lua.route_response if edits_response
+      {{ incremental_ranked_fragments("routes", "route-rules/response") }}
+          http-response deny deny_status 500 if edits_response
+          acl has_response_filters var(txn.filters_response) -m found
+          http-after-response lua.route_response_filters if has_response_filters
+          # A header did not fit. Neither do these, and a failed rule replaces the response with a 500.
+      {% for copy in seq(2) %}
+          http-after-response add-header X-Overflow %[var(txn.filters_response),base64] if has_response_filters
+      {% end %}
+
+  frontend-switching-000-routes:
+    template: |
+      {# HAProxy continues after a Lua error, so a request must have finished all its phases. #}
+          use_backend annotation_response if { var(txn.route_state) -m found }
+
+  # Answers the requests that a route's steps have rejected, redirected or failed.
+  backends-200-routes:
+    template: |
+      {% import "util-error-pages" for ErrorStatuses %}
+      {% field := func(number int) string { return "var(txn.native),field(" + number + ",|)" } %}
+
+      backend annotation_response from haptic-base
+          acl native var(txn.native) -m found
+          acl has_status var(txn.route_state) -m beg 2 3 4 5
+          http-request set-var(txn.reason) str(address_denied) if native { var(txn.route_state) -m beg 403 }
+          http-request use-service lua.route_reply if { var(txn.reply_body) -m found } has_status
+      {% for status in ErrorStatuses %}
+          http-request return status {{ status }} default-errorfiles if { var(txn.route_state) -m beg {{ status }} }
+      {% end %}
+          http-request set-var(txn.redirect_host) var(txn.host) if { {{ field(4) }} -m sub h }
+          http-request set-var(txn.redirect_uri) pathq if { {{ field(4) }} -m sub u }
+      {% location := "%[" + field(5) + ",url_dec]%[var(txn.redirect_host)]%[" + field(6) + ",url_dec]%[var(txn.redirect_uri)]" %}
+      {% for status in []int{301, 302, 303, 307, 308} %}
+          {% condition := "native { var(txn.route_state) -m beg " + status + " }" %}
+          http-request return status {{ status }} hdr location {{ location }} if {{ condition }}
+      {% end %}
+      {% for status in []int{204, 301, 302, 303, 307, 308} %}
+          http-request return status {{ status }} if { var(txn.route_state) -m beg {{ status }} }
+      {% end %}
+          http-request use-service lua.route_reply if has_status
+          http-request set-var(txn.reason) str(step_failed)
+          http-request return status 500 default-errorfiles
+
+      {{ incremental_ranked_text_fragment("routes", "route-rules/sections") }}

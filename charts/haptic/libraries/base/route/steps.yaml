@@ -1,0 +1,111 @@
+# A route's behavior is a chain of steps: "name,field,field!name,field!" with percent-encoded fields. A chain is a map
+# value, so it changes without a reload and HAProxy never parses the text in it. route-codec.lua decodes it.
+templateSnippets:
+  util-route-filters:
+    template: |
+      {%%
+        // Each line has a step's name, its traits and its fields. The traits are g for a guard, which runs with access
+        // control; p for a step that also runs in the prepare phase; c for a condition of a candidate; - for none.
+        const StepTable = `
+      backend                -  name
+      split                  -  total:int choices:rest
+      split_backends         -  total:int choices:rest
+      canary                 -  backend header value pattern cookie weight:int total:int sticky_cookie
+      fallback               -  backend
+      require_endpoints      -
+      hash_key               -  key
+      mirror                 -  backend numerator:int denominator:int
+      respond                g  status:int body content_type
+      error_pages            -  backend statuses service
+      set_request_header     -  name value
+      add_request_header     -  name value
+      remove_request_header  -  name
+      set_response_header    -  name value
+      add_response_header    -  name value
+      remove_response_header -  name
+      header                 -  operation name value
+      request_id             -  name keep_inbound:bool
+      forwarded_for          p  mode
+      capture                p  length:int samples
+      cookie_domain          -  from to
+      cookie_path            -  from to
+      location               -  from to
+      cors                   -  origins methods headers exposed credentials:bool max_age pattern
+      set_path               -  path
+      replace_prefix         -  matched replacement
+      rewrite                -  pattern target keep_rest:bool
+      redirect               -  status:int scheme host port
+      redirect_url           -  status:int location
+      root_redirect          -  location
+      https_redirect         g  status:int port
+      service                -  name port
+      groups                 -  pattern
+      client_header          p  name
+      deny                   g  list
+      body_size              g  limit:int
+      allowed_methods        g  methods
+      require_headers        g  names
+      require_content_type   g  types
+      client_certificate     g  ca mode subject error_page forward:bool
+      passthrough            g
+      connection_limit       pg key exempt limit:int status:int
+      rate_limit             g  name table period:int key exempt limit:int status:int
+      allow                  g  list
+      basic_auth             g  list realm
+      api_key                g  list header parameter identity
+      jwt                    g  algorithm keys issuer audience required forwarded identity
+      external_auth          g  backend method authority path signin forwarded identity relayed headers:rest
+      authorize              g  satisfy
+      if_method              c  value
+      if_path                c  pattern start length:int
+      if_header              c  name value is_pattern:bool
+      if_query               c  name value is_pattern:bool
+      if_unclaimed_host      c  pattern
+      `
+
+        // HAProxy's runtime API takes map entries below 12 KiB. The rest is left for the key.
+        const MaxChainLength = 10000
+
+        // A step's line in the table. An unknown step fails the render.
+        var definitionOf = func(name string) string {
+          start := index(StepTable, "\n" + name + " ")
+          if start < 0 or name contains " " {
+            fail("The route step " + toJSON(abbreviate(name, 60)) + " does not exist. See base/route/steps.yaml.")
+          }
+          line := StepTable[start + len(name) + 1:]
+          return strip(line[:index(line, "\n")])
+        }
+
+        var StepTraits = func(name string) string {
+          return splitN(definitionOf(name), " ", 2)[0]
+        }
+
+        // Encodes one step from its fields in the table's order. A chain is the concatenation of its steps.
+        // The libraries use the typed constructors of the neighboring files instead.
+        var Filter = func(name string, fields ...any) string {
+          if name == "filter" {
+            // Snippets may still wrap a step this way.
+            name, fields = tostring(fields[0]), fields[1:]
+          }
+          definition := definitionOf(name)
+          if len(fields) >= len(regexp(` +`).Split(definition, -1)) and not hasSuffix(definition, ":rest") {
+            fail("The route step " + name + " got " + len(fields) + " fields. See base/route/steps.yaml.")
+          }
+          for _, field := range fields {
+            name += "," + queryEscape(tostring(field))
+          }
+          // Not ";": the runtime API could change such a value only by replacing the whole map.
+          return name + "!"
+        }
+
+        // Changing the headers that frame a message would allow request smuggling.
+        var IsModifiableHeader = func(name string) bool {
+          isToken := regex_search(name, "^[-!#$%&'*+.^`|~\\w]+$")
+          return isToken and not regex_search(name, `^(?i)(content-length|transfer-encoding)$`)
+        }
+
+        // Every field of a step must pass this check.
+        var IsHeaderValue = func(value string) bool {
+          return not regex_search(value, `[\x00-\x08\x0a-\x1f\x7f]`)
+        }
+      %%}

@@ -1,0 +1,196 @@
+# Constructors for the steps that change, redirect or distribute requests. A template may contain $variables.
+templateSnippets:
+  util-route-headers:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%
+        type Header struct {
+          // "set", "add" or "remove".
+          Operation string
+          // "request" or "response".
+          Side string
+          Name, Value string
+          IsTemplate bool
+        }
+
+        var HeaderStep = func(header Header) string {
+          name := header.Operation + "_" + header.Side + "_header"
+          if header.Operation == "remove" {
+            return Filter(name, header.Name)
+          }
+          if header.IsTemplate and (header.Value contains "$" or header.Value == "") {
+            return Filter("header", name, header.Name, header.Value)
+          }
+          return Filter(name, header.Name, header.Value)
+        }
+
+        var RequestIDStep = func(header string, keepInbound bool) string {
+          return Filter("request_id", header, keepInbound)
+        }
+
+        // The mode is a value of txn.xff_mode.
+        var ForwardedForStep = func(mode string) string {
+          return Filter("forwarded_for", mode)
+        }
+
+        var CaptureStep = func(length int, samples []string) string {
+          return Filter("capture", length, join(samples, " "))
+        }
+
+        // Replaces text in a response. The target is "cookie_domain", "cookie_path" or "location".
+        var ResponseRewriteStep = func(target string, from string, to string) string {
+          return Filter(target, from, to)
+        }
+
+        type CORS struct {
+          // With * wildcards.
+          Origins []string
+          OriginPattern string
+          Methods, Headers, ExposedHeaders []string
+          Credentials bool
+          MaxAge int
+        }
+
+        var corsList = func(values []string) string {
+          if values contains "*" {
+            return "*"
+          }
+          return join(values, ", ")
+        }
+
+        var CORSStep = func(cors CORS) string {
+          methods, headers, exposed := corsList(cors.Methods), corsList(cors.Headers), corsList(cors.ExposedHeaders)
+          origins := join(cors.Origins, " ")
+          return Filter("cors", origins, methods, headers, exposed, cors.Credentials, cors.MaxAge, cors.OriginPattern)
+        }
+      %%}
+
+  util-route-paths:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%
+        var SetPathStep = func(path string) string {
+          return Filter("set_path", path)
+        }
+
+        // The prefix is the normalized one that the route matched.
+        var ReplacePrefixStep = func(prefix string, replacement string) string {
+          return Filter("replace_prefix", trimSuffix(prefix, "/"), trimRight(replacement, "/"))
+        }
+
+        type Rewrite struct {
+          Pattern string
+          // A template that replaces the path if the pattern matches anywhere in it.
+          Target string
+          // Matches only at the start of the path, and keeps what follows the match.
+          KeepRest bool
+        }
+
+        var RewriteStep = func(rewrite Rewrite) string {
+          return Filter("rewrite", rewrite.Pattern, rewrite.Target, rewrite.KeepRest)
+        }
+
+        // Empty fields keep the request's value.
+        type Redirect struct {
+          Status int
+          Scheme, Host, Port string
+          // A template to use instead of the other fields.
+          Location string
+        }
+
+        var RedirectStep = func(redirect Redirect) string {
+          if redirect.Location != "" {
+            return Filter("redirect_url", redirect.Status, redirect.Location)
+          }
+          return Filter("redirect", redirect.Status, redirect.Scheme, redirect.Host, redirect.Port)
+        }
+
+        var RootRedirectStep = func(location string) string {
+          return Filter("root_redirect", location)
+        }
+
+        var HTTPSRedirectStep = func(status int, port int) string {
+          return Filter("https_redirect", status, port)
+        }
+
+        // Provides the groups $1 to $9 to the templates of the chain.
+        var GroupsStep = func(pattern string) string {
+          return Filter("groups", pattern)
+        }
+
+        // Provides $service_name and $service_port.
+        var ServiceStep = func(name string, port string) string {
+          return Filter("service", name, port)
+        }
+      %%}
+
+  util-route-backends:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%- import "util-route-rules" for Rule -%}
+      {%%
+        type Response struct { Status int; Body, ContentType string }
+
+        var RespondStep = func(response Response) string {
+          return Filter("respond", response.Status, response.Body, response.ContentType)
+        }
+
+        type Choice struct { Weight int; Backend, Steps string }
+
+        var SplitStep = func(choices []Choice) string {
+          fields, total := []any{}, 0
+          for choice in choices {
+            fields = append(fields, choice.Weight, choice.Backend, choice.Steps)
+            total += choice.Weight
+          }
+          return Filter("split_backends", append([]any{total}, fields...)...)
+        }
+
+        // The header decides first, then the cookie, then the weight.
+        type Canary struct {
+          Backend string
+          Header, HeaderValue, HeaderPattern, Cookie string
+          Weight, TotalWeight int
+          // Keeps a client on its side of the split.
+          StickyCookie string
+        }
+
+        var CanaryStep = func(c Canary) string {
+          selectors := []any{c.Backend, c.Header, c.HeaderValue, c.HeaderPattern, c.Cookie}
+          return Filter("canary", append(selectors, c.Weight, c.TotalWeight, c.StickyCookie)...)
+        }
+
+        type Mirror struct { Backend string; Numerator, Denominator int }
+
+        var MirrorStep = func(mirror Mirror) string {
+          return Filter("mirror", mirror.Backend, mirror.Numerator, mirror.Denominator)
+        }
+
+        // The key is a template.
+        var HashKeyStep = func(key string) string {
+          return Filter("hash_key", key)
+        }
+
+        // Serves requests while the route's backend has no endpoint, and provides the pages for the listed statuses.
+        type DefaultBackend struct {
+          Backend string
+          ErrorStatuses []string
+          // The route's Service, for the header X-Service-Name.
+          Service string
+        }
+
+        var DefaultBackendSteps = func(target DefaultBackend) string {
+          steps := ""
+          for status in target.ErrorStatuses {
+            page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
+            Rule("response", "http-response return " + page + " if edits_response { var(txn.route_state) -m str " + status + " }")
+          }
+          if target.ErrorStatuses {
+            steps = Filter("error_pages", target.Backend, join(target.ErrorStatuses, " "), target.Service)
+          }
+          if target.ErrorStatuses contains "503" {
+            return steps + Filter("require_endpoints")
+          }
+          return steps + Filter("fallback", target.Backend)
+        }
+      %%}

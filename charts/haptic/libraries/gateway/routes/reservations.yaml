@@ -1,0 +1,70 @@
+# Implements extraContext.reserveHosts for routes. Each listener has its own reservations.
+templateSnippets:
+  route-inputs-560-gateway-http-reservations:
+    requires: [gatewayClasses, gateways, referenceGrants, httpRoutes]
+    incremental:
+      bindingsTemplate: '{ {% if extraContext.reserveHosts %}"httpRoutes": {}{% end %} }'
+      group: gateway-reservations
+      consumes: [gateway-parents]
+      effects: [publishValue]
+      runsWhenRejected: true
+    template: &reserve |
+      {%- import "util-gateway-attach" for Parents -%}
+      {%- import "util-gateway-hostnames" for IsWildcard -%}
+      {%- import "util-host-reservation" for ReserveHost -%}
+      {%- import "util-names" for AgeRank -%}
+      {%%-
+        var route any = item
+        for _, attachment := range Parents(route) | flat_map(parent => parent.Attachments) {
+          for hostname in attachment.Hostnames {
+            // A route without hostnames does not reserve everything below its listener's wildcard.
+            if route.spec.hostnames or not IsWildcard(hostname) {
+              ReserveHost(attachment.Listener.id, hostname, route.metadata.namespace, AgeRank(route))
+            }
+          }
+        }
+      -%%}
+
+  route-inputs-561-gateway-grpc-reservations:
+    requires: [gatewayClasses, gateways, referenceGrants, grpcRoutes]
+    incremental:
+      bindingsTemplate: '{ {% if extraContext.reserveHosts %}"grpcRoutes": {}{% end %} }'
+      group: gateway-reservations
+      consumes: [gateway-parents]
+      effects: [publishValue]
+      runsWhenRejected: true
+    template: *reserve
+
+  route-inputs-562-gateway-tls-reservations:
+    requires: [gatewayClasses, gateways, referenceGrants, tlsRoutes]
+    incremental:
+      bindingsTemplate: '{ {% if extraContext.reserveHosts %}"tlsRoutes": {}{% end %} }'
+      group: gateway-reservations
+      consumes: [gateway-parents]
+      effects: [publishValue]
+      runsWhenRejected: true
+    template: *reserve
+
+  util-gateway-reservations:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-gateway-attach" for Attachment -%}
+      {%- import "util-gateway-hostnames" for CoveringHostnames -%}
+      {%- import "util-host-reservation" for IsReservedForOthers -%}
+      {%%
+        var WithoutReservedHosts = func(attachment Attachment) Attachment {
+          if not extraContext.reserveHosts {
+            return attachment
+          }
+          attachment.Hostnames = attachment.Hostnames | reject(func(hostname string) bool {
+            reservations := []any{}
+            for covering in CoveringHostnames(hostname) {
+              key := attachment.Listener.id + " " + covering
+              reservation, _ := shared.Select("gateway-reservations", "host-reservations", key)
+              reservations = append(reservations, reservation)
+            }
+            return IsReservedForOthers(attachment.Route, hostname, reservations)
+          })
+          return attachment
+        }
+      %%}

@@ -1,0 +1,103 @@
+# Connects the annotations to the gateway library. A Gateway's annotations are the host layer of its routes.
+templatingSettings:
+  extraContext:
+    annotations:
+      # The settings that Gateway API routes take. TLS and TCP routes take only the address lists.
+      routeSettings:
+        - "*list-source-range"
+        - src-ip-header
+        - allowed-methods
+        - require-*
+        - max-request-body-size
+        - satisfy
+        - rate-limit-*
+        - auth-type
+        - auth-secret*
+        - auth-realm
+        - auth-url
+        - auth-method
+        - auth-signin*
+        - auth-request-redirect
+        - auth-headers-*
+        - api-key-*
+        - jwt-*
+        - waf*
+        - cors-*
+        - hsts*
+        - https-redirect
+        - https-redirect-code
+        - https-redirect-port
+        - permanent-redirect*
+        - temporary-redirect*
+        - root-redirect
+        - fixed-response*
+        - path-rewrite
+        - request-set-header
+        - request-id*
+        - request-capture*
+        - response-*
+        - set-host
+        - x-forwarded-prefix
+        - forwardfor
+        - access-log
+
+templateSnippets:
+  gateway-route-500-annotations:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%%-
+        key := split(attachment.Gateway.key, "/")
+        var gateway any = resources.gateways.GetSingle(key[1], key[2])
+        if object.metadata.annotations or gateway.metadata.annotations or extraContext.routeDefaults {
+          _ = render "annotation-gateway-route" inherit_context
+        }
+      -%%}
+
+  # Gives the annotation-policy-* snippets the variables that they have for an Ingress.
+  annotation-gateway-route:
+    requires: [gatewayClasses, gateways, referenceGrants]
+    template: |
+      {%- import "util-annotations" for Invalid, Report -%}
+      {%- import "util-gateway-backends" for IsStreamRoute -%}
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-read-annotations" for ReadLayers -%}
+      {%- import "util-route-layers" for Layer -%}
+      {%%-
+        dropUnsupported := func(a map[string]any) {
+          patterns, supported := toStringSlice(extraContext.annotations.routeSettings), []string{}
+          if IsStreamRoute(object) {
+            patterns = []string{"*list-source-range"}
+          }
+          for pattern in patterns {
+            supported = append(supported, toStringSlice(glob_match(keys(a.settings), pattern))...)
+          }
+          for setting in keys(a.settings) | reject(name => supported contains name) {
+            // Defaults that a route's kind cannot use are meant for other routes.
+            origin := a.sources[setting]
+            isDefault := origin.layer == "extraContext.routeDefaults" or origin.layer and not origin.security
+            if origin.setting == setting and a.settings[setting] and not isDefault {
+              problem := "the annotation is not supported on " + object.kind + "s. Remove it"
+              Report(a, origin, "UnsupportedAnnotation", problem, not origin.security)
+            }
+            delete(a.settings.(map[string]any), setting)
+          }
+          if regex_search(tostring(a.settings["auth-url"]), `^[^/]+//\$`) {
+            Invalid(a, "auth-url", "on a " + object.kind + ", the URL must name the auth service")
+          }
+        }
+
+        if isNil(options[attachment.Gateway.key]) {
+          source := "Gateway " + gateway.metadata.namespace + "/" + gateway.metadata.name
+          layer := Layer{source, gateway.metadata.namespace, to_str_map(gateway.metadata.annotations)}
+          options[attachment.Gateway.key] = ReadLayers(object.kind, object, layer)
+          dropUnsupported(options[attachment.Gateway.key])
+        }
+        var a map[string]any = options[attachment.Gateway.key]
+        var s map[string]any = a.settings
+        var ingress, path, canary any = object, nil, nil
+        rank, canaryKey := AgeRank(object), ""
+        if s {
+          route["policy"] = render_glob "annotation-policy-*" inherit_context
+        }
+        route["closed"] = route.closed or a.closed
+      -%%}

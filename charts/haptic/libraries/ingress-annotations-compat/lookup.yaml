@@ -1,0 +1,124 @@
+# Finds the coverage entry of an annotation. An entry has the fields of its setting, and key, library and setting.
+templateSnippets:
+  util-annotation-entries:
+    template: |
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%
+        // These describe one object's own hosts and paths, so no other object inherits them.
+        const OwnSettings = `^(canary.*|host-(alias.*|defaults)|ssl-passthrough.*|redirect-from.*|apex-www-redirect)$`
+
+        var looksProtective = func(name string) bool {
+          return regex_search(toLower(name), extraContext.annotations.securityPattern)
+        }
+
+        // A misspelled security annotation fails closed like an invalid one.
+        var unknownName = func(known any, name string) map[string]any {
+          entry := map[string]any{"status": "unknown", "security": looksProtective(name)}
+          best := 3
+          for _, other := range keys(known) {
+            if distance := editDistance(toLower(name), other); distance < best and distance * 4 <= len(name) {
+              best = distance
+              meant := extraContext.annotationSettings[known[other] | dig_string(other, "setting")] | merge(known[other])
+              entry["suggestion"] = other
+              entry["security"] = looksProtective(name) or meant.security == true
+            }
+          }
+          return entry
+        }
+
+        // The limit keeps out the prefixes of other products, such as alb.ingress.kubernetes.io/.
+        var misspelledPrefix = func(key string, prefix string) map[string]any {
+          for library, dialect := range extraContext.migrationCoverage {
+            for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
+              distance := editDistance(prefix, known)
+              lacksSlash := prefix == "" and hasPrefix(key, trimSuffix(known, "/"))
+              if lacksSlash or distance <= 3 and distance * 6 <= len(known) {
+                entry := map[string]any{"key": key, "library": library, "status": "unknown", "security": true}
+                return merge(entry, map[string]any{"suggestion": known})
+              }
+            }
+          }
+          return nil
+        }
+
+        var entryOf = func(key string, library string, known any, name string) map[string]any {
+          entry := known[name]
+          if isNil(entry) {
+            entry = unknownName(known, name)
+          }
+          setting := entry | dig_string(name, "setting")
+          inherited := extraContext.annotationSettings[setting]
+          return inherited | merge(entry) | merge(map[string]any{
+            "key": key, "library": library, "setting": setting, "defaults": merge(inherited.defaults, entry.defaults),
+          })
+        }
+
+        var splitKey = func(key string) (string, string) {
+          length := index(key, "/") + 1
+          return key[:length], key[length:]
+        }
+
+        // The entries of the dialects that read this key under a prefix that several controllers share.
+        var sharedEntries = func(key string) []map[string]any {
+          prefix, name := splitKey(key)
+          entries := []map[string]any{}
+          for library, dialect := range extraContext.migrationCoverage {
+            // Without a prefix, only a known name is an annotation of ours.
+            isRead := not isNil(dialect.annotations[name]) or prefix != "" and looksProtective(name)
+            if isRead and toStringSlice(dialect.detect.sharedPrefixes) contains prefix {
+              entries = append(entries, merge(entryOf(key, library, dialect.annotations, name), map[string]any{"yields": true}))
+            }
+          }
+          return entries
+        }
+
+        // Of the dialects that read a key, this takes the one that accepts most of the object's shared annotations.
+        var sharedEntry = func(key string, annotations map[string]string) map[string]any {
+          var best map[string]any
+          bestScore := -1
+          for entry in sharedEntries(key) {
+            score := 0
+            for other, text := range annotations {
+              for each in sharedEntries(other) | filter(each => each.library == entry.library and (each.values or each["type"])) {
+                if _, expected := ParseValue(each, strip(text)); expected == "" {
+                  score++
+                }
+              }
+            }
+            if entry.status != "unknown" {
+              score += len(annotations)
+            }
+            if score > bestScore {
+              best, bestScore = entry, score
+            }
+          }
+          return best
+        }
+
+        // Returns nil if no library reads the key.
+        var AnnotationEntry = func(key string, annotations map[string]string) map[string]any {
+          prefix, name := splitKey(key)
+          for library, dialect := range extraContext.migrationCoverage {
+            if toSlice(dialect.detect.annotationPrefixes) contains prefix {
+              return entryOf(key, library, dialect.annotations, name)
+            }
+          }
+          if entry := sharedEntry(key, annotations); entry {
+            return entry
+          }
+          isShared := prefix == "ingress.kubernetes.io/"
+          if library := extraContext.annotations.libraries[prefix]; library and (not isShared or looksProtective(name)) {
+            return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
+          }
+          if looksProtective(name) {
+            return misspelledPrefix(key, prefix)
+          }
+          return nil
+        }
+
+        // The entry for a key of extraContext.routeDefaults.
+        var DefaultEntry = func(name string) map[string]any {
+          library := "haptic-annotations"
+          return entryOf(name, library, extraContext.migrationCoverage[library].annotations, name)
+        }
+      %%}

@@ -1,0 +1,104 @@
+# Paths and hosts that are regular expressions become candidates under the key HOST~. route-match.lua has the precedence.
+templateSnippets:
+  # Inherits ingress, route, rank, hostKey, path and value from PublishRoute.
+  ingress-publish-expression:
+    template: |
+      {%- import "util-expressions" for LiteralStart -%}
+      {%- import "util-route-candidates" for Candidate, PathCondition, PublishCandidate, UnclaimedHostCondition -%}
+      {%- import "util-route-owner" for OwnerID -%}
+      {%%-
+        // Longer expressions are tried first. Without a length, one wins over every prefix of its namespace.
+        pattern, length := tostring(route.path), toint(route.length | fallback(9999))
+        precedence, onHost := sprintf("1 %04d", 9999 - toint(route.length | fallback(len(pattern)))), ""
+        if route.hostPattern {
+          onHost, length = UnclaimedHostCondition(route.hostPattern), 9999
+          switch tostring(route.match) {
+          case "exact":
+            pattern, precedence = sanitize_regex(path) + "$", "0"
+          case "prefix", "default":
+            pattern = sanitize_regex(trimSuffix(path, "/")) + "(?:/|$)"
+          case "string-prefix":
+            pattern = sanitize_regex(path)
+          }
+          precedence = "0" + precedence + " " + tostring(route.match == "default")
+        }
+        owner := OwnerID("ingress", ingress)
+        details := map[string]any{
+          "namespace": ingress.metadata.namespace,
+          "age": rank,
+          "prefix": hostKey + trimSuffix(LiteralStart(pattern), "/") + "/",
+          "path": route.path,
+        }
+        shared.Publish("ingress-expressions/" + owner, hostKey + pattern, details)
+        PublishCandidate(Candidate{
+          Key: hostKey + "~",
+          Conditions: PathCondition(pattern, length) + onHost,
+          Route: value,
+          Owner: owner,
+          Age: rank,
+          Precedence: precedence,
+          Details: details,
+        })
+      -%%}
+
+  features-510-ingress-lists:
+    requires: [ingresses]
+    incremental:
+      source: ingresses
+      group: route-lists
+      consumes: [routes]
+      effects: [publishValue, recordEvent]
+      runsWhenRejected: true
+    template: |
+      {%- import "util-route-owner" for HasListRequest, OwnerID -%}
+      {%%-
+        if owner := OwnerID("ingress", item); HasListRequest(owner) {
+          _ = render "ingress-lists" inherit_context
+        }
+      -%%}
+
+  ingress-lists:
+    template: |
+      {%- import "util-names" for AgeRank -%}
+      {%- import "util-route-candidates" for ListCandidates -%}
+      {%- import "util-route-userlist" for ListPasswords -%}
+      {%%-
+        // Whether an older route of another namespace has the prefix that the expression starts with.
+        yields := func(expression any) bool {
+          line, _ := shared.Select("routes", "path-prefix.map", expression.prefix)
+          id := regexp(`^\S+ BACKEND:[^:]+:(\w+)/([^/]+)/([^/]+)/(\w+)`).FindSubmatch(tostring(line))
+          if not id or id[2] == expression.namespace or id[4] == "default" {
+            return false
+          }
+          other := resources.ingresses.GetSingle(id[2], id[3])
+          return id[1] != "ingress" or isNil(other) or AgeRank(other) < tostring(expression.age)
+        }
+
+        // One group for each namespace, oldest first. "+" marks an expression that wins a tie with a prefix.
+        encode := func(members []any) string {
+          namespaces, ids := []string{}, map[string][]string{}
+          for member in members {
+            id := tostring(member.id)
+            if not yields(member.details) {
+              id += "+"
+            }
+            ids[member.details.namespace] = append(ids[member.details.namespace], id)
+          }
+          for member in members | sort_by([]string{"age"}) {
+            if namespaces not contains member.details.namespace {
+              namespaces = append(namespaces, member.details.namespace)
+            }
+          }
+          return namespaces | map(each => join(ids[each], ",")) | join("|")
+        }
+
+        ListCandidates(owner, encode)
+        ListPasswords(owner, item)
+        for _, expression := range shared.SelectValues("routes", "ingress-expressions/" + owner) {
+          if yields(expression) {
+            problem := "An older route of another namespace already serves " + toJSON(expression.prefix)
+            advice := " does not take its requests. Start the path with a longer literal text."
+            recordEvent(item, "RouteConflict", problem + ", so " + toJSON(expression.path) + advice)
+          }
+        }
+      -%%}

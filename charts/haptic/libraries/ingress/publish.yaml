@@ -1,0 +1,59 @@
+templateSnippets:
+  ingress-publish-route:
+    template: |
+      {%- import "ingress-reservations" for IsReserved -%}
+      {%- import "util-names" for IsPath, NormalizePath -%}
+      {%- import "util-publish" for MapEntry -%}
+      {%- import "util-route" for EncodeRoute, GuardedSpelling, Route -%}
+      {%%
+        var checkPath = func(ingress resources.ingresses.T, path string) bool {
+          subject := "The path " + toJSON(abbreviate(path, 200))
+          if not IsPath(path) or regex_search(path, `[?#]|/\.\.?(/|$)`) {
+            rules := "A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments."
+            if renderMode == "admission" {
+              fail("spec.rules[].http.paths[].path: " + subject + " is invalid. " + rules)
+            }
+            recordEvent(ingress, "InvalidPath", subject + " is not served. " + rules)
+            return false
+          }
+          if indexAny(path, "*|^[") >= 0 {
+            recordEvent(ingress, "LiteralPath", subject + " looks like a pattern, but is matched literally.")
+          }
+          return true
+        }
+
+        var pathKey = func(match string, path string) string {
+          if match == "exact" or match == "string-prefix" {
+            return path
+          }
+          return trimSuffix(path, "/") + "/"
+        }
+
+        // Publishes the route's map entries, and returns its claim if it is valid. A snippet that sets match to "regex",
+        // or sets hostPattern, must have validated the expression.
+        var PublishRoute = func(ingress resources.ingresses.T, route map[string]any, rank string) []any {
+          hostKey, path := trimPrefix(route.host, "*"), NormalizePath(route.path)
+          if route.match != "regex" and not checkPath(ingress, path) or IsReserved(ingress, route.host) {
+            return []any{}
+          }
+          value := EncodeRoute(Route{route.id, route.backend, toStringSlice(route.flags), route.policy})
+          if hostKey != "" {
+            MapEntry("host.map", hostKey, hostKey, rank)
+          }
+          cell, key := "path-prefix.map", hostKey + pathKey(route.match, path)
+          if route.match == "exact" {
+            cell = "path-exact.map"
+          } else if route.match == "default" {
+            // A rule for / wins over a default backend of any age.
+            rank = "~" + rank
+          }
+          if route.match == "regex" or route.hostPattern {
+            cell, key = "expression-claims", replace(tostring(route.hostPattern) + hostKey + route.path, " ", `\x20`)
+            _ = render "ingress-publish-expression" inherit_context
+          } else if decoded := GuardedSpelling(path, value); decoded != "" {
+            MapEntry(cell, hostKey + pathKey(route.match, decoded), value, "~~" + rank)
+          }
+          MapEntry(cell, key, value, rank)
+          return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}
+        }
+      %%}
