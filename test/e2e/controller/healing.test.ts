@@ -52,14 +52,10 @@ test("both pods serve", async () => {
 test("idle with relists, touched objects and drift checks: no apply, no check, no reload, no write", async () => {
   const config = { apiVersion: "haproxy-haptic.org/v1alpha1", kind: "HAProxyTemplateConfig", name: "ingress" };
   stage.api.objects.patch(config, { spec: { dataplane: { driftPreventionInterval: "1s" } } });
-  await until(
-    "the new interval is in force",
-    () => {
-      const view = stage.controller().variables["config"]?.() as { generation: number };
-      return view.generation === 2;
-    },
-    60_000,
-  );
+  const isReported = (): boolean =>
+    stage.api.objects.get(config).status.observedGeneration === 2 &&
+    JSON.stringify(stage.api.objects.list("v1", "Event")).includes("generation 2 is valid");
+  await until("the new interval is active and reported", isReported, 60_000);
   await until("everything is settled", settled, 20_000);
   await until("what is in force is published", published, 30_000);
   const before = stage.counters();
