@@ -8,6 +8,7 @@ import { needsCertificate, selectCertificates, tlsSettings } from "./crt-lists.t
 import { compact, type Excerpt, newEntries, padded, type Piece } from "./excerpt.ts";
 import { fastStart } from "./fast-start.ts";
 import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
+import { omitKnownHashes } from "./passwords.ts";
 import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
 import { selectSections } from "./select-sections.ts";
 import { baseName, countLines, wordsOf, wordsOfBlock } from "./words.ts";
@@ -68,7 +69,7 @@ export async function reducePlan(
   for (const word of wordsInFiles(index.named(words))) words.add(word);
   const newlyNamed = new Set([...wordsOfNewLines(added, [...removed, ...sections]), ...wordsInFiles(changed)]);
   const [sharedBefore, sharedAfter] = [sharedSections(before), sharedSections(after)];
-  const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections) }];
+  const excerpts: Excerpt[] = [{ file: config, pieces: toPieces(after, sections, omitKnownHashes(sharedBefore)) }];
   const certificates: string[] = [];
   for (const file of index.others) {
     const previous = baseline.files.get(file.path);
@@ -134,14 +135,18 @@ function loadsDirectory(sections: ReadonlySet<Section>, index: FileIndex): boole
     .some(([, path]) => !path!.startsWith("@") && index.named([baseName(path!)]).length === 0);
 }
 
-function toPieces(index: readonly Span[], selected: ReadonlySet<Section>): Piece[] {
+function toPieces(
+  index: readonly Span[],
+  selected: ReadonlySet<Section>,
+  textOf: (section: Section) => string,
+): Piece[] {
   const names = new Set([...selected].map(({ name }) => name));
   const pieces: Piece[] = [];
   let offset = 0;
   for (const span of index) {
     let line = offset;
     for (const section of span.names.isDisjointFrom(names) ? [] : span.sections) {
-      if (selected.has(section)) pieces.push({ line, text: section.text });
+      if (selected.has(section)) pieces.push({ line, text: textOf(section) });
       line += countLines(section.text);
     }
     offset += span.lines;

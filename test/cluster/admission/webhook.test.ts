@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { weakAuthority } from "../../libraries/checks/changes.ts";
+import { passwords, weakAuthority } from "../../libraries/checks/changes.ts";
 import { issue, secret } from "../../libraries/harness/index.ts";
 import { isFullTier } from "../../support/tier.ts";
 import { ingress, service, startCluster, until } from "./harness.ts";
@@ -164,6 +164,19 @@ test("certificates that HAProxy cannot load deny only the writes that add them",
   // The write is admitted with a warning until the watch delivers the Secret.
   await until("it is denied", async () => (await cluster.send("create", withTls("unused"), "dryRun=All")).code === 403);
   await Promise.all(names.map((name) => expectCode(200, "delete", withTls(name))));
+});
+
+test("a Secret with 60 bcrypt users of cost 12 does not keep another tenant's write out", async () => {
+  const users = (count) => ({ ...passwords("users", count, "12"), metadata: { name: "users", namespace: "a" } });
+  const guarded = ingress("guarded", { namespace: "a", annotations: { "haproxy-haptic.org/auth-secret": "users" } });
+  await cluster.put(users(1));
+  await expectCode(201, "create", guarded);
+  let rendered = 0;
+  a.bus.subscribe("test", ["PLAN.RENDERED"], () => (rendered += 1));
+  await cluster.put(users(60));
+  await until("the users are rendered", () => rendered > 0);
+  assert.is((await expectCode(201, "create", ingress("neighbour"))).warnings, "");
+  await expectCode(200, "delete", guarded);
 });
 
 test("a validator denies at admission, and quarantines what skipped admission", async () => {

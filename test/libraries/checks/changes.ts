@@ -30,17 +30,26 @@ export const tlsSecret = (name: string, index = 0, chain = "") => {
   return secret(name, { certificate: `${certificate}\n${chain}`, key });
 };
 
-const caSecret = (name, data) => ({
+export const opaqueSecret = (name, data) => ({
   ...tlsSecret(name),
   type: "Opaque",
   data: Object.fromEntries(Object.entries(data).map(([key, value]) => [key, btoa(value)])),
 });
 
+/** An htpasswd file whose users differ in their salt. */
+export const passwords = (name: string, users: number, cost = "04") =>
+  opaqueSecret(name, {
+    auth: Array.from(
+      { length: users },
+      (_, i) => `user${i}:$2y$${cost}$${String(i).padStart(21, "a")}u${"q".repeat(31)}`,
+    ).join("\n"),
+  });
+
 export const endpoints = (name: string, count = 1) =>
   endpointSlice(name, { endpoints: Array.from({ length: count }, (_, i) => ({ addresses: [`10.0.0.${i + 1}`] })) });
 
 export const initialObjects = (names = NAMES) => [
-  caSecret("ca", { "ca.crt": authority.certificate }),
+  opaqueSecret("ca", { "ca.crt": authority.certificate }),
   ...names.flatMap((name, index) => [
     service(name),
     endpoints(name),
@@ -72,6 +81,7 @@ export function randomChange(random: () => number, backends: readonly string[]):
       { "backend-ca-secret": "ca" },
       { "backend-crt-secret": other },
       { "auth-tls-secret": "ca" },
+      { "auth-secret": "users" },
       { "config-backend": pick(backendLines) },
       { "config-backend": pick(backendLines) },
       { "config-backend": pick(backendLines) },
@@ -91,7 +101,7 @@ export function randomChange(random: () => number, backends: readonly string[]):
     `http-request track-sc2 src table ${backend}`,
     `http-request deny if { nbsrv(${backend}) lt 1 }`,
     `http-request deny unless { http_auth(${few}) }`,
-    `userlist ${few}\nuser admin insecure-password secret\nbackend spare-${few} from haptic-base`,
+    `userlist ${few}\nuser admin password ${pick(["abcdefghijklm", "'$9$unknown'"])}\nbackend spare-${few} from haptic-base`,
     `backend ${backend}`,
     `http-request set-var(txn.x) src,${pick(["map_ip", "map_str", "map_reg"])}(maps/typed.map)`,
     ".if 0",
@@ -113,6 +123,7 @@ export function randomChange(random: () => number, backends: readonly string[]):
     () => ({ put: { ...app(name), spec: { ...app(name).spec, ingressClassName: "other" } } }),
     () => ({ put: typed(name, pick(["10.0.0.0/8", "192.0.2.1", "not-an-address", "unclosed("])) }),
     () => ({ remove: pick([app(name), app(name), service(name), tlsSecret(name)]) }),
+    () => ({ put: passwords("users", whole(random, 4)) }),
     () => ({ put: pick([service(name), endpoints(name, whole(random, 4))]) }),
     () => ({ put: tlsSecret(name, whole(random, 3), pick(["", authority.certificate, weakAuthority])) }),
     () =>
@@ -121,7 +132,7 @@ export function randomChange(random: () => number, backends: readonly string[]):
         { remove: tlsSecret("default-certificate") },
       ]),
     () => ({
-      put: caSecret("ca", {
+      put: opaqueSecret("ca", {
         "ca.crt": pick([authority.certificate, identities[0].certificate]),
         ...(random() < 0.4 && { "ca.crl": notACertificate.replaceAll("CERTIFICATE", "X509 CRL") }),
       }),

@@ -11,7 +11,17 @@ import { generator } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { withGatewayClass } from "../gateway/objects.ts";
 import { service } from "../harness/index.ts";
-import { app, endpoints, initialObjects, randomChange, SNIPPETS, tlsSecret, typed, weakAuthority } from "./changes.ts";
+import {
+  app,
+  endpoints,
+  initialObjects,
+  passwords,
+  randomChange,
+  SNIPPETS,
+  tlsSecret,
+  typed,
+  weakAuthority,
+} from "./changes.ts";
 
 const CHANGES = Number(process.env.HAPTIC_CHANGES ?? (isFullTier ? 2_000 : 40));
 
@@ -124,6 +134,13 @@ test("a renewal that HAProxy cannot load is rejected at its real line, and does 
   world.apply({ put: app("app3", {}, "app3") });
   const run = (files) => reduced.check(files, signal);
   assert.ok((await world.checker.checkDifference(await world.render(), { baseline }, run, signal)).passed);
+});
+
+test("only new password hashes are computed", async () => {
+  const world = await setUp([...apps(4), passwords("users", 3), app("app1", { "auth-secret": "users" })]);
+  const hashes = () => textOf(world.runs[0], "haproxy.cfg").match(/\$2y\$/g)?.length ?? 0;
+  assert.equal([(await world.check(app("app3", { retries: "1" }))).passed, hashes()], [true, 0]);
+  assert.equal([(await world.check(passwords("users", 4))).passed, hashes()], [true, 1]);
 });
 
 const raw = (name, line) => app(name, { "config-backend": line });
