@@ -3,7 +3,15 @@ import { agentOpsBeside, chosenBasic } from "../agent/index.ts";
 import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../errors.ts";
-import { diffPlans, type DiffOptions, type PlanDiff, type RenderPlan, WORKER_BEHIND } from "../plan/index.ts";
+import {
+  diffInPlace,
+  diffPlans,
+  workerView,
+  type DiffOptions,
+  type PlanDiff,
+  type RenderPlan,
+  WORKER_BEHIND,
+} from "../plan/index.ts";
 import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
@@ -159,7 +167,14 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
 
 /** As in the controller, a worker that lags behind its pod's files needs a reload. */
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
-  const diff = diffPlans(now, old, optionsOf(before, haproxy));
+  const options = optionsOf(before, haproxy);
+  let diff = diffPlans(now, old, options);
+  if (
+    diff.verdict === "reload" &&
+    old?.schemaVersion === now.schemaVersion &&
+    options.features?.has("in_place_files") !== false
+  )
+    diff = { ...diff, inPlaceOps: diffInPlace(now, workerView(old), options).ops };
   if (!("state" in before) || diff.verdict === "noop" || before.state.workerOps === before.state.applied) return diff;
   const { owed } = before.state;
   const behind = owed === "" ? WORKER_BEHIND : agentReload(owed);

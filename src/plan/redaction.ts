@@ -25,9 +25,13 @@ export function redactSecrets(message: string, files: Iterable<PlanFile>): strin
 /** Masks the keys and values of operations on secret maps. */
 export function redactOperations(ops: readonly Op[], files: readonly PlanFile[]): Op[] {
   const paths = new Set(files.filter(({ secret }) => secret).map(({ path }) => path));
-  return ops.map((op) =>
-    (op.key ?? op.value) === undefined || !paths.has(op.path ?? "")
-      ? op
-      : { ...op, ...(op.key !== undefined && { key: MASK }), ...(op.value !== undefined && { value: MASK }) },
-  );
+  return ops.map((op) => {
+    if (!paths.has(op.path ?? "")) return op;
+    return {
+      ...op,
+      ...(op.key !== undefined && { key: MASK }),
+      ...(op.value !== undefined && { value: MASK }),
+      ...(op.overrides !== undefined && { overrides: op.overrides.map(() => ({ key: MASK, value: MASK })) }),
+    };
+  });
 }

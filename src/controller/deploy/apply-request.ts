@@ -184,7 +184,8 @@ export function deltaDelivery(
         expected_worker_ops_plan_id: pod.workerOps,
         expected_worker_ops_plan_proof: pod.proofs.workerOps,
       }),
-      ...(inPlaceOps.length > 0 && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planProof(plan) }),
+      ...(inPlaceOps.length > 0 &&
+        pod.workerOps !== "" && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planProof(plan) }),
       changed,
       removed: [...diff.removed],
       ops,

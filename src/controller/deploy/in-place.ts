@@ -44,19 +44,16 @@ export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after
     (name) => after.backends.get(name)?.record,
   );
 
-/** Undefined if the agent does not know the state of its worker. */
-export function inPlaceChange({
-  plan,
-  baseline,
-  diff,
-  options,
-  workerOps,
-  known,
-}: InPlaceRequest): InPlaceChange | undefined {
-  if (workerOps === "") return undefined;
+/**
+ * After a failed operation, `workerOps` is "" until the reload. Changes still reach that worker, but its view counts as
+ * assumed.
+ */
+export function inPlaceChange({ plan, baseline, diff, options, workerOps, known }: InPlaceRequest): InPlaceChange {
   const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");
   if (options.features?.has("in_place_files") === true && !isLarge) {
-    const before = known.find(({ id }) => id === workerOps)?.view ?? workerView(baseline, workerOps !== baseline.id);
+    const found = workerOps === "" ? known[0] : known.find(({ id }) => id === workerOps);
+    const last = found?.view ?? workerView(baseline, workerOps !== baseline.id);
+    const before = { ...last, isAssumed: last.isAssumed || workerOps === "" };
     const { ops, definitions, view } = diffInPlace(plan, before, options);
     const workers = [
       { id: ops.length > 0 ? partialId(plan) : workerOps, view },
@@ -64,6 +61,6 @@ export function inPlaceChange({
     ];
     if (ops.length <= LIMITS.opsPerBatch * LIMITS.opBatches) return { ops, definitions, workers };
   }
-  const ops = diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
+  const ops = workerOps !== "" && diff.inPlaceOps.length <= LIMITS.opsPerBatch ? diff.inPlaceOps : [];
   return { ops, definitions: definitionsBetween(ops, baseline, plan), workers: [] };
 }

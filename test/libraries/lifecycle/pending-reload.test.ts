@@ -1,7 +1,7 @@
 /** While a reload waits for its rate limit, everything else changes at once, and what depends on it fails closed. */
 import * as assert from "uvu/assert";
 import { caBundle, resource } from "../gateway/objects.ts";
-import { ingress, issue, secret, startBackend, workload } from "../harness/index.ts";
+import { ingress, issue, secret, service, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, type LivePod, podSuite, until } from "./pod.ts";
 import { serving, startApps } from "./services.ts";
 
@@ -10,10 +10,10 @@ const identity = await issue(["backend.test"]);
 const secure = await startBackend("secure", { tls: { cert: identity.certificate, key: identity.key } });
 const HTTPS = { appProtocol: "https" };
 
-const annotated = (name: string, service: string, annotations: Record<string, string>, route = `${name}.test/`) =>
+const annotated = (name: string, target: string, annotations: Record<string, string>, route = `${name}.test/`) =>
   ingress(
     name,
-    { [route]: service },
+    { [route]: target },
     {},
     Object.fromEntries(Object.entries(annotations).map(([key, value]) => [`haproxy-haptic.org/${key}`, value])),
   );
@@ -145,11 +145,15 @@ podSuite("a pending reload", { agent }, (test) => {
   });
 });
 
+const expressions = (...list: string[]) =>
+  service("expressions", undefined, { annotations: { list: list.join("\n") } });
 const snippets = {
   "frontend-filters-100-private": `
     {% if resources.services.GetSingle("default", "private") %}
     http-request deny if { var(txn.host) -m str private.test }
     {% end %}
+    {% patterns := resources.services.GetSingle("default", "expressions") | dig_string("", "metadata", "annotations", "list") %}
+    http-request deny if { path -m reg -f {{ fileRegistry.Register("map", "expressions.map", patterns + "\\n") }} }
 `,
 };
 
@@ -159,5 +163,27 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
     await defer(pod, serving("private", [one]));
     await defer(pod, annotated("private", "web", {}), annotated("guarded", "web", allow("10.0.0.0/8")));
     assert.equal([await pod.outcome("private.test"), await pod.outcome("guarded.test")], [503, 403]);
+  });
+
+  test("access rules still change after an operation has failed", async (pod) => {
+    await defer(pod, expressions("^/one"));
+    assert.is(await pod.deploy(expressions("^/one", "^/(")), "scheduled");
+    assert.match((await pod.client.state()).reload_owed!, "rejected");
+    await pod.deploy(expressions("^/two"), annotated("guarded", "web", allow("127.0.0.0/8")));
+    const outcomes = ["/one", "/two"].map((path) => pod.outcome("guarded.test", { path }));
+    assert.equal(await Promise.all(outcomes), ["app-1", 403]);
+    assert.is((await pod.client.state()).worker_ops_plan_id, "");
+  });
+
+  test("an ordered map is replaced with its closed routes still closed", async (pod) => {
+    const regex = (name: string, path: string) =>
+      ingress(name, { [`~${name}.test${path}`]: "web" }, {}, { "haproxy-haptic.org/path-type": "regex" });
+    await pod.deploy(regex("z", "/z[0-9]+"));
+    await pod.deploy(regex("a", "/a[0-9]+/longer"));
+    assert.ok((await pod.client.state()).last_apply!.op_results.some(({ kind, ok }) => kind === "map_replace" && ok));
+    assert.equal(
+      [await pod.outcome("z.test", { path: "/z1" }), await pod.outcome("a.test", { path: "/a1/longer" })],
+      [503, 503],
+    );
   });
 });

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { suite } from "uvu";
+import * as assert from "uvu/assert";
 import { agentPaths } from "../../../src/agent/index.ts";
 import { connectAgents } from "../../../src/controller/agents/connection.ts";
 import { type ApplyRecord, PodSessions } from "../../../src/controller/deploy/pod-sessions.ts";
@@ -133,6 +134,8 @@ export function podSuite(name: string, options: Options, define: (test: Define) 
     let pod: LivePod | undefined;
     define((title, run) =>
       test(`${title} (${version})`, async () => run((pod ??= await startLivePod(version, options)), version)));
+    test(`the worker never differed from what the agent expected (${version})`, () =>
+      assert.equal(pod?.log().match(/.*agent\.(worker_diverged|invariant_violated).*/g), null));
     test.after(() => pod?.close());
     test.run();
   }
