@@ -125,6 +125,10 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         log.warn({ event: "agent.recovery_reload", reason, ok }, "Reloaded HAProxy to restore its state"),
     });
     const oldWorkers = wireOldWorkers(paths.masterSocket, log);
+    const onWorkerReplaced = (): void => {
+      // A reload can finish after the agent has begun to close.
+      if (oldWorkers.getSnapshot().status === "active") oldWorkers.send({ type: "WORKER.REPLACED" });
+    };
     const actor = wireAgent({
       holding,
       desk,
@@ -134,12 +138,12 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         if (!ready)
           log.info({ event: "agent.ready", worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
         ready = true;
-        oldWorkers.send({ type: "WORKER.REPLACED" });
+        onWorkerReplaced();
       },
       onFailure: (what, error) => log.error({ event: "agent.step_failed", err: error, what }, "step failed"),
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
-      onReloaded: () => oldWorkers.send({ type: "WORKER.REPLACED" }),
+      onReloaded: onWorkerReplaced,
       tidyMemory: () => memory.tidy(),
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;

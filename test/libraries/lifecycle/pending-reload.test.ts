@@ -148,6 +148,13 @@ podSuite("a pending reload", { agent }, (test) => {
 const expressions = (...list: string[]) =>
   service("expressions", undefined, { annotations: { list: list.join("\n") } });
 const snippets = {
+  "map-path-regex-100-own": `
+{% for _, name := range []string{"a", "z"} %}
+{% if expression := resources.services.GetSingle("default", name) | dig_string("", "metadata", "annotations", "regex"); expression != "" %}
+{{ expression }} BACKEND:default_web_80
+{% end %}
+{% end %}
+`,
   "frontend-filters-100-private": `
     {% if resources.services.GetSingle("default", "private") %}
     http-request deny if { var(txn.host) -m str private.test }
@@ -176,13 +183,12 @@ podSuite("pending frontend rules", { agent, snippets }, (test) => {
   });
 
   test("an ordered map is replaced with its closed routes still closed", async (pod) => {
-    const regex = (name: string, path: string) =>
-      ingress(name, { [`~${name}.test${path}`]: "web" }, {}, { "haproxy-haptic.org/path-type": "regex" });
-    await pod.deploy(regex("z", "/z[0-9]+"));
-    await pod.deploy(regex("a", "/a[0-9]+/longer"));
+    const regex = (name: string) => service(name, undefined, { annotations: { regex: `^${name}\\.test/[0-9]+` } });
+    await pod.deploy(regex("z"), annotated("z", "web", {}, "z.test/other"), annotated("a", "web", {}, "a.test/other"));
+    await pod.deploy(regex("a"));
     assert.ok((await pod.client.state()).last_apply!.op_results.some(({ kind, ok }) => kind === "map_replace" && ok));
     assert.equal(
-      [await pod.outcome("z.test", { path: "/z1" }), await pod.outcome("a.test", { path: "/a1/longer" })],
+      [await pod.outcome("z.test", { path: "/1" }), await pod.outcome("a.test", { path: "/1" })],
       [503, 503],
     );
   });

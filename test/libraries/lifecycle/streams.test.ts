@@ -74,7 +74,7 @@ podSuite("streams", {}, (test) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.test");
     await pod.deploy(serving("app", []));
-    assert.is(await pod.deploy(serving("app", [blue], { appProtocol: "kubernetes.io/h2c" })), "reload");
+    assert.is(await pod.deploy(serving("app", [blue], { appProtocol: "https" })), "reload");
     assert.match(pod.reasons(), "app-1 is added again while the removed one is draining", pod.reasons());
     assert.ok(await stream.isOpen());
     stream.close();
