@@ -9,6 +9,9 @@ import { baseName, intersects, wordsOf, wordsOfBlock } from "./words.ts";
 /** Bind words that have no effect on how a certificate is loaded. */
 const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v6only|strict-sni)(?=\s|$)/g;
 
+/** Global directives that can affect it, with conditionals and variables. */
+const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
+
 /** The lines that name the list, and the conditionals around them. */
 function bindsOf(list: PlanFile, shared: readonly Section[]): string[] {
   const name = baseName(list.path);
@@ -19,9 +22,10 @@ function bindsOf(list: PlanFile, shared: readonly Section[]): string[] {
 
 /** Digest of the settings that the entries of a list are loaded with. */
 export function tlsSettings(list: PlanFile, shared: readonly Section[]): string {
-  const global = shared
-    .filter(({ keyword }) => keyword === "global" || keyword === "crt-store")
-    .flatMap((section) => linesOf(section).filter((line) => !/^(?:tune\.)?lua\b/.test(line)));
+  const global = shared.flatMap((section) => {
+    if (section.keyword === "crt-store") return linesOf(section);
+    return section.keyword === "global" ? linesOf(section).filter((line) => TLS_DIRECTIVE.test(line)) : [];
+  });
   const binds = bindsOf(list, shared).map((line) => line.replace(SOCKET_OPTIONS, "$1"));
   return sha256([...new Set([...global, ...binds])].join("\n"));
 }

@@ -55,13 +55,14 @@ export async function reducePlan(
   if (changed.some((file) => isCompanion(file) || !isNameable(file))) return undefined;
   const isEditedMap = ({ kind, path }: PlanFile): boolean => kind === "map" && plan.files.get(path) !== undefined;
   const changedFiles = baseNames(changed.filter((file) => !isEditedMap(file)));
+  const replacedFiles = changedFiles.intersection(baseNames(differences.flatMap(({ before }) => before ?? [])));
 
   const [before, after] = [await indexSections(baseline, pause), await indexSections(plan, pause)];
   const [added, removed] = [sectionsNotIn(after, before), sectionsNotIn(before, after)];
   const index = new FileIndex(plan);
   const sections = selectSections(
     after,
-    { added, removed, files: changedFiles, maps: baseNames(changed.filter(isEditedMap)) },
+    { added, removed, files: changedFiles, replacedFiles, maps: baseNames(changed.filter(isEditedMap)) },
     (words) => wordsInFiles(index.named(words)),
   );
 

@@ -10,9 +10,12 @@ export interface SectionChanges {
   readonly maps: ReadonlySet<string>;
   /** Base names of the other files that changed, appeared or disappeared. */
   readonly files: ReadonlySet<string>;
+  /** Those of `files` that the baseline had. */
+  readonly replacedFiles: ReadonlySet<string>;
 }
 
-const SETS_CONTEXT = new Set(["", "global", "defaults"]);
+/** Global directives that no backend depends on. Routes can cause them, so they must not cost a check of all backends. */
+const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit)\s/;
 
 /** `wordsInFiles` returns the words of the files that some words name, since an SPOE file can refer to a backend. */
 export function selectSections(
@@ -41,11 +44,16 @@ export function selectSections(
 }
 
 /** Backends depend on global settings, Lua files, defaults and enclosing conditionals without naming them. */
-function affectsAll({ added, removed, files }: SectionChanges, required: readonly Section[]): boolean {
+function affectsAll({ added, removed, replacedFiles }: SectionChanges, required: readonly Section[]): boolean {
+  const isGlobal = ({ keyword }: Section): boolean => keyword === "global";
+  const setsContext = ({ keyword, text, isDeclared }: Section): boolean =>
+    !isDeclared && (keyword === "" || keyword === "defaults" || !closesConditionals(text));
+  const [before, after] = [removed, added].map((sections) => new Set(sections.filter(isGlobal).flatMap(linesOf)));
   return (
-    [...added, ...removed].some(
-      ({ keyword, text, isDeclared }) => !isDeclared && (SETS_CONTEXT.has(keyword) || !closesConditionals(text)),
-    ) || required.some((section) => section.keyword === "global" && intersects(referencesOf(section), files))
+    [...added, ...removed].some(setsContext) ||
+    [...before!.difference(after!)].some((line) => !INDEPENDENT.test(line)) ||
+    [...after!.difference(before!)].some((line) => !INDEPENDENT.test(line) && !line.startsWith("lua-load")) ||
+    required.some((section) => isGlobal(section) && intersects(referencesOf(section), replacedFiles))
   );
 }
 

@@ -82,11 +82,19 @@ export function randomChange(random: () => number, backends: readonly string[]):
       { "backend-crt-secret": other },
       { "auth-tls-secret": "ca" },
       { "auth-secret": "users" },
+      { "auth-url": "http://auth.test/" },
       { "config-backend": pick(backendLines) },
       { "config-backend": pick(backendLines) },
       { "config-backend": pick(backendLines) },
       { "config-frontend": pick(frontendLines) },
-      { "config-global": pick(["tune.maxrewrite 1024", "nonsense", `set-var proc.${few} int(1)`]) },
+      {
+        "config-global": pick([
+          "ssl-default-server-ciphers NOSUCH",
+          "ssl-security-level 4",
+          "nonsense",
+          `set-var proc.${few} int(1)`,
+        ]),
+      },
       { "config-defaults": pick(["option forwardfor", "timeout nonsense 1s", "default-server track missing/server"]) },
     ]);
   const backendLines = [

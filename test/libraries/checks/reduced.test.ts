@@ -115,6 +115,20 @@ test("HAProxy reads as much for a new TLS Ingress among 300 as among 30", async 
   assert.is(sizes[1], sizes[0]);
 });
 
+test("the first use of a feature, which changes shared sections, loads no other route's backend or certificate", async () => {
+  const world = await setUp(apps(12));
+  for (const settings of [
+    { "auth-tls-secret": "ca" },
+    { "ssl-passthrough": "true" },
+    { "auth-url": "http://auth.test/" },
+  ]) {
+    assert.ok((await world.check(app("app0", settings, "app0"))).passed);
+    const [files] = world.runs;
+    assert.not.match(textOf(files, "haproxy.cfg") + certificatesIn(files).join(), "app10");
+    await world.check(app("app0", {}, "app0"));
+  }
+});
+
 test("a certificate that has passed is not loaded again", async () => {
   const world = await setUp(apps(8));
   await world.check(tlsSecret("app4", 2));
