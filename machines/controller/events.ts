@@ -218,6 +218,13 @@ export type IsolatorEmitted =
   /** No valid plan replaces this rejected one soon, so pods that run it revert. */
   | { readonly type: "PLAN.ABANDONED"; readonly planId: string };
 
+/** A plan with the structure that the pods run, and newer endpoints and map entries. It is deployed without the render gate. */
+export interface FastLaneEmitted {
+  readonly type: "PLAN.EXPEDITED";
+  readonly planId: string;
+  readonly seq: number;
+}
+
 export interface RetainedConfigEmitted {
   readonly type: "RETAINED.CHANGED";
   readonly state: "active" | "unavailable" | "inactive";
@@ -238,6 +245,7 @@ export type BusEvent =
   | HttpContentEmitted
   | ValidatorMonitorEmitted
   | IsolatorEmitted
+  | FastLaneEmitted
   | RetainedConfigEmitted
   | ConfigLoaderEmitted
   | ControllerEmitted

@@ -3,12 +3,13 @@
  *
  * Lives with the process.
  * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, HTTP.CHANGED, ITERATION.ACCEPTED.
- * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one). Its actors publish QUARANTINE.CHANGED.
+ * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one), ISOLATION.FAILED (no object is to blame).
+ * Its actors publish QUARANTINE.CHANGED.
  *
  * A search cancels a retry. Retries rest for a multiple of their duration, so a bad object cannot take a whole CPU. The sweep retries
  * everything, because an object can conflict with one that it never read; it runs only after a change, so an idle cluster causes no check.
  */
-import { assign, enqueueActions, fromPromise, setup } from "xstate";
+import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, IsolatorEmitted } from "./events.ts";
 
 export const isolatorReads = [
@@ -78,6 +79,7 @@ export const isolatorMachine = setup({
       for (const planId of context.refused) enqueue.emit({ type: "PLAN.ABANDONED", planId });
       enqueue.assign({ refused: [] });
     }),
+    announceFailure: emit({ type: "ISOLATION.FAILED" }),
     noteDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
     logError: (_args, _params: { error: unknown }) => {},
   },
@@ -167,7 +169,7 @@ export const isolatorMachine = setup({
                 target: "background",
                 actions: ["forgetRefused", "requestRetry"],
               },
-              { target: "backingOff", actions: [noteDuration, "abandonRefused"] },
+              { target: "backingOff", actions: [noteDuration, "abandonRefused", "announceFailure"] },
             ],
             onError: { target: "backingOff", actions: [logError, "abandonRefused", "requestSearch"] },
           },

@@ -8,7 +8,8 @@
  *
  * A Lease is judged by how long this replica saw it unchanged, never by the times written in it. The leader gives up `renewDeadline` after
  * it sent the last renewal that succeeded; the others wait `leaseDuration`, which is longer. Whoever has no configuration that serves stands
- * back for one `leaseDuration`: a replica with a warm graph shall lead.
+ * back for one `leaseDuration`: a replica with a warm graph shall lead. If it leads all the same, to report the error and configure new
+ * pods, it marks the Lease as yielding, and a replica that serves takes it at once.
  */
 import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "xstate";
 import type {
@@ -29,6 +30,8 @@ export interface LeaseView {
   readonly holder: string;
   /** This very process holds it. */
   readonly mine: boolean;
+  /** Its holder has no configuration to serve. */
+  readonly isYielding: boolean;
   readonly epoch: number;
   readonly durationMs: number;
 }
@@ -85,6 +88,7 @@ export interface LeaderElectionInput {
 interface ElectionContext extends LeaderElectionInput {
   readonly settings: ElectionSettings;
   readonly judged: boolean;
+  readonly isServing: boolean;
   readonly stopping: boolean;
   readonly looked: boolean;
   readonly lease: LeaseView | undefined;
@@ -109,7 +113,8 @@ const UNSET: ElectionSettings = {
 /** A holder may promise to renew more seldom than we would; no more than this is believed. */
 const LONGEST_LEASE_MS = 300_000;
 
-const isFree = (lease: LeaseView | undefined): boolean => lease === undefined || lease.holder === "" || lease.mine;
+const isFree = (lease: LeaseView | undefined, isServing: boolean): boolean =>
+  lease === undefined || lease.holder === "" || lease.mine || (lease.isYielding && isServing);
 const failure = ({ event: { error } }: { event: { error: unknown } }): { message: string } => ({
   message: error instanceof Error ? error.message : String(error),
 });
@@ -144,6 +149,7 @@ export const leaderElectionMachine = setup({
       ...(context.settings.leaseName !== settings.leaseName && { lease: undefined, expired: false, looked: false }),
     })),
     noteJudged: assign({ judged: true }),
+    noteServing: assign({ judged: true, isServing: true }),
     noteStopping: assign({ stopping: true }),
     noteLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
@@ -196,7 +202,9 @@ export const leaderElectionMachine = setup({
       JSON.stringify(params.settings) !== JSON.stringify(context.settings),
     taken: (_, params: { reply: ClaimReply }) => params.reply.kind === "taken",
     renewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
-    free: (_, { lease }: { lease: LeaseView | undefined }) => lease !== undefined && isFree(lease),
+    free: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
+      lease !== undefined && isFree(lease, context.isServing),
+    isLeaseYielding: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
     another: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && lease.version !== context.lease?.version,
     notMine: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
@@ -221,6 +229,7 @@ export const leaderElectionMachine = setup({
     ...input,
     settings: UNSET,
     judged: false,
+    isServing: false,
     stopping: false,
     looked: false,
     lease: undefined,
@@ -241,7 +250,7 @@ export const leaderElectionMachine = setup({
       },
       { actions: { type: "configure", params: ({ event }) => event } },
     ],
-    "ITERATION.ACCEPTED": { actions: "noteJudged" },
+    "ITERATION.ACCEPTED": { actions: "noteServing" },
     "ITERATION.REFUSED": { actions: "noteJudged" },
     "CONTROLLER.STOPPING": ".stopped",
   },
@@ -295,9 +304,9 @@ export const leaderElectionMachine = setup({
               invoke: {
                 id: "claim",
                 src: "claim",
-                input: ({ context: { settings, lease, looked, expired, highest } }) => ({
+                input: ({ context: { settings, lease, looked, expired, highest, isServing } }) => ({
                   settings,
-                  version: isFree(lease) || expired ? (lease?.version ?? "") : undefined,
+                  version: isFree(lease, isServing) || expired ? (lease?.version ?? "") : undefined,
                   first: !looked,
                   above: highest,
                 }),
@@ -370,6 +379,8 @@ export const leaderElectionMachine = setup({
                   after: { retry: { guard: "elected", target: "renewing" } },
                   on: {
                     "LEASE.SEEN": { guard: { type: "notMine", params: ({ event }) => event }, target: "renewing" },
+                    // Withdraws the offer.
+                    "ITERATION.ACCEPTED": { guard: "isLeaseYielding", target: "renewing", actions: "noteServing" },
                   },
                 },
                 renewing: {

@@ -3,9 +3,11 @@ import { admissionFeature } from "./admission/feature.ts";
 import { apiMonitorFeature } from "./config/api-monitor.ts";
 import { logLevelFeature } from "./config/log-level.ts";
 import { retainedConfigFeature } from "./deploy/retained-config.ts";
+import { fastLaneFeature } from "./fast-lane/feature.ts";
 import { validatorMonitorFeature } from "./gate/validator-monitor.ts";
 import { httpContentFeature } from "./http/feature.ts";
 import { isolatorFeature } from "./isolation/isolator.ts";
+import { quarantineWriterFeature } from "./isolation/quarantine-writer.ts";
 import type { Feature } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
 import { eventRecorderFeature } from "./status/event-recorder.ts";
@@ -17,6 +19,8 @@ export const features: readonly ((services: ControllerServices) => Feature)[] = 
   apiMonitorFeature,
   logLevelFeature,
   isolatorFeature,
+  quarantineWriterFeature,
+  fastLaneFeature,
   httpContentFeature,
   admissionFeature,
   validatorMonitorFeature,

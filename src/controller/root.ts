@@ -22,8 +22,8 @@ import type { Component, Lifetime } from "./runtime/feature.ts";
 import type { ControllerServices } from "./services.ts";
 
 export function createRootActor(services: ControllerServices, components: readonly Component[]): AnyActorRef {
-  const { ports, bus, actors, faults, records, source, iterations } = services;
-  const { plans, verdicts, term, lease, sessions, observation, listPods } = services;
+  const { ports, bus, actors, faults, source, iterations } = services;
+  const { plans, verdicts, term, lease, sessions, listPods } = services;
   const { clock, log } = ports;
   const openQuotes = new UnclosedQuotes();
   const reportFailure = (component: string, message: string): void => {
@@ -56,7 +56,7 @@ export function createRootActor(services: ControllerServices, components: readon
           return reply;
         }),
         reconciler: onBus(reconcilerMachine.provide({}), reconcilerReads, bus, actors),
-        coordinator: wireCoordinator({ iterations, term, plans, records, observation, log }, bus, actors),
+        coordinator: wireCoordinator({ ...services, log }, bus, actors),
         scheduler: onBus(schedulerMachine.provide({}), schedulerReads, bus, actors),
         deployer: onBus(
           deployerMachine.provide({ actors: { podApply: wirePodApply(sessions, actors) } }),

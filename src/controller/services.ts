@@ -9,6 +9,7 @@ import { ApiResolver } from "./config/api-resolver.ts";
 import { ConfigWarnings } from "./config/warnings.ts";
 import { ConfigSource } from "./config/source.ts";
 import { HttpSources } from "./http/sources.ts";
+import { QuarantineStore } from "./isolation/quarantine-store.ts";
 import { LeaseLock } from "./leader/election.ts";
 import { PODS_ALIAS } from "./config/iteration.ts";
 import { IterationManager } from "./config/iteration-manager.ts";
@@ -42,6 +43,7 @@ export interface ControllerServices {
   readonly iterations: IterationManager;
   readonly plans: PlanCache;
   readonly verdicts: PlanChecker;
+  readonly quarantineStore: QuarantineStore;
   readonly term: Term;
   readonly lease: LeaseLock;
   readonly sessions: PodSessions;
@@ -109,8 +111,9 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   });
   const pool = new WatchPool({ kube, bus, registry: actors, clock });
   const resolver = new ApiResolver(kube);
+  const quarantineStore = new QuarantineStore(ports);
   const term = new Term();
-  const lease = new LeaseLock(ports, term);
+  const lease: LeaseLock = new LeaseLock(ports, term, () => iterations.serving !== undefined);
   const sessions = new PodSessions({
     connect: withTimings(
       ports.connect,
@@ -153,6 +156,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       http,
       verdicts,
       plans,
+      quarantineStore,
     },
     ports.agentPort,
   );
@@ -223,6 +227,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     http,
     plans,
     verdicts,
+    quarantineStore,
     term,
     lease,
     sessions,

@@ -8,6 +8,8 @@ import type { KubeClient, ResourceTarget } from "./types.ts";
 export const EPOCH_ANNOTATION = "haproxy-haptic.org/leader-epoch";
 /** Which life of the holder holds it: two processes of one name are two. */
 const INSTANCE_ANNOTATION = "haproxy-haptic.org/leader-instance";
+/** Holds the leader's instance while it has no configuration to serve. A value that an earlier holder left matches no instance. */
+const YIELDING_ANNOTATION = "haproxy-haptic.org/leader-yielding";
 
 const API_VERSION = "coordination.k8s.io/v1";
 /** So often a claim is tried against others who write the same Lease; each loss means that somebody else won. */
@@ -31,6 +33,8 @@ export interface LeaseRecord extends LeaseRef {
   readonly epoch: number;
   /** Of the holder; "" = not said. */
   readonly instance: string;
+  /** The holder cannot serve, and a replica that can may take the Lease at once. */
+  readonly isYielding: boolean;
   /** The whole object: what others wrote into it is written back. */
   readonly object: KubeObject;
 }
@@ -45,6 +49,8 @@ export interface LeaseFields {
   readonly transitions?: number;
   readonly epoch?: number;
   readonly instance?: string;
+  /** Written together with `instance`. */
+  readonly isYielding?: boolean;
 }
 
 /** A time as the API takes it in Leases and Events: RFC 3339 with exactly six decimals. */
@@ -89,8 +95,10 @@ export async function writeLease(
   if (fields.acquireTimeMs !== undefined) spec["acquireTime"] = microTime(fields.acquireTimeMs);
   if (fields.renewTimeMs !== undefined) spec["renewTime"] = microTime(fields.renewTimeMs);
   if (fields.transitions !== undefined) spec["leaseTransitions"] = fields.transitions;
+  const { [YIELDING_ANNOTATION]: _former, ...others } = read?.object.metadata.annotations ?? {};
   const annotations = {
-    ...read?.object.metadata.annotations,
+    ...others,
+    ...(fields.isYielding === true && { [YIELDING_ANNOTATION]: fields.instance ?? "" }),
     ...(fields.epoch !== undefined && { [EPOCH_ANNOTATION]: String(fields.epoch) }),
     ...(fields.instance !== undefined && { [INSTANCE_ANNOTATION]: fields.instance }),
   };
@@ -115,6 +123,8 @@ export interface Candidate extends LeaseRef {
   readonly durationSeconds: number;
   /** Milliseconds since 1970; what it says is written for people, nobody judges by it. */
   readonly now: () => number;
+  /** Asked at each write of the Lease. */
+  readonly isYielding?: () => boolean;
 }
 
 export interface ClaimRules {
@@ -157,6 +167,7 @@ export async function claimLease(
       holder,
       instance,
       durationSeconds,
+      isYielding: candidate.isYielding?.() ?? false,
       renewTimeMs: now,
       acquireTimeMs: read === undefined || changesHands ? now : (read.acquireTimeMs ?? now),
       transitions: (read?.transitions ?? 0) + (changesHands ? 1 : 0),
@@ -182,7 +193,8 @@ export async function renewLease(
   signal?: AbortSignal,
 ): Promise<{ readonly kind: "renewed" | "lost"; readonly lease: LeaseRecord }> {
   const { holder, instance, durationSeconds } = candidate;
-  const fields: LeaseFields = { holder, instance, durationSeconds, renewTimeMs: candidate.now(), epoch: held.epoch };
+  const isYielding = candidate.isYielding?.() ?? false;
+  const fields = { holder, instance, durationSeconds, isYielding, renewTimeMs: candidate.now(), epoch: held.epoch };
   try {
     return { kind: "renewed", lease: await writeLease(client, candidate, held, fields, signal) };
   } catch (error) {
@@ -245,6 +257,7 @@ function recordOf(object: KubeObject): LeaseRecord {
     const ms = typeof value === "string" ? Date.parse(value) : NaN;
     return Number.isNaN(ms) ? undefined : ms;
   };
+  const instance = object.metadata.annotations?.[INSTANCE_ANNOTATION] ?? "";
   const epoch = object.metadata.annotations?.[EPOCH_ANNOTATION] ?? "";
   return {
     namespace: object.metadata.namespace ?? "",
@@ -256,7 +269,8 @@ function recordOf(object: KubeObject): LeaseRecord {
     renewTimeMs: time(spec["renewTime"]),
     transitions: typeof spec["leaseTransitions"] === "number" ? spec["leaseTransitions"] : 0,
     epoch: /^\d{1,15}$/.test(epoch) ? Number(epoch) : 0,
-    instance: object.metadata.annotations?.[INSTANCE_ANNOTATION] ?? "",
+    instance,
+    isYielding: instance !== "" && object.metadata.annotations?.[YIELDING_ANNOTATION] === instance,
     object,
   };
 }

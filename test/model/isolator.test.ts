@@ -45,7 +45,7 @@ modelTests({
     ],
     "a failed search reverts the plan and is not repeated": [
       refused,
-      [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p"],
+      [done("isolate", invalid), "work.backingOff", "emits PLAN.ABANDONED planId=p", "emits ISOLATION.FAILED"],
       [2_000, "work.background.idle"],
     ],
     "a search that could not run is repeated": [

@@ -12,6 +12,7 @@ const lease = (version: string, holder: string, mine = false) => ({
   version,
   holder,
   mine,
+  isYielding: false,
   epoch: Number(version),
   durationMs: 40_000,
 });
@@ -24,6 +25,7 @@ const key = (context: Record<string, unknown>) => ({
   enabled: (context["settings"] as typeof settings).enabled,
   name: (context["settings"] as typeof settings).leaseName,
   judged: context["judged"],
+  isServing: context["isServing"],
   stopping: context["stopping"],
   looked: context["looked"],
   lease: context["lease"],
@@ -55,6 +57,12 @@ const accepted = {
   driftIntervalMs: 60_000,
 };
 const refused = { type: "ITERATION.REFUSED", version: "v", generation: 1, reason: "ConfigInvalid", message: "no" };
+const offered = { type: "LEASE.SEEN", lease: { ...lease("6", "other"), isYielding: true } };
+const takenUnready = done("claim", {
+  kind: "taken",
+  lease: { ...lease("7", "me", true), isYielding: true },
+  tookMs: 1,
+});
 const stopping = { type: "CONTROLLER.STOPPING" };
 
 modelTests({
@@ -114,6 +122,7 @@ modelTests({
         after("retry", "electing.following.waiting"),
       ],
     },
+    yielding: { events: [joined, accepted, offered, held("3", "other"), taken("7"), takenUnready] },
     standalone: {
       events: [
         { ...configured, settings: { ...settings, enabled: false } },
@@ -176,6 +185,18 @@ modelTests({
     ),
   },
   scenarios: {
+    "only a replica that serves takes the Lease from a leader that cannot": [
+      joined,
+      held("3", "other"),
+      [offered, "electing.following.waiting", "waits 40000"],
+      accepted,
+      [offered, "electing.following.claiming", "starts claim version=6"],
+    ],
+    "a leader that begins to serve withdraws its offer at once": [
+      joined,
+      takenUnready,
+      [accepted, "electing.leading.held.renewing", "starts renew"],
+    ],
     "a replica without a validated configuration waits before it competes": [
       [configured, "joining"],
       [29_999, "joining"],

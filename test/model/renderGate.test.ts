@@ -19,6 +19,7 @@ const judged = (passed: boolean) => ({
   type: "xstate.done.actor.check",
   output: { passed, message: passed ? "" : "[ALERT] new", tookMs: 100 },
 });
+const podFailed = (message: string) => ({ type: "POD.FAILED", pod: "a", planId: "new1", message });
 const unasked = { type: "xstate.error.actor.check", error: "no haproxy" };
 const settled = { type: "xstate.after.settle.renderGate.open.settling" };
 const rested = { type: "xstate.after.rest.renderGate.open.resting" };
@@ -54,6 +55,16 @@ modelTests({
         judged(false),
         settled,
         rested,
+      ],
+    },
+    alerted: {
+      events: [
+        rendered("good"),
+        rendered("new1"),
+        podFailed("[ALERT] no"),
+        podFailed("timeout"),
+        judged(true),
+        settled,
       ],
     },
     superseded: {
@@ -103,6 +114,13 @@ modelTests({
     ),
   },
   scenarios: {
+    "after a pod's HAProxy rejected a plan, later plans are checked before they are released": [
+      rendered("good"),
+      rendered("new1"),
+      [podFailed("timeout"), "open.settling"],
+      [podFailed("[ALERT] no"), "closed.checking", "starts check planId=new1"],
+      [rendered("new2"), "closed.checking", "starts check planId=new2"],
+    ],
     "the first plan is checked before its release, later ones concurrently": [
       [rendered("p1"), "closed.checking", "starts check planId=p1"],
       [judged(true), "open.idle", "emits PLAN.RELEASED planId=p1", "emits PLAN.PASSED"],

@@ -25,6 +25,7 @@ modelTests({
   events: [
     released("p1", "resource_change"),
     released("p2", "drift_prevention"),
+    { type: "PLAN.EXPEDITED", planId: "p1", seq: 1 },
     { type: "PLAN.REFUSED", planId: "p1", iteration: 1, message: "no" },
     { type: "PODS.CHANGED", pods: [pod] },
     { type: "PODS.CHANGED", pods: [] },
@@ -58,6 +59,9 @@ modelTests({
     ),
   },
   scenarios: {
+    "an expedited plan is deployed like a released one": [
+      [{ type: "PLAN.EXPEDITED", planId: "p1", seq: 7 }, "deploying", "emits DEPLOYMENT.SCHEDULED planId=p1 seq=7"],
+    ],
     "the newest waiting plan wins": [
       [released("p1", "resource_change"), "deploying", "emits DEPLOYMENT.SCHEDULED planId=p1"],
       released("p2", "resource_change"),

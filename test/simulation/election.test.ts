@@ -147,13 +147,13 @@ test("a second process of the same name does not take turns with the first", asy
     replicas.accepted,
   );
   second.start();
-  const changes: number[] = [];
+  const changes = [lease(world).epoch];
   await replicas.advance(60_000, () => {
     second.pass(50);
     const { epoch } = lease(world);
     if (epoch !== changes.at(-1)) changes.push(epoch);
   });
-  assert.equal(changes, [2], "taken once, and kept");
+  assert.equal(changes, [1, 2], "taken once, and kept");
   await second.stop();
   await replicas.close();
 });

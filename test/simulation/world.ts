@@ -494,6 +494,7 @@ export function makeWorld(seed: number): World {
       const begin = async (context) => ({
         outcome: render(template, context),
         begin,
+        commit: () => {},
         locate: () => [],
         readsOf: () => [],
       });

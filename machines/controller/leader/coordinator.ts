@@ -24,7 +24,9 @@ export interface RenderRequest {
 
 export type RenderReply =
   | { readonly kind: "rendered"; readonly planId: string; readonly seq: number; readonly iteration: number }
-  | { readonly kind: "failed"; readonly iteration: number; readonly message: string };
+  | ({ readonly kind: "failed" } & RenderFailure);
+
+type RenderFailure = Omit<Extract<CoordinatorEmitted, { type: "RENDER.FAILED" }>, "type">;
 
 export type CoordinatorEvent =
   | ReconcilerEmitted
@@ -76,7 +78,7 @@ export const coordinatorMachine = setup({
       ...params,
       reasons: context.current,
     })),
-    announceFailed: emit((_, params: { iteration: number; message: string }) => ({ type: "RENDER.FAILED", ...params })),
+    announceFailed: emit((_, params: RenderFailure) => ({ type: "RENDER.FAILED", ...params })),
   },
   guards: {
     ready: ({ context }) => context.iterationReady && context.podsSettled,
@@ -121,6 +123,7 @@ export const coordinatorMachine = setup({
               params: ({ event: { output } }) => ({
                 iteration: output.iteration,
                 message: output.kind === "failed" ? output.message : "",
+                ...(output.kind === "failed" && output.cause !== undefined && { cause: output.cause }),
               }),
             },
           },

@@ -2,11 +2,12 @@
  * Has HAProxy judge every plan, beside its deployment when all is well, before it otherwise.
  *
  * Lives with a term.
- * Reads: PLAN.RENDERED.
+ * Reads: PLAN.RENDERED, POD.FAILED.
  * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may promote it), PLAN.REFUSED (the isolator looks for its cause),
  * PLAN.UNPROVEN (HAProxy could not be asked), GATE.HELD, GATE.PINNED, GATE.RECOVERED.
  *
- * closed: nothing of this term is proven, a new configuration came, or a text at whose reload HAProxy could die: validate before dispatch.
+ * closed: nothing of this term is proven, a new configuration came, a pod's HAProxy rejected a plan, or a text at whose reload
+ * HAProxy could die: validate before dispatch.
  * open: release at once, check beside. A check waits for `settle`, is let finish also when a newer plan comes, and then HAProxy is not
  * asked again for `rest`, eight times its CPU time (a minute at most): checks must not crowd out the deployments that they watch
  * over, so they get a ninth of one processor's time, however many plans there are. What came meanwhile is checked then, the newest only.
@@ -17,7 +18,7 @@
  * A verdict belongs to the plan's content: the same plan is never checked twice.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
-import type { CoordinatorEmitted, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
+import type { BusEventOf, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
 
 export interface CheckVerdict {
   readonly passed: boolean;
@@ -28,9 +29,9 @@ export interface CheckVerdict {
   readonly costMs?: number;
 }
 
-export type RenderGateEvent = Extract<CoordinatorEmitted, { type: "PLAN.RENDERED" }>;
+export const renderGateReads = ["PLAN.RENDERED", "POD.FAILED"] as const;
 
-export const renderGateReads = ["PLAN.RENDERED"] as const;
+type Rendered = BusEventOf<"PLAN.RENDERED">;
 
 export interface RenderGateInput {
   /** Remembered verdict of a plan; verdicts outlive the term: they belong to the content and to HAProxy's binary. */
@@ -62,7 +63,7 @@ const NOTHING: Release = { planId: "", seq: 0, iteration: 0, reasons: [] };
 const gate = setup({
   types: {
     context: {} as RenderGateContext,
-    events: {} as RenderGateEvent,
+    events: {} as BusEventOf<(typeof renderGateReads)[number]>,
     input: {} as RenderGateInput,
     emitted: {} as RenderGateEmitted,
   },
@@ -115,6 +116,8 @@ const gate = setup({
       params.reasons.includes("configuration") || context.isRisky(params.planId),
     candidateMustBeProven: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
+    isAlertOnUnproven: ({ context }, { message }: { message: string }) =>
+      message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
     starving: ({ context }) => context.superseded >= context.maxSuperseded,
     stale: ({ context }) => context.candidate.planId !== context.checking,
     repeated: ({ context }) => context.refused === context.checking,
@@ -126,10 +129,10 @@ const gate = setup({
   },
 });
 
-const propose = { type: "propose", params: ({ event }: { event: RenderGateEvent }) => event } as const;
+const propose = { type: "propose", params: ({ event }: { event: Rendered }) => event } as const;
 const inCheck = {
   type: "inCheck",
-  params: ({ event }: { event: RenderGateEvent }) => ({ planId: event.planId }),
+  params: ({ event }: { event: Rendered }) => ({ planId: event.planId }),
 } as const;
 const check = {
   id: "check",
@@ -154,18 +157,18 @@ const refuse = ["announceRefused", "announceHeld", "rememberRefusal"] as const;
 const pin = ["announceRefused", "announcePinned", "rememberRefusal"] as const;
 
 const hasPassed = {
-  guard: { type: "hasPassed", params: ({ event }: { event: RenderGateEvent }) => ({ planId: event.planId }) },
+  guard: { type: "hasPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
 } as const;
 
 /** While checks are under way or at rest: what needs no verdict first, and has none, is released. */
 const releaseBeside = [
   {
-    guard: { type: "mustBeProven", params: ({ event }: { event: RenderGateEvent }) => event },
+    guard: { type: "mustBeProven", params: ({ event }: { event: Rendered }) => event },
     target: "deciding",
     actions: propose,
   },
   {
-    guard: { type: "remembered", params: ({ event }: { event: RenderGateEvent }) => ({ planId: event.planId }) },
+    guard: { type: "remembered", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
     target: "deciding",
     actions: propose,
   },
@@ -220,6 +223,11 @@ export const renderGateMachine = gate.createMachine({
       initial: "deciding",
       on: {
         "PLAN.RENDERED": { target: ".deciding", actions: propose },
+        // Later plans would fail there too, and take the endpoint changes with them.
+        "POD.FAILED": {
+          guard: { type: "isAlertOnUnproven", params: ({ event }) => event },
+          target: "closed.deciding",
+        },
       },
       states: {
         deciding: {

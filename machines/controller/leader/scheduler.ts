@@ -2,21 +2,35 @@
  * One deployment in flight, one waiting, the newest wins. No rate limit: reloads are paced by the agents.
  *
  * Lives with a term.
- * Reads: PLAN.RELEASED, PLAN.REFUSED, PODS.CHANGED, DEPLOYMENT.COMPLETED.
+ * Reads: PLAN.RELEASED, PLAN.EXPEDITED, PLAN.REFUSED, PODS.CHANGED, DEPLOYMENT.COMPLETED.
  * Emits: DEPLOYMENT.SCHEDULED.
  *
  * A released plan that the pods have already is not scheduled again, unless it came by the drift check. A change of the set of pods
  * schedules the newest released plan for them: those that have it do nothing.
  */
 import { assign, emit, setup } from "xstate";
-import type { DeployerEmitted, Deployment, PodsChanged, RenderGateEmitted, SchedulerEmitted } from "../events.ts";
+import type {
+  DeployerEmitted,
+  Deployment,
+  FastLaneEmitted,
+  PodsChanged,
+  RenderGateEmitted,
+  SchedulerEmitted,
+} from "../events.ts";
 
 export type SchedulerEvent =
   | Extract<RenderGateEmitted, { type: "PLAN.RELEASED" | "PLAN.REFUSED" }>
+  | FastLaneEmitted
   | PodsChanged
   | Extract<DeployerEmitted, { type: "DEPLOYMENT.COMPLETED" }>;
 
-export const schedulerReads = ["PLAN.RELEASED", "PLAN.REFUSED", "PODS.CHANGED", "DEPLOYMENT.COMPLETED"] as const;
+export const schedulerReads = [
+  "PLAN.RELEASED",
+  "PLAN.EXPEDITED",
+  "PLAN.REFUSED",
+  "PODS.CHANGED",
+  "DEPLOYMENT.COMPLETED",
+] as const;
 
 interface SchedulerContext {
   /** Number of the newest deployment. */
@@ -98,6 +112,9 @@ export const schedulerMachine = setup({
           verify: event.reasons.includes("drift_prevention"),
         }),
       },
+    },
+    "PLAN.EXPEDITED": {
+      actions: { type: "accept", params: ({ event: { planId, seq } }) => ({ planId, seq, verify: false }) },
     },
     "PLAN.REFUSED": { actions: { type: "withdraw", params: ({ event }) => ({ planId: event.planId }) } },
     "PODS.CHANGED": {

@@ -1,5 +1,5 @@
 /** One accepted configuration, or one that is being tried: its watches, its stores and its warm render service. */
-import { dataplaneOf, dataplaneTimings, watchSpecs } from "../../config/index.ts";
+import { dataplaneOf, dataplaneTimings } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderProfile, RenderService } from "../../render/types.ts";
@@ -11,7 +11,8 @@ import { ValidatorSet } from "../../validation/index.ts";
 import { AcceptedContent } from "../http/accepted-content.ts";
 import type { HttpSources } from "../http/sources.ts";
 import { AcceptedInputs } from "../isolation/accepted-inputs.ts";
-import { InputCatalog } from "../isolation/inputs.ts";
+import { createCatalog } from "../isolation/policy.ts";
+import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { ApiResolver } from "./api-resolver.ts";
 import type { EffectiveConfig } from "./source.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
@@ -50,6 +51,7 @@ export interface IterationDeps {
   readonly http: HttpSources;
   readonly verdicts: PlanChecker;
   readonly plans: PlanCache;
+  readonly quarantineStore: QuarantineStore;
 }
 
 export class Iteration {
@@ -61,6 +63,8 @@ export class Iteration {
   readonly validators: ValidatorSet;
   /** The validator sidecars, then HAProxy. */
   readonly check: CheckPlan;
+  /** The same verdict, from HAProxy's check of only what changed. */
+  readonly checkChange: CheckPlan;
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
   readonly #pods: StoreSet;
@@ -79,15 +83,13 @@ export class Iteration {
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
-    const resources = watchSpecs(config.assembled.spec).map(
-      ({ alias, target }) => [alias, target.apiVersion.replace(/[^/]*$/, target.resource)] as const,
-    );
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
     this.check = this.validators.before((plan, signal) => deps.verdicts.judgePlan(plan, signal));
+    this.checkChange = this.validators.before((plan, signal) => deps.verdicts.checkChange(plan, signal));
     this.inputs = new AcceptedInputs({
-      catalog: new InputCatalog(new Map(resources)),
+      catalog: createCatalog(config.assembled.spec),
       service,
-      check: this.check,
+      check: this.checkChange,
       observe: () => ({
         snapshot: this.snapshot(),
         haproxyPods: this.pods(),

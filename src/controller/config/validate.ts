@@ -69,8 +69,11 @@ async function renderAndCheck(
 ): Promise<TrialReply> {
   await iteration.loadDeployedState(signal);
   if (history.http !== undefined) iteration.http.store.inherit(history.http.store);
+  const { quarantineStore } = deps;
+  const { validated, records = [] } = history.previous === undefined ? await quarantineStore.read(signal) : {};
+  const wasValidated = validated === quarantineStore.markOf(iteration.config.version);
   const render = (): Promise<FirstRender> =>
-    renderFirst({ ...history, inputs: iteration.inputs, check: iteration.check }, signal);
+    renderFirst({ ...history, wasValidated, records, inputs: iteration.inputs, check: iteration.check }, signal);
   const outcome = await (mentionsFetch(iteration.config.assembled.spec)
     ? iteration.http.load(render, signal)
     : render());

@@ -1,16 +1,19 @@
 /** Decides which revision of each watched object an iteration renders. See docs/concepts/isolation.md. */
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
-import type { RenderContext, RenderOutcome, RenderService } from "../../render/types.ts";
-import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../render/types.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
-import { exclude } from "./inputs.ts";
+import { RevisionHistory } from "./history.ts";
+import { exclude, isRetained } from "./inputs.ts";
 import type { InputCatalog } from "./inputs.ts";
 import { Quarantine } from "./quarantine.ts";
+import { fromRecord, type QuarantineRecord } from "./records.ts";
 import { retryRejections, retrySnippetFailures } from "./retry.ts";
 import type { RetryScope } from "./retry.ts";
 import { search } from "./search.ts";
 import type { SearchOptions } from "./search.ts";
+import { blameSnippetFailures } from "./snippet-failures.ts";
 import { Trials } from "./trials.ts";
 import type { Failure } from "./trials.ts";
 
@@ -24,24 +27,26 @@ export interface AcceptedInputsDeps {
   readonly beforeSearch?: (signal: AbortSignal) => Promise<void>;
 }
 
-/** An accepted object whose snippet fails because of something it read. */
-interface FailingObject extends ObjectKey {
-  /** The inputs that its retained output was rendered from. */
-  readonly lastGood: StoreSnapshot | undefined;
-}
-
 export class AcceptedInputs {
   readonly quarantine = new Quarantine();
+  readonly catalog: InputCatalog;
+  /** The context of the last reconcile render, successful or not. */
+  attempted: RenderContext | undefined;
   readonly #deps: AcceptedInputsDeps;
-  readonly #snapshots = new WeakMap<RenderPlan, StoreSnapshot>();
+  readonly #history: RevisionHistory;
+  readonly #contexts = new WeakMap<RenderPlan, RenderContext>();
   /** The newest inputs that passed HAProxy's check. */
   #validated: StoreSnapshot | undefined;
-  /** The newest inputs that rendered, and the objects whose snippets failed on them. */
+  /** The newest inputs that rendered. */
   #rendered: StoreSnapshot | undefined;
-  #failing: ReadonlyMap<string, FailingObject> = new Map();
+
+  /** The last render in which the quarantined snippets failed. A retry builds on it, so only those whose inputs changed run again. */
+  #failed: TransactionSource | undefined;
 
   constructor(deps: AcceptedInputsDeps) {
     this.#deps = deps;
+    this.catalog = deps.catalog;
+    this.#history = new RevisionHistory(deps.catalog);
   }
 
   /** A reconcile context over the accepted inputs. Dry runs put their own overlay on its snapshot. */
@@ -50,9 +55,14 @@ export class AcceptedInputs {
     return this.quarantine.size === 0 ? context : { ...context, snapshot: this.quarantine.apply(context.snapshot) };
   }
 
-  /** Starts from what the previous configuration had accepted. Objects of aliases that it did not watch count as new. */
-  async inherit(previous: AcceptedInputs, signal: AbortSignal): Promise<void> {
-    const { catalog } = this.#deps;
+  /** The context from which `render` made this plan. */
+  contextOf(plan: RenderPlan): RenderContext | undefined {
+    return this.#contexts.get(plan);
+  }
+
+  /** Starts from what the previous configuration had validated, and returns that. Objects of aliases that it did not watch count as new. */
+  inherit(previous: AcceptedInputs): StoreSnapshot {
+    const { catalog } = this;
     const { snapshot: observed } = this.#observe();
     const accepted = previous.context().snapshot;
     for (const rejection of previous.quarantine.list()) {
@@ -60,86 +70,60 @@ export class AcceptedInputs {
       if (input !== undefined) this.quarantine.set({ ...rejection, input }, observed);
     }
     // Stores are not shared when their options differ, so the baseline is rebuilt on this iteration's stores.
-    const pending = new Set(previous.#deps.catalog.changes(accepted, previous.#validated).map(({ key }) => key));
+    const pending = new Set(previous.catalog.changes(accepted, previous.#validated).map(({ key }) => key));
     const current = this.quarantine.apply(observed);
+    const isUnwatched = (alias: string): boolean => accepted.alias(alias) === undefined;
     const unvalidated = catalog
       .changes(current, previous.#validated)
-      .filter(({ key, fallback }) => pending.has(key) || fallback.every(({ object }) => object === undefined));
+      .filter(({ key, fallback }) => pending.has(key) || fallback.every(({ alias }) => isUnwatched(alias)));
     this.#validated = this.#rendered = exclude(current, unvalidated);
-    this.#failing = previous.#failing;
-    await this.#restoreOutputs(current, signal);
+    return this.#validated;
   }
 
-  /**
-   * A new render state has no last output for failing snippets, so it first renders the inputs on which they last succeeded. Where that
-   * fails too, the object counts as new: it is left out as a whole rather than served without one of its snippets.
-   */
-  async #restoreOutputs(current: StoreSnapshot, signal: AbortSignal): Promise<void> {
-    const { catalog, service } = this.#deps;
-    const context = this.#observe();
-    for (const [lastGood, objects] of Map.groupBy(this.#failing.values(), (object) => object.lastGood)) {
-      const since = catalog
-        .changes(current, lastGood)
-        .filter(({ fallback }) => fallback.some(({ alias }) => lastGood?.alias(alias) !== undefined));
-      const { result, isolated } = await service.render({ ...context, snapshot: exclude(current, since) }, signal);
-      const failed = new Set(isolated.map(({ source: alias, id }) => catalog.key({ alias, id })));
-      const lost = objects
-        .flatMap((object) => catalog.input(object, current) ?? [])
-        .filter(({ key }) => result === undefined || failed.has(key));
-      for (const input of lost) {
-        const rejection = this.quarantine.get(input.key);
-        if (rejection !== undefined) this.quarantine.set({ ...rejection, input }, context.snapshot);
-      }
-      this.#validated = this.#rendered = exclude(this.#rendered ?? current, lost);
+  /** Takes over the quarantine of another process. An object that changed since is tried, and falls back to the recorded revision. */
+  restore(records: readonly QuarantineRecord[]): void {
+    const { snapshot: observed } = this.#observe();
+    for (const { rejection, isCurrent } of records.flatMap((each) => fromRecord(each, this.catalog, observed) ?? [])) {
+      const { input } = rejection;
+      if (isCurrent) this.quarantine.set(rejection, observed);
+      // A replica that has validated anything knows a revision at least as new.
+      const isUseful = isCurrent || this.#validated === undefined;
+      if (isUseful && isRetained(input) && !input.isDeletion) this.#history.seed(input, observed);
     }
   }
 
-  /** Keeps the objects in the order in which they began to fail. */
-  #noteFailing({ isolated }: RenderOutcome): void {
-    const now = new Map(
-      isolated.map(({ source: alias, id }) => [this.#deps.catalog.key({ alias, id }), { alias, id }]),
-    );
-    const failing = new Map([...this.#failing].filter(([key]) => now.has(key)));
-    for (const [key, object] of now) if (!failing.has(key)) failing.set(key, { ...object, lastGood: this.#rendered });
-    this.#failing = failing;
-  }
-
-  /** Objects whose snippets fail although the object is accepted; these snippets keep their last output. */
-  get failing(): ReadonlyMap<string, ObjectKey> {
-    return this.#failing;
-  }
-
   /**
-   * Renders and commits. A changed object with a failing snippet is quarantined as a whole: its other snippets must not deploy a route
-   * without the policy that the failing one adds.
+   * Renders and commits. An object with a failing snippet is quarantined as a whole: its other snippets must not deploy a route
+   * without the policy that the failing one adds. The outcome therefore has no isolated faults.
    */
   async render(signal: AbortSignal): Promise<RenderOutcome> {
-    const { catalog, service } = this.#deps;
-    const context = this.#observe();
+    const { catalog, service, check } = this.#deps;
+    const observed = this.#observe();
     for (;;) {
-      const snapshot = this.quarantine.apply(context.snapshot);
-      const outcome = await service.render({ ...context, snapshot }, signal);
-      const { revision } = this.quarantine;
-      for (const { source: alias, id, problem } of outcome.isolated) {
-        if (snapshot.alias(alias)?.get(id) === this.#rendered?.alias(alias)?.get(id)) continue;
-        const input = catalog.input({ alias, id }, snapshot, this.#rendered);
-        if (input === undefined || this.quarantine.get(input.key) !== undefined) continue;
-        this.quarantine.set({ input, reason: "TemplateFailed", message: problem.text, related: [] }, context.snapshot);
-      }
-      if (this.quarantine.revision !== revision) continue;
-      if (outcome.result !== undefined) {
-        this.#noteFailing(outcome);
+      const snapshot = this.quarantine.apply(observed.snapshot);
+      const context = { ...observed, snapshot };
+      const transaction = await service.begin(context, signal);
+      transaction.commit();
+      const { outcome } = transaction;
+      if (outcome.isolated.length === 0) {
+        this.attempted = context;
+        if (outcome.result === undefined) return outcome;
         this.#rendered = snapshot;
-        this.#snapshots.set(outcome.result.plan, snapshot);
+        this.#contexts.set(outcome.result.plan, context);
+        return outcome;
       }
-      return outcome;
+      this.#failed ??= transaction;
+      const trials = new Trials(service, context, check, signal);
+      const scope = { catalog, trials, snapshot, history: this.#history, rendered: this.#rendered };
+      for (const rejection of await blameSnippetFailures(outcome.isolated, scope))
+        this.quarantine.set(rejection, observed.snapshot);
     }
   }
 
   /** HAProxy accepted a plan that `render` returned. */
   notePassed(plan: RenderPlan): void {
-    const snapshot = this.#snapshots.get(plan);
-    if (snapshot !== undefined) this.#noteValid(snapshot);
+    const context = this.#contexts.get(plan);
+    if (context !== undefined) this.#noteValid(context.snapshot);
   }
 
   /** Validates the accepted inputs and quarantines what breaks them. Returns a failure that no object is to blame for. */
@@ -153,7 +137,8 @@ export class AcceptedInputs {
     if (this.quarantine.size > 0) await this.#deps.beforeSearch?.(signal);
     const scope = this.#scope(signal);
     const { revision } = this.quarantine;
-    await retrySnippetFailures(scope);
+    // A sweep runs them all again: the watchdog may have stopped one on a stalled machine.
+    this.#failed = await retrySnippetFailures(this.#scope(signal, all ? undefined : this.#failed));
     // What was released is deployed first; its render brings the next retry.
     if (this.quarantine.revision !== revision && !all) return;
     const candidates: Rejection[] = all ? this.quarantine.list() : this.quarantine.changed(scope.observed);
@@ -163,12 +148,14 @@ export class AcceptedInputs {
   }
 
   async #isolate(
-    { catalog, trials, observed }: RetryScope,
+    scope: RetryScope,
     isExcessive: SearchOptions["isExcessive"] = () => false,
   ): Promise<Failure | undefined> {
+    const { trials, observed } = scope;
     const snapshot = this.quarantine.apply(observed);
-    const changes = catalog.changes(snapshot, this.#validated);
-    const { rejections, failure } = await search({ catalog, trials, snapshot, changes, isExcessive });
+    const { rejections, failure } = await search({ ...scope, snapshot, baseline: this.#validated, isExcessive });
+    // Newer inputs passed meanwhile. Quarantining now would replace a fix with an older revision.
+    if ((this.#validated?.revision ?? 0) > snapshot.revision) return undefined;
     if (failure !== undefined) {
       // A retained revision may be the cause, and its observed revision the fix.
       if (this.quarantine.size === 0 || (await trials.validate(observed)) !== undefined) return failure;
@@ -176,29 +163,28 @@ export class AcceptedInputs {
       return undefined;
     }
     for (const rejection of rejections) this.quarantine.set(rejection, observed);
-    this.#noteValid(
-      exclude(
-        snapshot,
-        rejections.map(({ input }) => input),
-      ),
-    );
+    const excluded = rejections.map(({ input }) => input);
+    this.#noteValid(exclude(snapshot, excluded));
     return undefined;
   }
 
   #noteValid(snapshot: StoreSnapshot): void {
-    if (snapshot.revision >= (this.#validated?.revision ?? 0)) this.#validated = snapshot;
+    if (snapshot.revision < (this.#validated?.revision ?? 0)) return;
+    this.#validated = snapshot;
+    this.#history.prune(snapshot);
   }
 
   #observe(): RenderContext {
     const context = this.#deps.observe();
-    this.quarantine.dropDeleted(context.snapshot);
+    this.#history.observe(context.snapshot, this.quarantine);
+    this.quarantine.follow(context.snapshot, this.catalog);
     return context;
   }
 
-  #scope(signal: AbortSignal): RetryScope {
-    const { catalog, service, check } = this.#deps;
+  #scope(signal: AbortSignal, base: TransactionSource = this.#deps.service): RetryScope {
+    const { catalog, check } = this.#deps;
     const context = this.#observe();
-    const trials = new Trials(service, context, check, signal);
-    return { catalog, quarantine: this.quarantine, trials, observed: context.snapshot };
+    const trials = new Trials(base, context, check, signal);
+    return { catalog, history: this.#history, quarantine: this.quarantine, trials, observed: context.snapshot };
   }
 }

@@ -1,7 +1,9 @@
 /** Leads from HAProxy's alerts to the objects behind them, without further checks. */
 import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
-import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import type { Attribution, RenderTransaction } from "../../render/types.ts";
+import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import { containsWord, findWord, holdsPem, lineText, quotedWords } from "./evidence.ts";
 import { bySeniority, exclude } from "./inputs.ts";
 import type { Input, InputCatalog } from "./inputs.ts";
 import { bisect } from "./trials.ts";
@@ -27,7 +29,13 @@ export interface AttributionScope {
 /** Up to this many suspects are rendered one by one; more are bisected. */
 const FEW = 8;
 
-/** At most one suspect per alert. A trial without them has to confirm it. */
+const sourcesOf = (origins: readonly Attribution[]): ObjectKey[] => origins.flatMap(({ source }) => source ?? []);
+
+/** Certificates, CA bundles and revocation lists. HAProxy names such a file without a line. */
+const isKeyMaterial = ({ file, line }: Location): boolean =>
+  file.kind === "cert" || file.kind === "ca" || (file.kind === "general" && file.secret && line === undefined);
+
+/** The suspects of each alert. A trial without them has to confirm them. */
 export async function attribute(
   { reason, message, transaction }: Failure,
   scope: AttributionScope,
@@ -37,75 +45,104 @@ export async function attribute(
   const found = new Map<string, Rejection>();
   const seenFiles = new Set<PlanFile>();
   for (const alert of splitDiagnostics(message)) {
+    const note = (input: Input | undefined, origins: readonly Attribution[]): void => {
+      if (input !== undefined && !found.has(input.key))
+        found.set(input.key, { input, reason, message: alert, related: sourcesOf(origins) });
+    };
     const locations = findLocations(alert, plan);
-    const pem = locations.find(({ file }) => file.kind === "cert" || file.kind === "ca")?.file;
-    if (pem !== undefined && seenFiles.has(pem)) continue;
-    const origins =
-      pem === undefined
-        ? locations.flatMap(({ file, line }) => (line === undefined ? [] : transaction.locate(file.path, line)))
-        : transaction.locate(pem.path);
-    const sources = origins.flatMap(({ source }) => source ?? []);
-    const reads = origins.flatMap((origin) => origin.reads);
-    const changed = (keys: readonly ObjectKey[]): Input[] => [
-      ...new Set(keys.flatMap((key) => scope.changes.get(scope.catalog.key(key)) ?? [])),
-    ];
-    let input: Input | undefined;
+    const pem = locations.find(isKeyMaterial)?.file;
     if (pem === undefined) {
-      const others = origins.flatMap((origin) =>
-        origin.source === undefined ? [] : [...origin.publishers, ...origin.reads],
-      );
-      input = findAuthor(alert, locations, changed(sources).sort(bySeniority).at(-1), changed(others));
-    } else {
+      const origins = locateLines(locations, transaction);
+      if (sourcesOf(origins).length > 0) note(findAuthor(alert, locations, origins, scope), origins);
+      else for (const each of findQuoted(alert, transaction, scope)) note(each.author, each.origins);
+    } else if (!seenFiles.has(pem)) {
       seenFiles.add(pem);
-      input = await findSupplier(pem, plan, [...reads, ...sources], scope);
+      const origins = transaction.locate(pem.path);
+      const keys = [...origins.flatMap(({ reads }) => reads), ...sourcesOf(origins)];
+      note(findHolder(pem, keys, scope) ?? (await findSupplier(pem, plan, keys, scope)), origins);
     }
-    if (input !== undefined && !found.has(input.key))
-      found.set(input.key, { input, reason, message: alert, related: sources });
   }
   return [...found.values()];
 }
 
-function lineText({ file, line }: Location): string {
-  let remaining = line ?? 0;
-  for (const { bytes } of remaining > 0 ? file.blocks : []) {
-    // Blocks end at line ends.
-    const lines = Buffer.from(bytes).toString().replace(/\n$/, "").split("\n");
-    if (remaining <= lines.length) return lines[remaining - 1]!;
-    remaining -= lines.length;
-  }
-  return "";
+const locateLines = (locations: readonly Location[], transaction: RenderTransaction): Attribution[] =>
+  locations.flatMap(({ file, line }) => (line === undefined ? [] : transaction.locate(file.path, line)));
+
+const inputOf = (key: ObjectKey, { catalog, changes, snapshot }: AttributionScope): Input | undefined =>
+  changes.get(catalog.key(key)) ?? catalog.input(key, snapshot);
+
+/** HAProxy reports some errors of a crt-list entry at the `bind` line. The value that it quotes leads to the entry. */
+function findQuoted(
+  alert: string,
+  transaction: RenderTransaction,
+  scope: AttributionScope,
+): { readonly author: Input; readonly origins: readonly Attribution[] }[] {
+  return quotedWords(alert).flatMap((word) => {
+    const lines = findWord(transaction.outcome.result!.plan, word).map((location) => ({
+      location,
+      origins: locateLines([location], transaction),
+    }));
+    // A word that a root template writes, such as the name of a frontend, says nothing about an object.
+    if (lines.some(({ origins }) => sourcesOf(origins).length === 0)) return [];
+    return lines.flatMap(({ location, origins }) => {
+      const author = findAuthor(alert, [location], origins, scope);
+      return author !== undefined && containsWord(author.object, word) ? { author, origins } : [];
+    });
+  });
 }
 
 /**
  * A snippet can write text that another object published or that it read. The author is the object that contains most of the rejected
- * line, above all the words that HAProxy quotes; without such evidence it is the snippet's source.
+ * line, above all the words that HAProxy quotes; without such evidence it is the snippet's source. An unchanged route is a suspect if it
+ * contains a quoted word: its text was not in the output until another object, such as a certificate or an endpoint, arrived.
  */
 function findAuthor(
   alert: string,
   locations: readonly Location[],
-  source: Input | undefined,
-  others: readonly Input[],
+  origins: readonly Attribution[],
+  scope: AttributionScope,
 ): Input | undefined {
-  const suspects = source === undefined ? others : [source, ...others];
+  const { catalog, changes } = scope;
+  const words = locations.flatMap((location) => lineText(location).split(/[\s[\]"']+/));
+  const quoted = new Set(quotedWords(alert).filter((word) => words.includes(word)));
+  const sources = sourcesOf(origins);
+  const others = origins.flatMap((origin) =>
+    origin.source === undefined ? [] : [...origin.publishers, ...origin.reads],
+  );
+  const changed = (keys: readonly ObjectKey[]): Input[] => keys.flatMap((key) => changes.get(catalog.key(key)) ?? []);
+  const latent = [...sources, ...others.filter((key) => catalog.isClosable(key))]
+    .flatMap((key) => (changes.has(catalog.key(key)) ? [] : (inputOf(key, scope) ?? [])))
+    .filter(({ object }) => [...quoted].some((word) => containsWord(object, word)));
+  const source = changed(sources).sort(bySeniority).at(-1);
+  const suspects = [...new Set([...(source === undefined ? [] : [source]), ...changed(others), ...latent])];
   if (suspects.length <= 1) return suspects[0];
-  const words = locations.flatMap((location) => lineText(location).split(/\s+/));
   let best = { input: source, score: 0 };
   for (const input of suspects) {
-    const text = JSON.stringify(input.object);
-    const matches = words.filter((word) => text.includes(JSON.stringify(word).slice(1, -1)));
-    const score = matches.reduce((sum, word) => sum + word.length * (alert.includes(`'${word}'`) ? 100 : 1), 0);
+    const matches = words.filter((word) => containsWord(input.object, word));
+    const score = matches.reduce((sum, word) => sum + word.length * (quoted.has(word) ? 100 : 1), 0);
     if (score > best.score) best = { input, score };
   }
   return best.input;
 }
 
+/** The object that holds a bad certificate, rather than the route that names it. It was harmless while nothing used it, so it may be unchanged. */
+function findHolder(file: PlanFile, keys: readonly ObjectKey[], scope: AttributionScope): Input | undefined {
+  const load = ({ alias, id }: ObjectKey): KubeObject | undefined => {
+    const view = scope.snapshot.alias(alias);
+    const object = view?.get(id);
+    return object && (view?.loader?.peek(object) ?? object);
+  };
+  const holder = keys.find((key) => {
+    const object = load(key);
+    return object !== undefined && holdsPem(object, file);
+  });
+  return holder && inputOf(holder, scope);
+}
+
 const sizeWithout = (plan: RenderPlan, path: string): number =>
   [...plan.files.values()].reduce((sum, file) => sum + (file.path === path ? 0 : file.size), 0);
 
-/**
- * The object that holds a bad certificate, rather than the route that names it: of the objects whose exclusion removes the file, the one
- * that disturbs the rest of the output least. It need not be among the changes, as it was harmless while nothing used it.
- */
+/** For a file that no single object holds: of the objects whose exclusion removes it, the one that disturbs the other output least. */
 async function findSupplier(
   file: PlanFile,
   plan: RenderPlan,

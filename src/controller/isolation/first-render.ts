@@ -1,10 +1,13 @@
 /** The first render of a configuration, which has to tell a bad configuration from bad objects. */
 import type { RefusalReason } from "../../../machines/controller/events.ts";
+import { annotateAlerts } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
 import type { AcceptedInputs } from "./accepted-inputs.ts";
 import type { Rejection } from "./attribution.ts";
+import { findObject } from "./inputs.ts";
+import type { QuarantineRecord } from "./records.ts";
 
 export type FirstRender = { readonly plan: RenderPlan } | { readonly reason: RefusalReason; readonly message: string };
 
@@ -14,6 +17,10 @@ export interface FirstRenderOptions {
   readonly previous: AcceptedInputs | undefined;
   /** The status says that a controller has already rejected this generation. */
   readonly wasRejected: boolean;
+  /** A controller has already served this generation, so any number of failures is the objects' fault. */
+  readonly wasValidated?: boolean;
+  /** The quarantine of the last leader; used at a cold start. */
+  readonly records?: readonly QuarantineRecord[];
   readonly check: CheckPlan;
 }
 
@@ -31,10 +38,11 @@ const INCONCLUSIVE = "either the configuration or these objects are invalid";
  */
 export const isInconclusive = (message: string): boolean => message.includes(INCONCLUSIVE);
 
+const nameOf = ({ input: { object } }: Rejection): string =>
+  `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`;
+
 function describeExcess(rejections: readonly Rejection[], { previous, wasRejected }: FirstRenderOptions): string {
-  const names = rejections
-    .slice(0, MAX_NAMED)
-    .map(({ input: { object } }) => `${object.kind} ${object.metadata.namespace ?? ""}/${object.metadata.name}`);
+  const names = rejections.slice(0, MAX_NAMED).map(nameOf);
   if (rejections.length > MAX_NAMED) names.push(`${rejections.length - MAX_NAMED} more`);
   const doubt = previous === undefined && !wasRejected ? `, so ${INCONCLUSIVE}` : "";
   return `the templates fail on most objects of a kind${doubt}: ${names.join(", ")}. For example:\n${rejections[0]!.message}`;
@@ -48,16 +56,24 @@ function isMajority(rejections: readonly Rejection[], snapshot: StoreSnapshot, m
   });
 }
 
+/** A snippet fails on an object that the previous configuration serves in the same revision. */
+const findRegression = (rejections: readonly Rejection[], served: StoreSnapshot): Rejection | undefined =>
+  rejections.find(
+    ({ input, reason }) => reason === "TemplateFailed" && findObject(served, input.fallback) === input.object,
+  );
+
 export async function renderFirst(options: FirstRenderOptions, signal: AbortSignal): Promise<FirstRender> {
-  const { inputs, previous, check } = options;
+  const { inputs, previous, check, wasValidated = false, wasRejected } = options;
   const { snapshot } = inputs.context();
-  if (previous !== undefined) await inputs.inherit(previous, signal);
+  const served = previous && inputs.inherit(previous);
+  if (previous === undefined) inputs.restore(options.records ?? []);
+  const known = new Set(inputs.quarantine.list().map(({ input }) => input.key));
+  const freshOf = (rejections: readonly Rejection[]): Rejection[] =>
+    rejections.filter(({ input: { key } }) => !known.has(key) && previous?.quarantine.get(key) === undefined);
   let excess: FirstRender | undefined;
   const isExcessive = (rejections: readonly Rejection[]): boolean => {
-    const fresh = rejections.filter(
-      ({ input: { key } }) => previous?.quarantine.get(key) === undefined && previous?.failing.has(key) !== true,
-    );
-    if (!isMajority(fresh, snapshot, options.wasRejected ? 1 : MIN_EXCESSIVE)) return false;
+    const fresh = freshOf(rejections);
+    if (wasValidated || !isMajority(fresh, snapshot, wasRejected ? 1 : MIN_EXCESSIVE)) return false;
     const { reason } = fresh[0]!;
     excess = {
       reason: reason === "HAProxyValidationFailed" ? reason : "ConfigInvalid",
@@ -66,17 +82,13 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
     return true;
   };
   for (let searches = 0; ; searches += 1) {
-    const { result, problems, isolated } = await inputs.render(signal);
+    const { result, problems } = await inputs.render(signal);
     if (isExcessive(inputs.quarantine.list())) return excess!;
-    const [broken] = isolated;
-    if (
-      broken !== undefined &&
-      previous !== undefined &&
-      [...inputs.failing.keys()].some((key) => !previous.failing.has(key))
-    )
+    const broken = served && findRegression(freshOf(inputs.quarantine.list()), served);
+    if (broken !== undefined)
       return {
         reason: "ConfigInvalid",
-        message: `${broken.object.kind} ${broken.id}, which is served now, would fail:\n${broken.problem.text}`,
+        message: `${nameOf(broken)}, which is served now, would fail:\n${broken.message}`,
       };
     const verdict = result && (await check(result.plan, signal));
     if (result !== undefined && verdict?.passed === true) {
@@ -85,11 +97,11 @@ export async function renderFirst(options: FirstRenderOptions, signal: AbortSign
     }
     if (searches < MAX_SEARCHES && (await inputs.isolate(signal, isExcessive)) === undefined) continue;
     if (excess !== undefined) return excess;
-    return verdict === undefined
+    return result === undefined || verdict === undefined
       ? { reason: "ConfigInvalid", message: problems.map(({ text }) => text).join("\n") }
       : {
           reason: verdict.reason === undefined ? "HAProxyValidationFailed" : "ConfigInvalid",
-          message: verdict.message,
+          message: annotateAlerts(verdict.message, result.plan),
         };
   }
 }

@@ -1,4 +1,5 @@
 /** Watched objects as isolation sees them: one object is one input, however many aliases hold it. */
+import { closedFormOf, isClosedForm, originalOf } from "../../stores/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 
 /** An object, and what templates see instead while it is excluded. */
@@ -7,8 +8,15 @@ export interface Input {
   /** The revision in question; for a deletion, the last one. */
   readonly object: KubeObject;
   readonly isDeletion: boolean;
-  /** One entry per alias of its resource: an earlier revision, or absence. */
+  /** One entry per alias of its resource: an earlier revision, the closed form, or absence. */
   readonly fallback: readonly OverlayEntry[];
+}
+
+export interface InputPolicy {
+  /** Aliases whose earlier revisions are never served. */
+  readonly failClosed: ReadonlySet<string>;
+  /** Aliases with a snippet that runs for closed forms. */
+  readonly closable: ReadonlySet<string>;
 }
 
 const createdAt = ({ object }: Input): string => (object.metadata["creationTimestamp"] as string | undefined) ?? "";
@@ -25,32 +33,71 @@ export const exclude = (snapshot: StoreSnapshot, inputs: readonly Input[]): Stor
 export const findObject = (snapshot: StoreSnapshot, keys: readonly ObjectKey[]): KubeObject | undefined =>
   keys.map(({ alias, id }) => snapshot.alias(alias)?.get(id)).find((object) => object !== undefined);
 
+/** Overlay entries that copy these objects, or their absence, from a snapshot. */
+export const entriesOf = (snapshot: StoreSnapshot, keys: readonly ObjectKey[]): OverlayEntry[] =>
+  keys.map(({ alias, id }) => ({ alias, id, stored: true, object: snapshot.alias(alias)?.get(id) }));
+
+export const isClosed = ({ fallback }: Input): boolean => fallback.some(({ object }) => isClosedForm(object));
+
+export const isRetained = ({ fallback }: Input): boolean =>
+  fallback.some(({ object }) => object !== undefined && !isClosedForm(object));
+
 export class InputCatalog {
   readonly #resources: ReadonlyMap<string, string>;
   readonly #aliases: ReadonlyMap<string | undefined, readonly string[]>;
+  readonly #policy: InputPolicy;
 
   /** `resources`: alias → any text that is equal for aliases of the same Kubernetes resource. */
-  constructor(resources: ReadonlyMap<string, string>) {
+  constructor(resources: ReadonlyMap<string, string>, policy: Partial<InputPolicy> = {}) {
     this.#resources = resources;
     this.#aliases = Map.groupBy(resources.keys(), (alias) => resources.get(alias));
+    this.#policy = { failClosed: new Set(), closable: new Set(), ...policy };
   }
 
   key({ alias, id }: ObjectKey): string {
     return `${this.#resources.get(alias)} ${id}`;
   }
 
-  /** The object of `target` with its revision in `baseline` as fallback; undefined when neither has it. */
+  /** The object's key in each alias of its resource. */
+  keysOf({ alias, id }: ObjectKey): ObjectKey[] {
+    return (this.#aliases.get(this.#resources.get(alias)) ?? []).map((each) => ({ alias: each, id }));
+  }
+
+  isClosable(at: ObjectKey): boolean {
+    return this.keysOf(at).some(({ alias }) => this.#policy.closable.has(alias));
+  }
+
+  /** Some alias of the object must not show an earlier revision. */
+  failsClosed(at: ObjectKey): boolean {
+    return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
+  }
+
+  /** The entries of a revision without those that must not be retained. */
+  retainable(entries: readonly OverlayEntry[]): OverlayEntry[] {
+    return entries.map((entry) => (this.#policy.failClosed.has(entry.alias) ? { ...entry, object: undefined } : entry));
+  }
+
+  /**
+   * The object of `target`; undefined when neither snapshot has it. Its fallback is its revision in `baseline`, else its closed
+   * form. The fallback of a closed form is absence.
+   */
   input(at: ObjectKey, target: StoreSnapshot, baseline?: StoreSnapshot): Input | undefined {
-    const keys = (this.#aliases.get(this.#resources.get(at.alias)) ?? []).map((alias) => ({ alias, id: at.id }));
+    const keys = this.keysOf(at);
     const current = findObject(target, keys);
-    const object = current ?? (baseline && findObject(baseline, keys));
+    const earlier = baseline && findObject(baseline, keys);
+    const object = current ?? earlier;
     if (object === undefined) return undefined;
-    const fallback = keys.map((key): OverlayEntry => {
-      const earlier = baseline?.alias(key.alias)?.get(key.id);
-      // An object that was deleted and created again does not inherit from its namesake.
-      return { ...key, stored: true, object: earlier?.metadata.uid === object.metadata.uid ? earlier : undefined };
-    });
-    return { key: this.key(at), object, isDeletion: current === undefined, fallback };
+    const isDeletion = current === undefined;
+    // An object that was deleted and created again does not inherit from its namesake.
+    const hasEarlier = isDeletion
+      ? !this.failsClosed(at)
+      : earlier !== undefined &&
+        earlier.metadata.uid === object.metadata.uid &&
+        !isClosedForm(earlier) &&
+        !isClosedForm(current);
+    const retained = hasEarlier ? this.retainable(entriesOf(baseline!, keys)) : [];
+    const fallback = retained.some((entry) => entry.object !== undefined) ? retained : this.#close(target, keys);
+    return { key: this.key(at), object: originalOf(object), isDeletion, fallback };
   }
 
   /** What differs from `baseline` (everything, without one), by seniority. */
@@ -63,5 +110,12 @@ export class InputCatalog {
       }
     }
     return [...inputs.values()].sort(bySeniority);
+  }
+
+  #close(snapshot: StoreSnapshot, keys: readonly ObjectKey[]): OverlayEntry[] {
+    return entriesOf(snapshot, keys).map(({ alias, id, object }) => {
+      const isClosable = object !== undefined && !isClosedForm(object) && this.#policy.closable.has(alias);
+      return { alias, id, stored: true, object: isClosable ? closedFormOf(object) : undefined };
+    });
   }
 }

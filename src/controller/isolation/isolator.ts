@@ -8,12 +8,21 @@ import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import type { AcceptedInputs } from "./accepted-inputs.ts";
 import type { Rejection } from "./attribution.ts";
+import { type Input, isClosed, isRetained } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 import type { Failure } from "./trials.ts";
 
+const CONSEQUENCES = {
+  "last accepted revision": "The last accepted revision stays in use",
+  "closed form": "The object keeps its claims but serves no traffic",
+  nothing: "The object is ignored",
+} as const;
+
+const servingOf = (input: Input): keyof typeof CONSEQUENCES =>
+  isRetained(input) ? "last accepted revision" : isClosed(input) ? "closed form" : "nothing";
+
 function describe({ input, reason, message }: Rejection) {
   const { apiVersion, kind, metadata } = input.object;
-  const isRetained = input.fallback.some(({ object }) => object !== undefined);
   const object = {
     apiVersion,
     kind,
@@ -21,7 +30,7 @@ function describe({ input, reason, message }: Rejection) {
     name: metadata.name,
     uid: metadata.uid ?? "",
   };
-  return { object, reason, message, serving: isRetained ? "last accepted revision" : "nothing" };
+  return { object, reason, message, serving: servingOf(input) };
 }
 
 function report({ faults, records }: ControllerServices, quarantine: Quarantine): void {
@@ -31,7 +40,7 @@ function report({ faults, records }: ControllerServices, quarantine: Quarantine)
     .map(({ object, reason, message, serving }) => ({
       object,
       reason,
-      message: `${serving === "nothing" ? "The object is ignored" : "The last accepted revision stays in use"}: ${message}`,
+      message: `${CONSEQUENCES[serving]}: ${message}`,
     }));
   faults.state(
     "quarantine",

@@ -1,21 +1,23 @@
 /** The rejected inputs of one iteration: an overlay that turns the observed objects into the accepted ones. */
 import type { KubeObject, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
-import { exclude, findObject } from "./inputs.ts";
+import { exclude, findObject, type InputCatalog, isRetained } from "./inputs.ts";
 
-interface Entry {
+export interface Attempt {
   readonly rejection: Rejection;
   /** The object and its related objects at the last attempt. */
   readonly seen: readonly (KubeObject | undefined)[];
 }
 
-const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Entry["seen"] =>
+const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Attempt["seen"] =>
   [...input.fallback, ...related].map(({ alias, id }) => observed.alias(alias)?.get(id));
 
 export class Quarantine {
-  readonly #entries = new Map<string, Entry>();
+  readonly #entries = new Map<string, Attempt>();
   /** Grows whenever the accepted inputs or the reported causes change. */
   revision = 0;
+  /** Grows whenever a rejection is confirmed on other objects. */
+  attemptCount = 0;
 
   get size(): number {
     return this.#entries.size;
@@ -31,22 +33,34 @@ export class Quarantine {
 
   /** Records an attempt that failed on `observed`. */
   set(rejection: Rejection, observed: StoreSnapshot): void {
-    const before = this.get(rejection.input.key);
-    if (before?.input !== rejection.input || before.message !== rejection.message) this.revision += 1;
-    this.#entries.set(rejection.input.key, { rejection, seen: lookUp(rejection, observed) });
+    const { input, message } = rejection;
+    const [before, seen] = [this.#entries.get(input.key), lookUp(rejection, observed)];
+    if (before?.rejection.input !== input || before.rejection.message !== message) this.revision += 1;
+    else if (seen.some((object, index) => object !== before.seen[index])) this.attemptCount += 1;
+    this.#entries.set(input.key, { rejection, seen });
   }
 
   release(key: string): void {
     if (this.#entries.delete(key)) this.revision += 1;
   }
 
-  /** Deleting a rejected object takes effect at once, unless the deletion is what was rejected. */
-  dropDeleted(observed: StoreSnapshot): void {
-    for (const { input } of this.list()) {
+  /** Deleting a rejected object takes effect at once, unless the deletion is what was rejected. A closed form follows its object. */
+  follow(observed: StoreSnapshot, catalog: InputCatalog): void {
+    for (const { rejection, seen } of this.#entries.values()) {
+      const { input } = rejection;
       const current = findObject(observed, input.fallback);
       const isGone = current === undefined ? !input.isDeletion : current.metadata.uid !== input.object.metadata.uid;
       if (isGone) this.release(input.key);
+      else if (!input.isDeletion && current !== input.object && !isRetained(input)) {
+        const closed = catalog.input(input.fallback[0]!, observed)!;
+        this.#entries.set(input.key, { rejection: { ...rejection, input: closed }, seen });
+        this.revision += 1;
+      }
     }
+  }
+
+  attempts(): Attempt[] {
+    return [...this.#entries.values()];
   }
 
   /** Rejections whose object or related objects changed since their last attempt. */

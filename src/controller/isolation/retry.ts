@@ -1,6 +1,8 @@
 /** Tries quarantined inputs again, and releases those that are valid now. */
+import type { RenderTransaction } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
+import type { RevisionHistory } from "./history.ts";
 import type { InputCatalog } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 import { isSameMessage, search } from "./search.ts";
@@ -8,26 +10,39 @@ import type { Failure, Trials } from "./trials.ts";
 
 export interface RetryScope {
   readonly catalog: InputCatalog;
+  readonly history: RevisionHistory;
   readonly quarantine: Quarantine;
   readonly trials: Trials;
   readonly observed: StoreSnapshot;
 }
 
-/** A failing snippet names its source object, so one render decides all of these. The render gate checks what is released. */
-export async function retrySnippetFailures({ catalog, quarantine, trials, observed }: RetryScope): Promise<void> {
+/**
+ * A failing snippet names its source object, so one render decides all of these. The render gate checks what is released.
+ * Returns that render if any still fails.
+ */
+export async function retrySnippetFailures({
+  catalog,
+  quarantine,
+  trials,
+  observed,
+}: RetryScope): Promise<RenderTransaction | undefined> {
   const due = quarantine.list().filter(({ reason }) => reason === "TemplateFailed");
-  if (due.length === 0) return;
-  const { isolated } = (await trials.render(quarantine.apply(observed, due))).outcome;
+  if (due.length === 0) return undefined;
+  const transaction = await trials.render(quarantine.apply(observed, due));
+  const { isolated } = transaction.outcome;
   const failing = new Map(
     isolated.map(({ source, id, problem }) => [catalog.key({ alias: source, id }), problem.text]),
   );
   for (const rejection of due) {
     const { key } = rejection.input;
     if (quarantine.get(key) !== rejection) continue;
-    const message = failing.get(key);
+    // A change that was held back for breaking another object's snippet names that object as related.
+    const keys = [key, ...rejection.related.map((other) => catalog.key(other))];
+    const message = keys.map((each) => failing.get(each)).find((text) => text !== undefined);
     if (message === undefined) quarantine.release(key);
     else quarantine.set({ ...rejection, message }, observed);
   }
+  return isolated.length > 0 ? transaction : undefined;
 }
 
 /** Tries them together, then one by one. The accepted inputs must be valid, or another object's error would be reported on these. */
@@ -47,15 +62,12 @@ export async function retryRejections(due: readonly Rejection[], scope: RetrySco
 }
 
 /** A new error may be another object's fault, such as a bad certificate that nothing used while the route was quarantined. */
-async function attributeAgain(
-  rejection: Rejection,
-  { reason, message }: Failure,
-  { catalog, quarantine, trials, observed }: RetryScope,
-): Promise<void> {
+async function attributeAgain(rejection: Rejection, { reason, message }: Failure, scope: RetryScope): Promise<void> {
+  const { quarantine, observed } = scope;
   const { key } = rejection.input;
   const snapshot = quarantine.apply(observed, [rejection]);
-  const changes = catalog.changes(snapshot, quarantine.apply(observed));
-  const { rejections, failure } = await search({ catalog, trials, snapshot, changes, isExcessive: () => false });
+  const baseline = quarantine.apply(observed);
+  const { rejections, failure } = await search({ ...scope, snapshot, baseline, isExcessive: () => false });
   if (quarantine.get(key) !== rejection) return;
   if (failure !== undefined || rejections.some(({ input }) => input.key === key)) {
     quarantine.set({ ...rejection, reason, message }, observed);

@@ -1,8 +1,9 @@
 /** Finds a small set of inputs without which the rest renders and passes HAProxy's check. */
-import type { StoreSnapshot } from "../../stores/types.ts";
+import type { ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { attribute } from "./attribution.ts";
 import type { Rejection } from "./attribution.ts";
-import { exclude } from "./inputs.ts";
+import type { RevisionHistory } from "./history.ts";
+import { exclude, findObject, isClosed } from "./inputs.ts";
 import type { Input, InputCatalog } from "./inputs.ts";
 import { bisect } from "./trials.ts";
 import type { Failure, Trials } from "./trials.ts";
@@ -10,9 +11,12 @@ import type { Failure, Trials } from "./trials.ts";
 export interface SearchOptions {
   readonly catalog: InputCatalog;
   readonly trials: Trials;
+  readonly history: RevisionHistory;
+  readonly observed: StoreSnapshot;
+  /** The inputs to validate: `observed` with a quarantine applied. */
   readonly snapshot: StoreSnapshot;
-  /** Inputs that are not validated yet, by seniority. */
-  readonly changes: readonly Input[];
+  /** Inputs that are known to be valid; undefined at a cold start. */
+  readonly baseline: StoreSnapshot | undefined;
   /** True when so many rejections suggest that the configuration is at fault. */
   readonly isExcessive: (rejections: readonly Rejection[]) => boolean;
 }
@@ -29,10 +33,9 @@ const MAX_REQUIRED = 8;
 export const isSameMessage = (a: string, b: string): boolean => a.replace(/\d+/g, "") === b.replace(/\d+/g, "");
 
 export async function search(options: SearchOptions): Promise<SearchResult> {
-  const { catalog, trials, snapshot, isExcessive } = options;
+  const { trials, history, snapshot, isExcessive } = options;
   const first = await trials.validate(snapshot);
   if (first === undefined) return { rejections: [] };
-  const changes = new Map(options.changes.map((input) => [input.key, input]));
   const found = new Map<string, Rejection>();
   const without = (except?: string): StoreSnapshot =>
     exclude(
@@ -41,15 +44,14 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
     );
 
   for (let failure: Failure | undefined = first; failure !== undefined; failure = await trials.validate(without())) {
-    let suspects =
-      changes.size + found.size === 0
-        ? []
-        : await attribute(failure, { catalog, trials, snapshot: without(), changes });
-    if (suspects.length === 0) suspects = await bisectChanges(trials, without(), [...changes.values()], failure);
+    const current = without();
+    const suspects = await findSuspects(failure, { ...options, snapshot: current });
     for (const suspect of suspects) {
-      const reads = suspect.input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
-      found.set(suspect.input.key, { ...suspect, related: [...suspect.related, ...reads] });
-      changes.delete(suspect.input.key);
+      const input = history.stepDown(suspect.input, current);
+      const reads = input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
+      // The first message is about the observed revision, which is the one that its owner can fix.
+      const { reason, message } = found.get(input.key) ?? suspect;
+      found.set(input.key, { input, reason, message, related: [...suspect.related, ...reads] });
     }
     if (suspects.length === 0 || isExcessive([...found.values()])) return { rejections: [], failure: first };
   }
@@ -60,6 +62,32 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
   }
   return { rejections: [...found.values()] };
 }
+
+async function findSuspects(
+  failure: Failure,
+  { catalog, trials, observed, snapshot, baseline }: SearchOptions,
+): Promise<Rejection[]> {
+  // An object that is left out is not deleted, and its validated revision must not come back.
+  const changes = catalog
+    .changes(snapshot, baseline)
+    .filter(({ isDeletion, fallback }) => !isDeletion || findObject(observed, fallback) === undefined);
+  if (changes.length === 0) return [];
+  const byKey = new Map(changes.map((input) => [input.key, input]));
+  const located = await attribute(failure, { catalog, trials, snapshot, changes: byKey });
+  if (located.length > 0) return located;
+  const bisected = await bisectChanges(trials, snapshot, [...changes], failure);
+  // Excluding the changes does not always restore the baseline: revocations stay in force, and new objects leave closed forms.
+  const isBaselineLost = changes.some((input) => isClosed(input) || catalog.failsClosed(input.fallback[0]!));
+  if (bisected.length > 0 || !isBaselineLost) return bisected;
+  const everything = catalog
+    .changes(snapshot, undefined)
+    .map((input) => Object.assign({}, input, { fallback: absence(input.fallback) }));
+  const [found] = await bisectChanges(trials, snapshot, everything, failure);
+  return found === undefined ? [] : [{ ...found, input: catalog.input(found.input.fallback[0]!, snapshot)! }];
+}
+
+const absence = (keys: readonly ObjectKey[]): OverlayEntry[] =>
+  keys.map(({ alias, id }) => ({ alias, id, object: undefined }));
 
 /** The first change that breaks those before it; none when the failure does not depend on the changes. */
 async function bisectChanges(
@@ -89,5 +117,7 @@ async function bisectChanges(
         return result !== undefined;
       })
     ];
-  return input === undefined ? [] : [{ input, reason: cause.reason, message: cause.message, related: [] }];
+  // The deletion of a credential cannot be excluded, so it is never the answer.
+  const isExcludable = input !== undefined && (!input.isDeletion || input.fallback.some(({ object }) => object));
+  return !isExcludable ? [] : [{ input, reason: cause.reason, message: cause.message, related: [] }];
 }

@@ -1,6 +1,6 @@
 /** Uncommitted renders and HAProxy checks of candidate inputs. */
 import { type CheckPlan, dryRun } from "../../render/index.ts";
-import type { RenderContext, RenderService, RenderTransaction } from "../../render/types.ts";
+import type { RenderContext, RenderTransaction, TransactionSource } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
 
 export interface Failure {
@@ -12,13 +12,13 @@ export interface Failure {
 
 /** A series of trials. Each builds on the one before, so it costs only their difference. */
 export class Trials {
-  #base: Pick<RenderService, "begin">;
+  #base: TransactionSource;
   readonly #context: RenderContext;
   readonly #check: CheckPlan;
   readonly #signal: AbortSignal;
 
-  constructor(service: RenderService, context: RenderContext, check: CheckPlan, signal: AbortSignal) {
-    this.#base = service;
+  constructor(base: TransactionSource, context: RenderContext, check: CheckPlan, signal: AbortSignal) {
+    this.#base = base;
     this.#context = context;
     this.#check = check;
     this.#signal = signal;

@@ -51,12 +51,14 @@ export class LeaseLock {
   readonly #ports: Pick<ControllerPorts, "kube" | "namespace" | "identity" | "wallClock" | "clock">;
   readonly #term: Term;
   readonly #instance: string;
+  readonly #isServing: () => boolean;
   #candidate: Candidate | undefined;
   #settings: ElectionSettings | undefined;
   #held: LeaseRecord | undefined;
   #seen: LeaseRecord | undefined;
 
-  constructor(ports: ControllerPorts, term: Term) {
+  constructor(ports: ControllerPorts, term: Term, isServing: () => boolean) {
+    this.#isServing = isServing;
     this.#ports = ports;
     this.#term = term;
     this.#instance = `${ports.identity}-${Math.floor(ports.random() * 2 ** 48).toString(36)}`;
@@ -104,6 +106,7 @@ export class LeaseLock {
       instance: this.#instance,
       durationSeconds: Math.max(1, Math.ceil(settings.leaseDurationMs / 1_000)),
       now: wallClock,
+      isYielding: () => settings.enabled && !this.#isServing(),
     };
     this.#candidate = candidate;
     const sent = clock.now();
@@ -161,6 +164,7 @@ export class LeaseLock {
       version: lease.resourceVersion,
       holder: lease.holder,
       mine: this.#candidate !== undefined && isHeldBy(lease, this.#candidate),
+      isYielding: lease.isYielding,
       epoch: lease.epoch,
       durationMs: lease.durationSeconds * 1_000,
     };

@@ -13,6 +13,8 @@ export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
+  /** The stored quarantine of the previous leader was taken over. */
+  isRestored = false;
   lastRender: TermRender | undefined;
 
   /** An agent or a Lease said that there is this epoch. */
@@ -28,5 +30,6 @@ export class Term {
   begin(epoch: number): void {
     this.epoch = epoch;
     this.seq = 0;
+    this.isRestored = false;
   }
 }

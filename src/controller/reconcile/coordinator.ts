@@ -2,24 +2,41 @@
 import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError, ValidatorError } from "../../errors.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";
 import type { IterationManager } from "../config/iteration-manager.ts";
+import type { QuarantineStore } from "../isolation/quarantine-store.ts";
 import type { PlanCache } from "./plan-cache.ts";
 import type { ControllerObserver } from "../telemetry/observer.ts";
 import type { Log } from "../ports.ts";
 import type { FaultReporter } from "../status/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 
+/** Endpoint changes wait for the stored quarantine at most this long. */
+const RESTORE_MS = 2_000;
+
 export interface CoordinatorDeps {
   readonly iterations: IterationManager;
   readonly term: Term;
+  readonly quarantineStore: QuarantineStore;
   readonly plans: PlanCache;
   readonly records: FaultReporter;
   readonly observation: Pick<ControllerObserver, "renderBegan" | "renderMeasured">;
   readonly log: Log;
+}
+
+/** A standby may have started after an object broke, and then lacks the revision that the previous leader served. */
+async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
+  try {
+    const { records } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
+    deps.iterations.serving?.inputs.restore(records);
+  } catch (error) {
+    signal.throwIfAborted();
+    deps.log.warn({ event: "quarantine.read_failed", err: error }, "Failed to read the stored quarantine");
+  }
+  deps.term.isRestored = true;
 }
 
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
@@ -27,16 +44,22 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
   const { serving, count } = iterations;
   observation.renderBegan();
   if (serving === undefined) throw new ControllerError("no configuration is active");
-  const { result, problems, isolated } = await serving.render(signal);
-  records.noteObjects(isolated, result?.events ?? []);
+  if (!term.isRestored) await restoreQuarantine(deps, signal);
+  const { result, problems } = await serving.render(signal);
   if (result === undefined) {
     return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }
   const { plan, cacheState, stats } = result;
   // The render gate may release a plan before HAProxy's check, so the validators run before it learns of the plan.
   if (!serving.validators.isEmpty) {
-    const { passed, message, warnings = [] } = await serving.validators.check(plan, signal);
-    if (!passed) return { kind: "failed", iteration: count, message };
+    const verdict = await serving.validators.check(plan, signal).catch((error: unknown) => {
+      if (error instanceof ValidatorError) return error;
+      throw error;
+    });
+    const failure = { kind: "failed", iteration: count, message: verdict.message } as const;
+    if (verdict instanceof ValidatorError) return { ...failure, cause: "validatorUnavailable" };
+    if (!verdict.passed) return { ...failure, cause: "validatorRejected" };
+    const { warnings = [] } = verdict;
     records.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
   }
   const seq = term.nextRender();
@@ -44,7 +67,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     seq,
     planId: plan.id,
     effects: result.effects,
-    isComplete: isolated.length + serving.inputs.quarantine.size === 0,
+    isComplete: serving.inputs.quarantine.size === 0,
   };
   plans.put(plan);
   observation.renderMeasured({ cacheState, components: stats.components, executed: stats.executed });

@@ -7,4 +7,4 @@ export const displayName = (object: ApiObject): string =>
 
 /** What the controller wrote itself, such as a certificate's Secret: no change follows from it. */
 export const isPublished = ({ metadata }: ApiObject): boolean =>
-  metadata.ownerReferences?.some(({ kind }) => kind === "HAProxyCfg") ?? false;
+  metadata.ownerReferences?.some(({ kind }) => kind === "HAProxyCfg" || kind === "HAProxyTemplateConfig") ?? false;

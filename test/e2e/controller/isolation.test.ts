@@ -123,13 +123,14 @@ test("routes that break HAProxy, a snippet and the root template keep following 
   await serves("line", second, await stage.addPod());
 });
 
-test("a restarted controller serves everything but the bad objects, and each recovers when fixed", async () => {
+test("a restarted controller keeps the bad objects' earlier revisions, and each recovers when fixed", async () => {
   await stage.restartController();
   await serves("bakery", second, await stage.addPod());
   assert.is(stage.controller().ready(), true);
   assert.equal(rejected(), ["line", "root", "snippet"]);
-  for (const name of rejected()) objects.apply(route(name));
-  for (const name of ["line", "snippet", "root"]) await serves(name, second, stage.pods.at(-1));
+  for (const name of rejected()) await serves(name, second, stage.pods.at(-1));
+  for (const name of rejected()) objects.apply(route(name, { host: `fixed-${name}` }));
+  for (const name of ["line", "snippet", "root"]) await serves(`fixed-${name}`, second, stage.pods.at(-1));
   assert.equal(rejected(), []);
 });
 

@@ -6,6 +6,7 @@ import { dataplaneOf, assembleAndCheck, toTemplateSources, watchSpecs } from "..
 import { AcceptedInputs } from "../../../../src/controller/isolation/accepted-inputs.ts";
 import { isInconclusive, renderFirst } from "../../../../src/controller/isolation/first-render.ts";
 import { InputCatalog } from "../../../../src/controller/isolation/inputs.ts";
+import { toRecord } from "../../../../src/controller/isolation/records.ts";
 import { createChecker, createSpawner } from "../../../../src/haproxy/index.ts";
 import { createRenderService } from "../../../../src/render/index.ts";
 import { createStoreSet, ObjectStore } from "../../../../src/stores/index.ts";
@@ -22,7 +23,7 @@ test.after(async () => {
   await spawner.close();
 });
 
-function cluster(routes: number) {
+function cluster(routes: number, policy = {}) {
   const stores = new Map(
     watchSpecs(spec).map((watch) => [watch.alias, new ObjectStore(watch, watch.target.apiVersion)]),
   );
@@ -57,7 +58,7 @@ function cluster(routes: number) {
         endpoints,
       }),
     remove: (name) => stores.get("routes")!.remove(route(name)),
-    async load(edit = (text: string) => text, wasRejected = false) {
+    async load(edit = (text: string) => text, wasRejected = false, stored = {}) {
       const config = {
         kind: "HAProxyTemplateConfig",
         metadata: { name: "test" },
@@ -73,7 +74,7 @@ function cluster(routes: number) {
       const inputs = new AcceptedInputs({
         service,
         check,
-        catalog: new InputCatalog(new Map([...stores.keys()].map((alias) => [alias, alias]))),
+        catalog: new InputCatalog(new Map([...stores.keys()].map((alias) => [alias, alias])), policy),
         observe: () => ({
           snapshot: set.snapshot(),
           haproxyPods: undefined,
@@ -81,7 +82,7 @@ function cluster(routes: number) {
           renderMode: "reconcile",
         }),
       });
-      const outcome = await renderFirst({ inputs, previous: world.inputs, wasRejected, check }, signal);
+      const outcome = await renderFirst({ inputs, previous: world.inputs, wasRejected, check, ...stored }, signal);
       if ("plan" in outcome) world.inputs = inputs;
       return outcome;
     },
@@ -222,7 +223,7 @@ test("a configuration change inherits retained revisions and can release them", 
   assert.match(await world.settle(true), "# sales");
 });
 
-test("snippets that fail on something they read keep their output across configuration changes", async () => {
+test("a change that breaks another object's snippet is held back, also across configuration changes", async () => {
   const world = cluster(3);
   await world.load();
   for (const [name, address] of [
@@ -238,11 +239,15 @@ test("snippets that fail on something they read keep their output across configu
   for (const port of ["9081", "9082"]) {
     await world.load((text) => text.replace("9080", port));
     assert.equal((await world.settle()).match(/(?<=server s ).*/g), [`127.0.0.9:${port}`, `127.0.0.8:${port}`]);
-    assert.equal(world.rejected(), []);
+    assert.equal(world.rejected(), ["late-1 TemplateFailed", "r1-1 TemplateFailed"]);
   }
-  await world.load((text) => text.replace("[0] }}", "[1] }}"));
-  assert.equal(world.rejected(), ["late TemplateFailed", "r1 TemplateFailed"], "no output to keep");
-  assert.is((await world.settle()).match(/# none/g)?.length, 2, "the root template leaves them out too");
+  assert.match(
+    (await world.load((text) => text.replace("[0] }}", "[1] }}"))).message,
+    "which is served now, would fail",
+  );
+  world.putSlice("r1", [{ addresses: ["127.0.0.7"] }]);
+  assert.match(await world.settle(), "127.0.0.7");
+  assert.equal(world.rejected(), ["late-1 TemplateFailed"]);
 });
 
 test("a cold start that fails on most objects names them and does not condemn the configuration", async () => {
@@ -268,6 +273,65 @@ test("a fixed route is not blamed for the bad certificate that it brings into us
   world.put("new");
   assert.match(await world.settle(), "backend new");
   assert.equal(world.rejected(), ["new-1 HAProxyValidationFailed"]);
+});
+
+test("a bad edit falls back to the revision before it, although that was never validated", async () => {
+  const world = cluster(3);
+  await world.load();
+  for (const line of ["retries 7", "first", "second"]) {
+    world.put("r1", { line });
+    await world.inputs.render(signal);
+  }
+  assert.match(await world.settle(), "retries 7");
+  assert.match(world.inputs.quarantine.get("routes default/r1")!.message, "'second'");
+});
+
+test("a resource that fails closed keeps no earlier revision, and its deletion is not held back", async () => {
+  const world = cluster(5, { failClosed: new Set(["routes"]) });
+  world.put("user", { rule: "use_backend r1 if TRUE" });
+  await world.load();
+  world.put("r2", { line: "nonsense" });
+  assert.not.match(await world.settle(), "backend r2");
+  world.remove("r1");
+  assert.not.match(await world.settle(), "backend r1");
+  assert.equal(world.rejected(), ["r2 HAProxyValidationFailed", "user HAProxyValidationFailed"]);
+});
+
+test("a closed form that fails too is left out", async () => {
+  const world = cluster(3, { closable: new Set(["routes"]) });
+  await world.load((text) => text.replace('"source":"routes"', '$&,"runsWhenRejected":true'));
+  world.put("claims", { rule: "nonsense" });
+  world.put("line", { line: "nonsense" });
+  world.put("snippet", { fail: "yes" });
+  assert.equal((await world.settle()).match(/^backend [^r].*/gm), ["backend claims"]);
+});
+
+test("stored records give a restart the same revisions without a search, unless their object changed", async () => {
+  const world = cluster(4);
+  for (const name of ["r0", "r1", "r2", "r3"]) world.put(name, { line: `retries 1${name[1]}` });
+  await world.load();
+  for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
+  const served = await world.settle();
+  const records = JSON.parse(JSON.stringify(world.inputs.quarantine.attempts().map(toRecord)));
+  const restart = () => {
+    world.inputs = undefined;
+    return world.load(undefined, false, { records });
+  };
+  world.checks = 0;
+  await restart();
+  assert.equal([await world.settle(), world.checks], [served, 0]);
+  world.put("r0", { line: "retries 20" });
+  world.put("r1", { line: "other nonsense" });
+  world.remove("r2");
+  await restart();
+  assert.equal((await world.settle()).match(/retries \d+/g), ["retries 20", "retries 11", "retries 13"]);
+});
+
+test("a generation that was served starts however many objects fail", async () => {
+  const world = cluster(4);
+  for (const name of ["r0", "r1", "r2"]) world.put(name, { line: "nonsense" });
+  assert.ok("plan" in (await world.load(undefined, true, { wasValidated: true })));
+  assert.is(world.rejected().length, 3);
 });
 
 test("a check that cannot run quarantines nothing", async () => {

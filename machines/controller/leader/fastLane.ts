@@ -1,0 +1,104 @@
+/**
+ * While the newest render is not deployed, because it failed or waits for a check, deploys its endpoint and map changes on the
+ * structure that the pods run.
+ *
+ * Lives with a term.
+ * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
+ * Emits: PLAN.EXPEDITED.
+ */
+import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
+import type { BusEventOf, FastLaneEmitted } from "../events.ts";
+
+export const fastLaneReads = [
+  "PLAN.RENDERED",
+  "RENDER.FAILED",
+  "PLAN.RELEASED",
+  "PLAN.REFUSED",
+  "POD.FAILED",
+  "POD.REVERTED",
+] as const;
+
+export interface FastLaneResult {
+  /** "" when there is nothing new to deploy. */
+  readonly planId: string;
+  /** Some changes were not tried yet. */
+  readonly hasMore: boolean;
+}
+
+interface FastLaneContext {
+  /** Of the newest plan. An expedited plan shares it, so that agents still accept that plan afterwards. */
+  readonly seq: number;
+  /** The newest render failed, so a released plan is older than the inputs. */
+  readonly isRenderFailing: boolean;
+  readonly isDue: boolean;
+}
+
+export const fastLaneMachine = setup({
+  types: {
+    context: {} as FastLaneContext,
+    events: {} as BusEventOf<(typeof fastLaneReads)[number]>,
+    emitted: {} as FastLaneEmitted,
+  },
+  actors: {
+    expedite: fromPromise<FastLaneResult>(() =>
+      Promise.reject(new Error("the expedite actor is provided by the wiring")),
+    ),
+  },
+  actions: {
+    notePlan: assign((_, { seq }: { seq: number }) => ({ seq, isRenderFailing: false })),
+    noteRenderFailure: assign({ isRenderFailing: true }),
+    request: assign({ isDue: true }),
+    claim: assign({ isDue: false }),
+    continueIfIncomplete: enqueueActions(({ enqueue }, { hasMore }: FastLaneResult) => {
+      if (hasMore) enqueue.assign({ isDue: true });
+    }),
+    announce: emit(({ context }, { planId }: FastLaneResult) => ({ type: "PLAN.EXPEDITED", planId, seq: context.seq })),
+    logError: (_args, _params: { error: unknown }) => {},
+  },
+  guards: {
+    isDue: ({ context }) => context.isDue,
+    isRenderFailing: ({ context }) => context.isRenderFailing,
+    hasPlan: (_, { planId }: FastLaneResult) => planId !== "",
+    isAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+  },
+  // An open render gate releases a plan in the turn in which it was rendered.
+  delays: { gateTurn: 5 },
+}).createMachine({
+  id: "fastLane",
+  context: { seq: 0, isRenderFailing: false, isDue: false },
+  initial: "idle",
+  on: {
+    "PLAN.RENDERED": { actions: [{ type: "notePlan", params: ({ event }) => event }, "request"] },
+    "RENDER.FAILED": { actions: ["noteRenderFailure", "request"] },
+    "PLAN.REFUSED": { actions: "request" },
+    "POD.FAILED": { guard: { type: "isAlert", params: ({ event }) => event }, actions: "request" },
+    "POD.REVERTED": { actions: "request" },
+    "PLAN.RELEASED": [
+      { guard: "isRenderFailing", target: ".waiting" },
+      { target: ".idle", actions: "claim" },
+    ],
+  },
+  states: {
+    idle: { always: { guard: "isDue", target: "waiting" } },
+    waiting: { after: { gateTurn: "expediting" } },
+    expediting: {
+      entry: "claim",
+      invoke: {
+        id: "expedite",
+        src: "expedite",
+        onDone: [
+          {
+            guard: { type: "hasPlan", params: ({ event }) => event.output },
+            target: "idle",
+            actions: [
+              { type: "announce", params: ({ event }) => event.output },
+              { type: "continueIfIncomplete", params: ({ event }) => event.output },
+            ],
+          },
+          { target: "idle", actions: { type: "continueIfIncomplete", params: ({ event }) => event.output } },
+        ],
+        onError: { target: "idle", actions: { type: "logError", params: ({ event }) => ({ error: event.error }) } },
+      },
+    },
+  },
+});

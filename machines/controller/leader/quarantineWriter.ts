@@ -1,0 +1,53 @@
+/**
+ * Stores the quarantine after it changed, so that a restarted or newly elected controller gives the same answers.
+ *
+ * Lives with a term.
+ * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them, and a term's first render has taken over
+ * the stored quarantine, so nothing is overwritten before it was read.
+ */
+import { assign, fromPromise, setup } from "xstate";
+import type { BusEventOf } from "../events.ts";
+
+export const quarantineWriterReads = ["PLAN.RENDERED", "RENDER.FAILED"] as const;
+
+export interface QuarantineWriterInput {
+  readonly hasUnsavedChanges: () => boolean;
+  readonly backoffMs: (attempt: number) => number;
+}
+
+export const quarantineWriterMachine = setup({
+  types: {
+    context: {} as QuarantineWriterInput & { readonly failures: number },
+    events: {} as BusEventOf<(typeof quarantineWriterReads)[number]>,
+    input: {} as QuarantineWriterInput,
+  },
+  actors: { write: fromPromise<void>(() => Promise.reject(new Error("the write actor is provided by the wiring"))) },
+  actions: {
+    countFailure: assign(({ context }) => ({ failures: context.failures + 1 })),
+    resetFailures: assign({ failures: 0 }),
+    reportFailure: (_args, _params: { error: unknown }) => {},
+  },
+  guards: { hasUnsavedChanges: ({ context }) => context.hasUnsavedChanges() },
+  delays: { rest: 250, backoff: ({ context }) => context.backoffMs(context.failures) },
+}).createMachine({
+  id: "quarantineWriter",
+  context: ({ input }) => ({ ...input, failures: 0 }),
+  initial: "idle",
+  states: {
+    idle: { on: { "PLAN.RENDERED": "comparing", "RENDER.FAILED": "comparing" } },
+    comparing: { always: [{ guard: "hasUnsavedChanges", target: "writing" }, { target: "idle" }] },
+    writing: {
+      invoke: {
+        id: "write",
+        src: "write",
+        onDone: { target: "resting", actions: "resetFailures" },
+        onError: {
+          target: "backingOff",
+          actions: ["countFailure", { type: "reportFailure", params: ({ event }) => ({ error: event.error }) }],
+        },
+      },
+    },
+    resting: { after: { rest: "comparing" } },
+    backingOff: { after: { backoff: "writing" } },
+  },
+});

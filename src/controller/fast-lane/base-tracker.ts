@@ -1,0 +1,64 @@
+/** Follows the bus to know the newest plan of this term that the fast lane can build on. */
+import type { BusEvent } from "../../../machines/controller/events.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+
+/** A complete plan, with the position of its release. */
+interface Released {
+  readonly plan: RenderPlan;
+  readonly position: number;
+}
+
+/** Plans whose outcome on the pods is unknown. Older ones were superseded before they were sent. */
+const MAX_PENDING = 8;
+
+const newer = (a: Released | undefined, b: Released | undefined): Released | undefined =>
+  (b?.position ?? -1) > (a?.position ?? -1) ? b : a;
+
+export class BaseTracker {
+  /** The plan that the scheduler got last, from the render gate or the fast lane. */
+  scheduled = "";
+  readonly #planOf: (planId: string) => RenderPlan | undefined;
+  readonly #released = new WeakMap<RenderPlan, Released>();
+  #position = 0;
+  #pending: readonly Released[] = [];
+  #loaded: Released | undefined;
+  #passed: Released | undefined;
+
+  constructor(planOf: (planId: string) => RenderPlan | undefined) {
+    this.#planOf = planOf;
+  }
+
+  /**
+   * Not simply the last validated plan: the check can be a minute behind, and going back that far would withdraw guards that are
+   * in force.
+   */
+  get base(): RenderPlan | undefined {
+    return newer(newer(this.#passed, this.#loaded), this.#pending.at(-1))?.plan;
+  }
+
+  note(event: BusEvent): void {
+    if (event.type === "TERM.ENDED") {
+      [this.scheduled, this.#pending, this.#loaded, this.#passed] = ["", [], undefined, undefined];
+    } else if (event.type === "PLAN.EXPEDITED") this.scheduled = event.planId;
+    else if (event.type === "PLAN.RELEASED") {
+      this.scheduled = event.planId;
+      const plan = this.#planOf(event.planId);
+      if (plan === undefined) return;
+      const released = { plan, position: this.#position++ };
+      this.#released.set(plan, released);
+      this.#pending = [...this.#pending, released].slice(-MAX_PENDING);
+    } else if (event.type === "PLAN.PASSED") this.#passed = newer(this.#passed, this.#find(event.planId));
+    else if (event.type === "POD.APPLIED") {
+      // A plan that waits for its reload has not been loaded.
+      if (event.mode !== "scheduled") this.#loaded = newer(this.#loaded, this.#find(event.planId));
+    } else if (event.type === "POD.REVERTED") [this.scheduled, this.#loaded] = ["", undefined];
+    // Any plan that no pod has loaded may have the same error.
+    else if (event.type === "PLAN.REFUSED" || (event.type === "POD.FAILED" && event.message.includes("[ALERT]")))
+      this.#pending = [];
+  }
+
+  #find(planId: string): Released | undefined {
+    const cached = this.#planOf(planId);
+    return this.#pending.findLast(({ plan }) => plan.id === planId) ?? (cached && this.#released.get(cached));
+  }
+}

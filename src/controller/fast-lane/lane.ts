@@ -1,0 +1,85 @@
+/** Builds a plan from a deployed one and those later changes that leave its structure alone. See docs/adr/0026-fast-lane.md. */
+import type { RenderPlan } from "../../plan/types.ts";
+import type { CheckPlan } from "../../render/index.ts";
+import type { RenderContext, TransactionSource } from "../../render/types.ts";
+import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
+import { entriesOf, findObject, type Input, type InputCatalog, isClosed } from "../isolation/inputs.ts";
+import { hasSameStructure } from "./structure.ts";
+
+export interface LaneOptions {
+  readonly catalog: InputCatalog;
+  readonly service: TransactionSource;
+  readonly base: RenderPlan;
+  /** The context that `base` was rendered from. */
+  readonly context: RenderContext;
+  /** Must pass for each change. */
+  readonly check: CheckPlan | undefined;
+  /** Keys of the inputs that an earlier lane deployed. They are tried in the first pass, so that it takes none of them back. */
+  readonly deployed?: ReadonlySet<string> | undefined;
+}
+
+/** Changes that one pass tries, so that a new endpoint change does not wait for thousands of others. */
+const PASS_SIZE = 32;
+
+export class Lane {
+  readonly options: LaneOptions;
+  /** Keys of the changes that `plan` includes. */
+  readonly included = new Set<string>();
+  plan: RenderPlan;
+  #source: TransactionSource;
+  #snapshot: StoreSnapshot;
+  /** The revision of each change that has to wait; undefined for a deletion. */
+  readonly #held = new Map<string, KubeObject | undefined>();
+
+  constructor(options: LaneOptions) {
+    this.options = options;
+    this.plan = options.base;
+    this.#source = options.service;
+    this.#snapshot = options.context.snapshot;
+  }
+
+  /** Tries some of the changes that lead to `target`. Returns whether others remain. */
+  async advance(target: StoreSnapshot, signal: AbortSignal): Promise<boolean> {
+    const { catalog, deployed } = this.options;
+    const revisionOf = ({ fallback }: Input): KubeObject | undefined => findObject(target, fallback);
+    const untried = catalog
+      .changes(target, this.#snapshot)
+      .filter((input) => !this.#held.has(input.key) || this.#held.get(input.key) !== revisionOf(input));
+    const { first = [], rest = [] } = Object.groupBy(untried, ({ key }) => (deployed?.has(key) ? "first" : "rest"));
+    for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)]) {
+      if (await this.#try(entriesOf(target, input.fallback), signal)) this.included.add(input.key);
+      else {
+        // A new route that has to wait still claims its paths.
+        if (isClosed(input)) await this.#try(input.fallback, signal);
+        this.#held.set(input.key, revisionOf(input));
+      }
+    }
+    return rest.length > PASS_SIZE;
+  }
+
+  async #try(entries: readonly OverlayEntry[], signal: AbortSignal): Promise<boolean> {
+    const { context, check } = this.options;
+    const snapshot = this.#snapshot.overlay(entries);
+    const transaction = await this.#source.begin({ ...context, snapshot }, signal);
+    const { result, isolated } = transaction.outcome;
+    const isData = result !== undefined && isolated.length === 0 && hasSameStructure(this.plan, result.plan);
+    if (!isData || (result.plan.id !== this.plan.id && (await check?.(result.plan, signal))?.passed === false)) {
+      // The service's state has all changes. Any trial is closer to the next one.
+      if (this.#source === this.options.service) this.#source = transaction;
+      return false;
+    }
+    signal.throwIfAborted();
+    [this.#source, this.#snapshot, this.plan] = [transaction, snapshot, result.plan];
+    return true;
+  }
+}
+
+/** One change of each resource and namespace in turn, so that no tenant's changes delay another's. */
+function interleave(changes: readonly Input[]): Input[] {
+  const groups = Map.groupBy(changes, ({ object }) => `${object.kind} ${object.metadata.namespace}`);
+  return [...groups.values()]
+    .sort((a, b) => a.length - b.length)
+    .flatMap((group) => group.map((input, turn) => ({ input, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ input }) => input);
+}

@@ -1,0 +1,81 @@
+/**
+ * The revisions of each object since its last validated one. Deployment runs ahead of validation, so a bad edit must fall back to
+ * the revision before it: the last validated one may lack a guard that is already in force.
+ */
+import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
+import { entriesOf, type Input, type InputCatalog, isRetained } from "./inputs.ts";
+import type { Quarantine } from "./quarantine.ts";
+
+/** One entry per alias. */
+type Revision = readonly OverlayEntry[];
+
+/** An object with more bad revisions in a row gets its closed form. */
+const MAX_REVISIONS = 8;
+
+const objectOf = (revision: Revision): KubeObject | undefined => revision.find(({ object }) => object)?.object;
+
+export class RevisionHistory {
+  readonly #catalog: InputCatalog;
+  /** By input key, oldest first, ending with the observed revision. */
+  readonly #revisions = new Map<string, readonly Revision[]>();
+  #observed: StoreSnapshot | undefined;
+
+  constructor(catalog: InputCatalog) {
+    this.#catalog = catalog;
+  }
+
+  /** Records the updates since the last call. */
+  observe(observed: StoreSnapshot, quarantine: Quarantine): void {
+    const before = this.#observed;
+    this.#observed = observed;
+    if (before === undefined || before === observed) return;
+    const changed = new Map(observed.changesSince(before).map((change) => [this.#catalog.key(change), change]));
+    for (const [key, at] of changed) {
+      const keys = this.#catalog.keysOf(at);
+      const [previous, current] = [this.#read(before, keys), this.#read(observed, keys)];
+      const [was, is] = [objectOf(previous), objectOf(current)];
+      if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) this.#revisions.delete(key);
+      else if (was !== is) {
+        // The revisions that came during a quarantine were never served.
+        const rejected = quarantine.get(key)?.input;
+        const served = rejected && (isRetained(rejected) ? [rejected.fallback] : []);
+        this.#revisions.set(
+          key,
+          [...(served ?? this.#revisions.get(key) ?? [previous]), current].slice(-MAX_REVISIONS),
+        );
+      }
+    }
+  }
+
+  /** Makes the input's fallback the predecessor of the observed revision, unless one is known. */
+  seed({ key, fallback }: Input, observed: StoreSnapshot): void {
+    if (!this.#revisions.has(key)) this.#revisions.set(key, [fallback, this.#read(observed, fallback)]);
+  }
+
+  /** Forgets the revisions before the validated ones. */
+  prune(validated: StoreSnapshot): void {
+    for (const [key, revisions] of this.#revisions) {
+      const index = this.#indexIn(validated, revisions);
+      if (index === revisions.length - 1) this.#revisions.delete(key);
+      else if (index > 0) this.#revisions.set(key, revisions.slice(index));
+    }
+  }
+
+  /** The input with the next thing to try in place of its revision in `snapshot`: the one before, its closed form, or absence. */
+  stepDown(input: Input, snapshot: StoreSnapshot): Input {
+    const revisions = this.#revisions.get(input.key) ?? [];
+    const index = input.isDeletion ? -1 : this.#indexIn(snapshot, revisions);
+    if (index < 0) return input;
+    if (index > 0) return { ...input, fallback: revisions[index - 1]! };
+    return this.#catalog.input(input.fallback[0]!, snapshot)!;
+  }
+
+  #indexIn(snapshot: StoreSnapshot, revisions: readonly Revision[]): number {
+    const object = objectOf(this.#read(snapshot, revisions[0] ?? []));
+    return revisions.findLastIndex((revision) => objectOf(revision) === object);
+  }
+
+  #read(snapshot: StoreSnapshot, keys: Parameters<typeof entriesOf>[1]): Revision {
+    return this.#catalog.retainable(entriesOf(snapshot, keys));
+  }
+}

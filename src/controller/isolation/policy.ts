@@ -1,0 +1,21 @@
+/** Reads from a configuration how the objects of each alias are quarantined. */
+import { type HAProxyTemplateConfigSpec, watchSpecs } from "../../config/index.ts";
+import { InputCatalog } from "./inputs.ts";
+
+export function createCatalog(spec: HAProxyTemplateConfigSpec): InputCatalog {
+  const watches = watchSpecs(spec);
+  const resources = watches.map(
+    ({ alias, target }) => [alias, target.apiVersion.replace(/[^/]*$/, target.resource)] as const,
+  );
+  // An on-demand store holds only stubs. It has no earlier content to retain, and none to build a closed form from.
+  const onDemand = watches.filter((watch) => watch.onDemand === true).map(({ alias }) => alias);
+  const declared = watches.map(({ alias }) => alias).filter((alias) => spec.watchedResources?.[alias]?.failClosed);
+  const closable = Object.values(spec.templateSnippets ?? {})
+    .flatMap(({ incremental }) => (incremental?.runsWhenRejected === true ? [incremental.source] : []))
+    .flatMap((source) => source ?? watches.map(({ alias }) => alias))
+    .filter((alias) => !onDemand.includes(alias));
+  return new InputCatalog(new Map(resources), {
+    failClosed: new Set([...onDemand, ...declared]),
+    closable: new Set(closable),
+  });
+}

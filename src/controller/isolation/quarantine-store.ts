@@ -1,0 +1,108 @@
+/** Keeps the leader's quarantine in one Secret. See docs/adr/0025-rejected-objects-fail-closed.md. */
+import { promisify } from "node:util";
+import { gunzip, gzip } from "node:zlib";
+import { API_VERSION, CONFIG_KIND } from "../../config/index.ts";
+import { KubeError } from "../../errors.ts";
+import { isRecord } from "../../json.ts";
+import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
+import { sha256 } from "../../plan/index.ts";
+import type { QuarantineRecord } from "./records.ts";
+
+export interface StoredQuarantine {
+  /** See `QuarantineStore.markOf`; "" when nothing is stored. */
+  readonly validated: string;
+  readonly records: readonly QuarantineRecord[];
+}
+
+interface Ports {
+  readonly kube: KubeClient;
+  readonly namespace: string;
+  readonly configName: string;
+  readonly version?: string;
+  readonly haproxyVersion: string;
+  readonly log: { warn(fields: object, message: string): void };
+}
+
+const FORMAT = 1;
+const KEY = "quarantine.json.gz";
+/** A Secret holds 1 MiB. */
+const MAX_BYTES = 1_000_000;
+const NOTHING: StoredQuarantine = { validated: "", records: [] };
+
+const serialize = ({ validated, records }: StoredQuarantine): string =>
+  JSON.stringify({ format: FORMAT, validated, records });
+
+export class QuarantineStore {
+  readonly #ports: Ports;
+  readonly #target: ResourceTarget;
+  readonly #name: string;
+  /** Digest of the content that was last read or written. */
+  #stored = "";
+
+  constructor(ports: Ports) {
+    this.#ports = ports;
+    this.#target = { apiVersion: "v1", resource: "secrets", namespace: ports.namespace };
+    this.#name = `${ports.configName.slice(0, 240)}-quarantine`;
+  }
+
+  /** Identifies a configuration together with the programs that validated it: an upgrade of either can break valid objects. */
+  markOf(configVersion: string): string {
+    return sha256(`${this.#ports.version ?? ""} ${this.#ports.haproxyVersion} ${configVersion}`);
+  }
+
+  /** A missing, forbidden or damaged Secret counts as empty. Rejects when the API server cannot be reached. */
+  async read(signal: AbortSignal): Promise<StoredQuarantine> {
+    this.#stored = "";
+    try {
+      const { data } = await this.#ports.kube.get(this.#target, this.#name, signal);
+      const packed = Buffer.from(isRecord(data) ? String(data[KEY]) : "", "base64");
+      const text = (await promisify(gunzip)(packed)).toString();
+      const stored = JSON.parse(text) as StoredQuarantine & { readonly format: unknown };
+      if (stored.format !== FORMAT || !Array.isArray(stored.records)) throw new TypeError("unknown format");
+      this.#stored = sha256(text);
+      return stored;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (error instanceof KubeError && error.status === 404) return NOTHING;
+      if (error instanceof KubeError && error.status !== 403) throw error;
+      // A parser's message can quote the content.
+      const cause = error instanceof KubeError ? error.message : "its content is damaged or of a newer format";
+      this.#ports.log.warn(
+        { event: "quarantine.read_failed", secret: this.#name, cause },
+        "Failed to read the stored quarantine; rejected objects lose their earlier revisions",
+      );
+      return NOTHING;
+    }
+  }
+
+  /** Returns how many records did not fit. Small ones go first, so that one large object cannot displace the others. */
+  async write({ validated, records }: StoredQuarantine, configUid: string, signal: AbortSignal): Promise<number> {
+    const sorted = records
+      .map((record) => ({ record, size: JSON.stringify(record).length }))
+      .sort((a, b) => a.size - b.size)
+      .map(({ record }) => record);
+    for (let count = sorted.length; ; count = Math.floor(count * 0.75)) {
+      const text = serialize({ validated, records: sorted.slice(0, count) });
+      if (sha256(text) !== this.#stored) {
+        const packed = await promisify(gzip)(text);
+        if (packed.length > MAX_BYTES) continue;
+        await this.#apply(packed, configUid, signal);
+        this.#stored = sha256(text);
+      }
+      return sorted.length - count;
+    }
+  }
+
+  async #apply(packed: Buffer, uid: string, signal: AbortSignal): Promise<void> {
+    const { kube, namespace, configName } = this.#ports;
+    const ownerReferences = [{ apiVersion: API_VERSION, kind: CONFIG_KIND, name: configName, uid }];
+    const secret = {
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: this.#name, namespace, ownerReferences },
+      type: "haproxy-haptic.org/quarantine",
+      data: { [KEY]: packed.toString("base64") },
+    };
+    await kube.apply(this.#target, secret, { force: true, signal });
+  }
+}

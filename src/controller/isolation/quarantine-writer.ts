@@ -1,0 +1,42 @@
+/** Runs the `quarantineWriter` machine on the serving iteration. */
+import { fromPromise } from "xstate";
+import {
+  quarantineWriterMachine,
+  quarantineWriterReads,
+} from "../../../machines/controller/leader/quarantineWriter.ts";
+import { onBus } from "../runtime/component.ts";
+import { component, type Feature } from "../runtime/feature.ts";
+import type { ControllerServices } from "../services.ts";
+import { toRecord } from "./records.ts";
+
+export function quarantineWriterFeature(services: ControllerServices): Feature {
+  const { bus, actors, iterations, source, records, quarantineStore: store, term, backoffMs } = services;
+  const warn = (message?: string): void => records.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
+  const currentState = (): string => {
+    const quarantine = iterations.serving?.inputs.quarantine;
+    return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount}`;
+  };
+  let savedState = "";
+
+  const write = async (signal: AbortSignal): Promise<void> => {
+    const [{ serving }, uid, state] = [iterations, source.config?.metadata.uid, currentState()];
+    if (serving !== undefined && uid !== undefined) {
+      const validated = store.markOf(serving.config.version);
+      const stored = { validated, records: serving.inputs.quarantine.attempts().map(toRecord) };
+      const omitted = await store.write(stored, uid, signal);
+      const message = `${omitted} quarantined objects do not fit into a Secret and lose their earlier revisions at a restart`;
+      warn(omitted === 0 ? undefined : message);
+    }
+    savedState = state;
+  };
+  const machine = quarantineWriterMachine.provide({
+    actors: { write: fromPromise(({ signal }) => write(signal)) },
+    actions: {
+      reportFailure: (_, { error }) =>
+        warn(`quarantined objects would lose their earlier revisions at a restart: ${String(error)}`),
+    },
+  });
+  bus.subscribe("quarantineWarning", ["TERM.ENDED"], () => warn());
+  const input = { hasUnsavedChanges: () => currentState() !== savedState, backoffMs };
+  return { components: [component("term", onBus(machine, quarantineWriterReads, bus, actors), () => input)] };
+}

@@ -1,0 +1,66 @@
+/** A quarantine as plain data, from which another controller process can give the same answers. */
+import { canonicalJson, sha256 } from "../../plan/index.ts";
+import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
+import type { Rejection } from "./attribution.ts";
+import { entriesOf, findObject, type Input, type InputCatalog, isClosed, isRetained } from "./inputs.ts";
+import type { Attempt } from "./quarantine.ts";
+
+export interface QuarantineRecord extends Pick<Rejection, "reason" | "message" | "related"> {
+  readonly at: ObjectKey;
+  readonly uid: string;
+  readonly isDeletion: boolean;
+  readonly isClosed: boolean;
+  /** The retained revision, by alias. */
+  readonly retained: Readonly<Record<string, KubeObject>>;
+  /** Of the object and its related objects when it was rejected. */
+  readonly digest: string;
+}
+
+/** Replicas hold different resource versions of equal content, and a stub differs in every process. */
+function contentOf(object: KubeObject | undefined): unknown {
+  if (object === undefined) return null;
+  const { resourceVersion, ...metadata } = object.metadata;
+  return "stubRevision" in object ? [metadata.uid, resourceVersion] : { ...object, apiVersion: "", kind: "", metadata };
+}
+
+const digestOf = (objects: readonly (KubeObject | undefined)[]): string =>
+  sha256(canonicalJson(objects.map(contentOf)));
+
+export function toRecord({ rejection: { input, reason, message, related }, seen }: Attempt): QuarantineRecord {
+  const { alias, id } = input.fallback[0]!;
+  const retained = isRetained(input) ? input.fallback.filter(({ object }) => object !== undefined) : [];
+  return {
+    at: { alias, id },
+    uid: input.object.metadata.uid ?? "",
+    isDeletion: input.isDeletion,
+    isClosed: isClosed(input),
+    retained: Object.fromEntries(retained.map((entry) => [entry.alias, entry.object!])),
+    digest: digestOf(seen),
+    reason,
+    message,
+    related: related.map((key) => ({ alias: key.alias, id: key.id })),
+  };
+}
+
+/** Undefined when the record's object was deleted or replaced. `isCurrent`: nothing that the rejection rests on has changed. */
+export function fromRecord(
+  record: QuarantineRecord,
+  catalog: InputCatalog,
+  observed: StoreSnapshot,
+): { readonly rejection: Rejection; readonly isCurrent: boolean } | undefined {
+  const { at, isDeletion, reason, message, related } = record;
+  const keys = catalog.keysOf(at);
+  const current = findObject(observed, keys);
+  const retained = catalog.retainable(
+    keys.map(({ alias, id }) => ({ alias, id, stored: true, object: record.retained[alias] })),
+  );
+  const earlier = retained.find(({ object }) => object !== undefined)?.object;
+  const object = isDeletion ? earlier : current;
+  if (object === undefined || (object.metadata.uid ?? "") !== record.uid) return undefined;
+  if (isDeletion && (current !== undefined || catalog.failsClosed(at))) return undefined;
+  const isLeftOut = !record.isClosed && Object.keys(record.retained).length === 0;
+  const fallback = earlier !== undefined || isLeftOut ? retained : catalog.input(at, observed)!.fallback;
+  const input: Input = { key: catalog.key(at), object, isDeletion, fallback };
+  const seen = entriesOf(observed, [...keys, ...related]).map((entry) => entry.object);
+  return { rejection: { input, reason, message, related }, isCurrent: digestOf(seen) === record.digest };
+}

@@ -1,0 +1,56 @@
+import { fastLaneMachine } from "../../machines/controller/leader/fastLane.ts";
+import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
+
+const rendered = { type: "PLAN.RENDERED", planId: "full", seq: 7 };
+const expedited = (planId: string, hasMore = false) => done("expedite", { planId, hasMore });
+const podFailed = (message: string) => ({ type: "POD.FAILED", message });
+
+modelTests({
+  machine: fastLaneMachine,
+  key: ({ isRenderFailing, isDue }) => [isRenderFailing, isDue],
+  events: [
+    rendered,
+    ...["RENDER.FAILED", "PLAN.RELEASED", "PLAN.REFUSED", "POD.REVERTED"].map((type) => ({ type })),
+    podFailed("[ALERT] no"),
+    podFailed("timeout"),
+    expedited("partial"),
+    expedited("partial", true),
+    expedited("", true),
+    expedited(""),
+    failed("expedite"),
+    { type: "xstate.after.gateTurn.fastLane.waiting" },
+  ],
+  invariants: {
+    "only a new plan is announced": exactlyWhen("emits PLAN.EXPEDITED", "done expedite planId=partial"),
+    "a released plan is never overtaken by an older expedited one": whenever("on PLAN.RELEASED", not("in expediting")),
+    "untried changes bring another pass": whenever("done expedite hasMore=true", "in waiting"),
+    "errors are logged": exactlyWhen("failed expedite", "does logError"),
+  },
+  scenarios: {
+    "an open gate leaves nothing to do": [
+      [rendered, "waiting"],
+      ["PLAN.RELEASED", "idle"],
+      [60_000, "idle"],
+    ],
+    "a plan that the gate holds is expedited under its sequence number": [
+      rendered,
+      [5, "expediting", "starts expedite"],
+      [expedited("partial"), "idle", "emits PLAN.EXPEDITED planId=partial seq=7"],
+    ],
+    "a render during a pass brings another": [rendered, 5, [rendered, "expediting"], [expedited(""), "waiting"]],
+    "while renders fail, an older plan that is released gets the newer endpoints again": [
+      "RENDER.FAILED",
+      5,
+      ["PLAN.RELEASED", "waiting"],
+      [5, "expediting", "starts expedite"],
+    ],
+    "a rejection by the gate or by a pod's HAProxy starts a pass, and so does a revert": [
+      [podFailed("timeout"), "idle"],
+      ...[podFailed("[ALERT] no"), "PLAN.REFUSED", "POD.REVERTED"].flatMap((event) => [
+        [event, "waiting"],
+        5,
+        [expedited(""), "idle"],
+      ]),
+    ],
+  },
+});

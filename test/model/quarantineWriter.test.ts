@@ -1,0 +1,39 @@
+import { quarantineWriterMachine } from "../../machines/controller/leader/quarantineWriter.ts";
+import { done, exactlyWhen, failed, modelTests, not, whenever } from "./harness.ts";
+
+const input = { hasUnsavedChanges: () => true, backoffMs: (attempt: number) => 1_000 * attempt };
+
+modelTests({
+  machine: quarantineWriterMachine,
+  input,
+  variants: { changed: {}, saved: { input: { ...input, hasUnsavedChanges: () => false } } },
+  key: () => [],
+  events: [
+    { type: "PLAN.RENDERED" },
+    { type: "RENDER.FAILED" },
+    done("write"),
+    failed("write"),
+    { type: "xstate.after.rest.quarantineWriter.resting" },
+    { type: "xstate.after.backoff.quarantineWriter.backingOff" },
+  ],
+  invariants: {
+    "a failed write is reported": exactlyWhen("failed write", "does reportFailure"),
+    "no render interrupts a write": whenever(["on", "from writing"], not("stops write")),
+  },
+  scenarios: {
+    "nothing is written before the term's first render": [
+      [60_000, "idle"],
+      ["PLAN.RENDERED", "writing", "starts write"],
+    ],
+    "failed writes back off until one succeeds": [
+      "PLAN.RENDERED",
+      [failed("write"), "backingOff", "does reportFailure", "waits 1000"],
+      1_000,
+      [failed("write"), "backingOff", "does reportFailure", "waits 2000"],
+      2_000,
+      [done("write"), "resting", "waits 250"],
+      250,
+      [failed("write"), "backingOff", "does reportFailure", "waits 1000"],
+    ],
+  },
+});

@@ -1,0 +1,65 @@
+import { randomBytes } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { API_VERSION, CONFIG_KIND } from "../../../../src/config/index.ts";
+import { QuarantineStore } from "../../../../src/controller/isolation/quarantine-store.ts";
+import { startEmbeddedApi } from "../../../../src/devcluster/api/index.ts";
+import { createKubeClient, directConnection } from "../../../../src/kube/index.ts";
+import { spec } from "./config.ts";
+
+const { signal } = new AbortController();
+const api = await startEmbeddedApi();
+const kube = createKubeClient(directConnection({ server: api.url }));
+test.after(async () => {
+  await kube.close();
+  await api.close();
+});
+
+// The API deletes a Secret whose owner does not exist.
+api.objects.apply(
+  parse(readFileSync(new URL("../../../../crds/haproxytemplateconfigs.yaml", import.meta.url), "utf8")),
+);
+await setImmediate();
+const config = { apiVersion: API_VERSION, kind: CONFIG_KIND, metadata: { name: "config" }, spec };
+const { uid } = api.objects.apply(config).metadata;
+
+const warnings: object[] = [];
+const log = { warn: (fields) => warnings.push(fields) };
+const open = (configName: string, haproxyVersion = "3.4.0") =>
+  new QuarantineStore({ kube, namespace: "default", configName, haproxyVersion, log });
+const record = (id: string, bytes = 0) => ({ at: { alias: "a", id }, message: randomBytes(bytes).toString("base64") });
+const writes = () => Object.values(kube.counters.writes).reduce((sum, count) => sum + count, 0);
+
+test("another process reads what was written, and does not write it again", async () => {
+  const stored = { validated: "mark", records: [record("one")] };
+  assert.equal(await open("config").read(signal), { validated: "", records: [] });
+  await open("config").write(stored, uid, signal);
+  const [other, before] = [open("config"), writes()];
+  assert.equal((await other.read(signal)).records, stored.records);
+  await other.write(stored, uid, signal);
+  assert.is(writes(), before);
+});
+
+test("a record that does not fit displaces no smaller one", async () => {
+  const records = [record("huge", 1_100_000), record("small")];
+  assert.is(await open("config").write({ validated: "", records }, uid, signal), 1);
+  assert.equal((await open("config").read(signal)).records, [records[1]]);
+});
+
+test("a damaged Secret counts as empty, and its content is not logged", async () => {
+  const stringData = { "quarantine.json.gz": "private" };
+  api.objects.apply({ apiVersion: "v1", kind: "Secret", metadata: { name: "damaged-quarantine" }, stringData });
+  assert.equal((await open("damaged").read(signal)).records, []);
+  assert.is(warnings.length, 1);
+  assert.not.match(JSON.stringify(warnings), "private");
+});
+
+test("a configuration validated by another HAProxy version has another mark", () => {
+  assert.is(open("a").markOf("v1"), open("a").markOf("v1"));
+  assert.is.not(open("a", "3.2.0").markOf("v1"), open("a").markOf("v1"));
+});
+
+test.run();
