@@ -1,0 +1,112 @@
+/** What tenants write. Each tenant has a namespace and the host `NAMESPACE.test`. */
+import "reflect-metadata";
+import { BasicConstraintsExtension, X509CertificateGenerator } from "@peculiar/x509";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { serviceBackend, startBackend } from "../../libraries/harness/index.ts";
+
+export const backends = { blue: await startBackend("blue"), green: await startBackend("green") };
+export type Color = keyof typeof backends;
+
+const authority = await createAuthority("tenants", new Date());
+
+/** A CA certificate that OpenSSL refuses to load into a chain. */
+const weakCa = await (async () => {
+  const publicExponent = new Uint8Array([1, 0, 1]);
+  const signingAlgorithm = { name: "RSASSA-PKCS1-v1_5", hash: "SHA-256", modulusLength: 1024, publicExponent };
+  const keys = await crypto.subtle.generateKey(signingAlgorithm, true, ["sign", "verify"]);
+  const extensions = [new BasicConstraintsExtension(true)];
+  const ca = await X509CertificateGenerator.createSelfSigned({ name: "CN=weak", keys, signingAlgorithm, extensions });
+  return ca.toString("pem");
+})();
+
+/** HAProxy rejects these once the backend has a server. */
+export const BAD_CIPHERS = { "backend-protocol": "https", "backend-ciphers": "NOSUCH" };
+
+export function secret(namespace: string, name: string, texts: Record<string, string>, type = "Opaque") {
+  const data = Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]);
+  return { apiVersion: "v1", kind: "Secret", metadata: { name, namespace }, type, data: Object.fromEntries(data) };
+}
+
+/** Responses identify the certificate by `commonName`. */
+export async function tlsSecret(namespace: string, commonName: string, { name = "tls", isWeak = false } = {}) {
+  const { certificate, key } = await authority.issue([commonName, `${namespace}.test`], "server");
+  const chain = isWeak ? `${certificate}\n${weakCa}` : certificate;
+  return secret(namespace, name, { "tls.crt": chain, "tls.key": key }, "kubernetes.io/tls");
+}
+
+export const keySecret = (namespace: string, ...keys: string[]) => secret(namespace, "keys", { keys: keys.join("\n") });
+
+/** A line of a key Secret that makes the Ingresses which read it fail, through `POISON_SNIPPET`. */
+export const POISON = "#poison";
+
+/** Stands for any way in which a Secret's content breaks a render, such as exhausting its budget, but costs no time. */
+export const POISON_SNIPPET = {
+  requires: ["ingresses", "secrets"],
+  incremental: { source: "ingresses", group: "routes" },
+  template: `{%%-
+    name := item | dig_string("", "metadata", "annotations", "haproxy-haptic.org/api-key-secret")
+    secret := resources.secrets.GetSingle(item.metadata.namespace, name)
+    if text, _ := b64decode(secret | dig_string("", "data", "keys")); text contains "${POISON}" {
+      fail("the keys are poisoned")
+    }
+  -%%}`,
+};
+
+export function ingress(namespace: string, name: string, paths: string[], settings: object = {}, more: object = {}) {
+  const { host = `${namespace}.test`, service = "web", ...spec } = more;
+  const annotations = Object.entries(settings).map(([key, value]) => [`haproxy-haptic.org/${key}`, value]);
+  const http = { paths: paths.map((path) => ({ path, pathType: "Prefix", backend: serviceBackend(service) })) };
+  return {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "Ingress",
+    metadata: { name, namespace, annotations: Object.fromEntries(annotations) },
+    spec: { ingressClassName: "haptic", rules: [{ host, http }], ...spec },
+  };
+}
+
+export const WITH_TLS = { tls: [{ secretName: "tls" }] };
+
+export const adminIngress = (namespace: string, settings: object = {}) =>
+  ingress(namespace, "admin", ["/admin"], { "api-key-secret": "keys", ...settings });
+
+export const endpoints = (namespace: string, color: Color | undefined, service = "web") => ({
+  apiVersion: "discovery.k8s.io/v1",
+  kind: "EndpointSlice",
+  metadata: { name: service, namespace, labels: { "kubernetes.io/service-name": service } },
+  addressType: "IPv4",
+  ports: [{ name: "http", port: backends[color ?? "blue"].port }],
+  endpoints: color === undefined ? [] : [{ addresses: [backends[color].address] }],
+});
+
+export const service = (namespace: string, name = "web") => ({
+  apiVersion: "v1",
+  kind: "Service",
+  metadata: { name, namespace },
+  spec: { ports: [{ name: "http", port: 80 }] },
+});
+
+/** A namespace whose Service `web` reaches the blue backend. */
+export const workload = (namespace: string) => [
+  { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
+  service(namespace),
+  endpoints(namespace, "blue"),
+];
+
+/** An open site with the certificate `first`, and a guarded `/admin` that accepts `key-0`. */
+export const tenant = async (namespace: string) => [
+  ...workload(namespace),
+  await tlsSecret(namespace, "first"),
+  keySecret(namespace, "key-0"),
+  ingress(namespace, "site", ["/"], {}, WITH_TLS),
+  adminIngress(namespace),
+];
+
+export const clusterObjects = async () => [
+  {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "IngressClass",
+    metadata: { name: "haptic" },
+    spec: { controller: "haproxy-haptic.org/ingress" },
+  },
+  await tlsSecret("default", "default", { name: "default-certificate" }),
+];

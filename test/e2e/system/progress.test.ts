@@ -1,0 +1,133 @@
+/** Endpoints and access rules keep flowing during searches, slow checks, and restarts with bad objects or a bad configuration. */
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { isFullTier } from "../../support/tier.ts";
+import { awaitAnswers, whileAnswering } from "./answers.ts";
+import {
+  BAD_CIPHERS,
+  clusterObjects,
+  endpoints,
+  ingress,
+  keySecret,
+  POISON,
+  secret,
+  tenant,
+  tlsSecret,
+  workload,
+} from "./objects.ts";
+import { eventually, System } from "./system.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const system = new System();
+test.after(() => system.close());
+
+const holdFile = join(system.root, "hold");
+const numbers = Array.from({ length: isFullTier ? 30 : 6 }, (_, index) => index);
+const renewals = (isWeak: boolean) =>
+  Promise.all(numbers.map((n) => tlsSecret("many", isWeak ? "weak" : "first", { name: `tls-${n}`, isWeak })));
+const manyIngresses = numbers.map((n) =>
+  ingress("many", `site-${n}`, ["/"], {}, { host: `many-${n}.test`, tls: [{ secretName: `tls-${n}` }] }),
+);
+const office = (range: string) => ingress("other", "office", ["/office"], { "allowlist-source-range": range });
+
+/** No check of any controller ends while `work` runs. */
+async function withChecksHeld(work: () => Promise<unknown>): Promise<void> {
+  writeFileSync(holdFile, "");
+  await work().finally(() => rmSync(holdFile));
+}
+
+test("the system starts", async () => {
+  const wait = `for _ in $(seq 1200); do [ -e ${holdFile} ] || break; sleep 0.1; done`;
+  const wrapper = join(system.root, "haproxy");
+  writeFileSync(wrapper, `#!/bin/sh\n${wait}\nexec ${system.checkBinary} "$@"\n`, { mode: 0o755 });
+  system.checkBinary = wrapper;
+  const many = [...workload("many"), ...(await renewals(false)), ...manyIngresses];
+  await system.start([...(await clusterObjects()), ...(await tenant("other")), office("127.0.0.0/8"), ...many]);
+});
+
+test("endpoints, keys and allow lists change while many bad certificates are still being searched", async () => {
+  await whileAnswering(system, { "tls many-0.test": "first", "other.test/admin": 401 }, async () => {
+    await withChecksHeld(async () => {
+      system.put(...(await renewals(true)), endpoints("other", "green"));
+      await awaitAnswers(system, { "other.test/": "green", "other.test/office": "green" });
+      system.put(endpoints("other", "blue"), keySecret("other", "key-1"), office("192.0.2.0/24"));
+      await awaitAnswers(system, { "other.test/": "blue", "other.test/admin key-0": 401, "other.test/office": 403 });
+      assert.equal(await system.quarantined(), []);
+    });
+    await whileAnswering(system, { "other.test/admin key-0": 401, "other.test/office": 403 }, async () => {
+      await eventually("all are found", async () => (await system.quarantined()).length === numbers.length);
+      await system.settle();
+    });
+  });
+  assert.equal(await system.quarantined(), numbers.map((n) => `Secret many/tls-${n}`).sort());
+  for (const object of [...manyIngresses, ...(await renewals(false))]) system.remove(object);
+  await awaitAnswers(system, { "many-0.test/": 404 });
+  await system.settle();
+});
+
+test("a guard that was deployed but not yet validated survives a bad edit", async () => {
+  const guarded = (settings = {}) => ingress("other", "office", ["/office"], { "api-key-secret": "keys", ...settings });
+  system.put(office("127.0.0.0/8"));
+  await awaitAnswers(system, { "other.test/office": "blue" });
+  await system.settle();
+  await withChecksHeld(async () => {
+    system.put(guarded());
+    await awaitAnswers(system, { "other.test/office": 401 });
+    system.put(guarded(BAD_CIPHERS));
+  });
+  await whileAnswering(system, { "other.test/office": [401, 503] }, async () => {
+    await eventually("it is quarantined", async () => (await system.quarantined()).length === 1);
+    await system.settle();
+    await awaitAnswers(system, { "other.test/office key-1": "blue" });
+  });
+  system.remove(guarded());
+});
+
+test("a validated configuration starts although most Ingresses fail, and admits their fix and other classes", async () => {
+  const guarded = { "api-key-secret": "keys" };
+  const users = ["a", "b"].map((name) => ingress("other", name, ["/admin"], guarded, { host: `${name}.test` }));
+  system.put(...users, ingress("many", "site", ["/"]));
+  await awaitAnswers(system, { "b.test/admin key-1": "blue", "many.test/": "blue" });
+  await system.settle();
+  await Promise.all(["a", "b"].map((name) => system.stopReplica(name)));
+  system.put(
+    keySecret("other", "key-2", POISON),
+    secret("other", "few", { keys: "key-2" }),
+    endpoints("many", "green"),
+  );
+  await system.restartAll();
+  await awaitAnswers(system, {
+    "many.test/": "green",
+    "b.test/admin key-1": [401, 503],
+    "other.test/admin": [401, 503],
+  });
+  assert.is(await system.submit(ingress("many", "foreign", ["/"], {}, { ingressClassName: "other" })), "admitted");
+  assert.is(
+    await system.submit(ingress("other", "a", ["/admin"], { "api-key-secret": "few" }, { host: "a.test" })),
+    "admitted",
+  );
+  await awaitAnswers(system, { "a.test/admin key-2": "blue" });
+  system.put(keySecret("other", "key-3"));
+  await awaitAnswers(system, { "b.test/admin key-3": "blue" });
+});
+
+test("a leader that restarts into a rejected configuration yields the Lease to the standby that still serves", async () => {
+  system.configure({ "global-top-900-typo": { template: "{{ typo }}" } });
+  const { name } = await system.leader();
+  await system.stopReplica(name, "kill");
+  await system.startReplica(name, false);
+  const { handle } = system.replicas.get(name)!;
+  await eventually("the configuration is rejected", () => handle.faults().some(({ message }) => /typo/.test(message)));
+  for (const color of ["blue", "green"] as const) {
+    system.put(endpoints("many", color));
+    await awaitAnswers(system, { "many.test/": color });
+  }
+  assert.is(handle.ready(), false);
+  assert.is.not((await system.leader()).name, name);
+});
+
+test.run();

@@ -1,0 +1,46 @@
+// runner: limit 3600 s
+/**
+ * Seeded scenarios of the whole system. `HAPTIC_SCENARIOS=FIRST-LAST` selects seeds, and `HAPTIC_STEPS` replays a printed sequence.
+ * See docs/development/testing.md.
+ */
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { isFullTier } from "../../support/tier.ts";
+import { generate, runScenario } from "./scenario.ts";
+import { shrink } from "./shrink.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-2", HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
+const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
+
+if (HAPTIC_STEPS !== undefined) {
+  test("the given steps violate nothing", async () =>
+    assert.equal(await runScenario(HAPTIC_STEPS.split(" ")), undefined));
+} else {
+  for (let seed = first; seed <= last; seed++) {
+    test(`scenario ${seed} keeps guards, revocations and answers, and a healthy tenant's changes arrive`, async () => {
+      const violation = await runScenario(generate(seed));
+      if (violation === undefined) return;
+      const { steps, message } = HAPTIC_SHRINK === "0" ? violation : await shrink(violation, runScenario);
+      const replay = `HAPTIC_STEPS='${steps.join(" ")}' npm test -- test/e2e/system/scenarios.test.ts`;
+      assert.unreachable(`seed ${seed}: ${message}\nReplay: ${replay}`);
+    });
+  }
+}
+
+test("shrinking finds the steps that matter, and stops after five minutes", async () => {
+  const steps = [..."abcdefghijkl"];
+  let replays = 0;
+  const replay = async (some) => {
+    replays += 1;
+    return some.includes("c") && some.includes("j") ? { steps: some, message: "" } : undefined;
+  };
+  assert.equal((await shrink({ steps, message: "" }, replay)).steps, ["c", "j"]);
+  replays = 0;
+  await shrink({ steps, message: "" }, replay, () => replays * 100_000);
+  assert.is(replays, 3);
+});
+
+test.run();

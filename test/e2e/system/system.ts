@@ -1,0 +1,221 @@
+/**
+ * The default installation in one process: the embedded API, the bundled libraries, two controllers with their webhook, and two
+ * agents with a real HAProxy each. The libraries' validation tests are left out, because they would add seconds to every restart
+ * and do not depend on watched objects.
+ */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pino } from "pino";
+import { parseAllDocuments } from "yaml";
+import { EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { type ControllerHandle, startController } from "../../../src/controller/index.ts";
+import { type EmbeddedApi, startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { type AddressBlock, takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { writeIdentity } from "../../../src/devcluster/host/certificates.ts";
+import { WebhookRegistration } from "../../../src/devcluster/workloads/webhook-registration.ts";
+import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
+import { send } from "../../libraries/harness/index.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import {
+  type Identities,
+  makeIdentities,
+  type Pod,
+  removeScratch,
+  scratch,
+  SERVER_NAME,
+  startPod,
+} from "../agent/harness.ts";
+import { until } from "../harness/cluster.ts";
+import { CONFIG, ROOT } from "../harness/configuration.ts";
+import { POISON_SNIPPET } from "./objects.ts";
+
+const LEASE_TIMES = { leaseDuration: "4s", renewDeadline: "3s", retryPeriod: "500ms" };
+const POD = { apiVersion: "v1", kind: "Pod", namespace: "default" };
+/** Only a failure waits this long. */
+const LIMIT_MS = Number(process.env["HAPTIC_WAIT_MS"] ?? 60_000);
+
+// Each HAProxy runs in its pod's directory.
+process.env["HAPTIC_WORKER_SOCKET"] = "/proc/self/cwd/haproxy-worker.sock";
+
+export const eventually = <T>(what: string, condition: () => T | Promise<T>) => until(what, condition, LIMIT_MS, 40);
+
+export interface Replica {
+  readonly name: string;
+  readonly handle: ControllerHandle;
+  readonly kube: KubeClient;
+}
+
+export class System {
+  api!: EmbeddedApi;
+  /** Writes through the webhook. `api.objects` bypasses it, as a write does while the webhook is down. */
+  client!: KubeClient;
+  /** The pods that have been ready. */
+  readonly pods: Pod[] = [];
+  readonly replicas = new Map<string, Replica>();
+  /** The HAProxy that controllers check with. */
+  checkBinary = testHaproxy("3.4")!;
+  readonly root = scratch("system");
+  #addresses!: AddressBlock;
+  #identities!: Identities;
+  #webhook!: WebhookRegistration;
+  readonly #started: Pod[] = [];
+
+  /** `objects` exist before the controllers start. `snippets` are the user's own. */
+  async start(objects: readonly object[], snippets: object = {}): Promise<void> {
+    this.#addresses = await takeAddresses();
+    this.#identities = await makeIdentities(this.root);
+    const { authority } = this.#identities;
+    writeIdentity(join(this.root, "webhook-tls"), await authority.issue([this.#addresses.api], "server"), authority);
+    this.api = await startEmbeddedApi({ host: this.#addresses.api });
+    this.client = this.#connect();
+    const crds = readdirSync(join(ROOT, "crds")).map((name) => `crds/${name}`);
+    for (const file of [...crds, "examples/gateway/crds.yaml"])
+      for (const crd of parseAllDocuments(readFileSync(join(ROOT, file), "utf8"))) this.put(crd.toJS());
+    await eventually("the CRDs are served", () => this.api.objects.serves("gateway.networking.k8s.io/v1", "HTTPRoute"));
+    this.configure(snippets);
+    this.put(...objects);
+    this.#webhook = new WebhookRegistration(
+      this.api,
+      { name: CONFIG.name, namespace: "default" },
+      authority.certificate,
+    );
+    await Promise.all([this.addPod(), this.addPod(), this.startReplica("a"), this.startReplica("b")]);
+    await this.settle();
+  }
+
+  configure(snippets: object): void {
+    const spec = { templateSnippets: { "routes-910-poison": POISON_SNIPPET, ...snippets } };
+    const own = { ...EMPTY_CONFIG, metadata: { name: CONFIG.name, namespace: "default" }, spec };
+    const { config, libraries } = withBundledLibraries([], own);
+    const withoutTests = (object) => ({ ...object, spec: { ...object.spec, validationTests: undefined } });
+    this.put(...libraries.map(({ object }) => withoutTests(object)), config);
+  }
+
+  put(...objects: readonly object[]): void {
+    for (const object of objects) this.api.objects.apply(JSON.parse(JSON.stringify(object)));
+  }
+
+  remove({ apiVersion, kind, metadata: { name, namespace } }): void {
+    const id = { apiVersion, kind, name, namespace };
+    if (this.api.objects.get(id) !== undefined) this.api.objects.delete(id);
+  }
+
+  /** Resolves with "admitted", or with the reason of the denial. */
+  submit(object, resource = "ingresses"): Promise<string> {
+    const target = { apiVersion: object.apiVersion, resource, namespace: object.metadata.namespace };
+    return this.client.apply(target, object, { fieldManager: "tenant", force: true }).then(() => "admitted", String);
+  }
+
+  async addPod(): Promise<void> {
+    const index = this.#started.length;
+    const [name, address] = [`haproxy-${index}`, this.#addresses.pod(index)];
+    this.#started.length += 1;
+    const pod = await startPod({ binary: testHaproxy("3.4")!, address, identities: this.#identities, name });
+    this.#started[index] = pod;
+    this.api.objects.create({
+      apiVersion: "v1",
+      kind: "Pod",
+      metadata: { name, namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
+      spec: { containers: [{ name: "agent", image: "haptic", ports: [{ name: "agent", containerPort: 5555 }] }] },
+    });
+    this.api.objects.patch({ ...POD, name }, { status: { phase: "Running", podIP: address } }, "status");
+    await eventually(`${name} serves`, () => send(address, {}));
+    const conditions = [{ type: "Ready", status: "True" }];
+    this.api.objects.patch({ ...POD, name }, { status: { conditions } }, "status");
+    this.pods.push(pod);
+  }
+
+  async removeOldestPod(): Promise<void> {
+    const pod = this.pods.shift()!;
+    const name = `haproxy-${this.#started.indexOf(pod)}`;
+    this.api.objects.delete({ ...POD, name });
+    await pod.close();
+  }
+
+  /** Resolves once it serves, unless `isReady` is false. */
+  async startReplica(name: string, isReady = true): Promise<void> {
+    const kube = this.#connect();
+    const handle = await startController({
+      kube,
+      identity: name,
+      namespace: "default",
+      configName: CONFIG.name,
+      agents: { tls: { dir: this.#identities.controllerDir, serverName: SERVER_NAME } },
+      haproxyBinary: this.checkBinary,
+      relativeBaseDir: true,
+      leaseTimes: LEASE_TIMES,
+      webhook: { certDir: join(this.root, "webhook-tls"), host: this.#addresses.api, port: 0, timeoutMs: 9_000 },
+      log: pino({ level: process.env["TEST_LOG"] ?? "silent", base: { replica: name } }),
+    });
+    this.replicas.set(name, { name, handle, kube });
+    if (!isReady) return;
+    await eventually(`controller ${name} is ready`, () => {
+      if (!handle.ready()) throw new Error(JSON.stringify(handle.faults()));
+      return true;
+    });
+    this.#webhook.setReady(this.#webhookUrl(handle), true);
+  }
+
+  /** A killed replica loses its API connection first, so it neither releases the Lease nor finishes a write. */
+  async stopReplica(name: string, how: "terminate" | "kill" = "terminate"): Promise<void> {
+    const { handle, kube } = this.replicas.get(name)!;
+    this.replicas.delete(name);
+    this.#webhook.setReady(this.#webhookUrl(handle), false);
+    if (how === "kill") await kube.close();
+    await handle.close();
+    await kube.close();
+  }
+
+  /** No process keeps anything in memory. */
+  async restartAll(): Promise<void> {
+    await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name, "kill")));
+    await Promise.all([this.startReplica("a"), this.startReplica("b")]);
+  }
+
+  leader(): Promise<Replica> {
+    return eventually("a controller leads", () =>
+      [...this.replicas.values()].find(({ handle }) => handle.states()["coordinator"] !== undefined),
+    );
+  }
+
+  /** `Kind namespace/name` of the leader's quarantined objects. */
+  async quarantined(): Promise<string[]> {
+    const rejections = (await this.leader()).handle.variables["inputRejections"]();
+    return rejections.map(({ object }) => `${object.kind} ${object.namespace}/${object.name}`).sort();
+  }
+
+  /** The leader has validated and stored its newest render, and every pod runs it. */
+  async settle(): Promise<void> {
+    await eventually("the system is at rest", async () => {
+      const { handle } = await this.leader();
+      const { coordinator, renderGate, quarantineWriter, isolator, scheduler } = handle.states();
+      const pods = handle.variables["pods"]();
+      const isAtRest =
+        [coordinator, scheduler].every((state) => state === "idle") &&
+        /idle|resting/.test(quarantineWriter) &&
+        /idle|resting/.test(renderGate.open) &&
+        /idle|resting/.test(isolator.work.background) &&
+        pods.length === this.pods.length &&
+        pods.every(({ applied, lastGood }) => applied !== "" && applied === pods[0].applied && lastGood === applied);
+      if (!isAtRest) throw new Error(JSON.stringify({ coordinator, renderGate, quarantineWriter, isolator, pods }));
+      return true;
+    });
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name)));
+    await Promise.allSettled(this.#started.map((pod) => pod.close()));
+    await this.client?.close();
+    await this.api?.close();
+    this.#addresses?.release();
+    removeScratch(this.root);
+  }
+
+  #connect(): KubeClient {
+    return createKubeClient(directConnection({ server: this.api.url }));
+  }
+
+  #webhookUrl(handle: ControllerHandle): string {
+    return `https://${this.#addresses.api}:${handle.webhookPort}/validate`;
+  }
+}
