@@ -8,7 +8,7 @@ import { asList, getPath } from "./fields.ts";
 /** One missing RBAC rule fails every object of a kind; a few examples are enough. */
 const MAX_EXAMPLES = 20;
 /** The API server rejected the request itself, as with RBAC, a quota, a webhook or validation. */
-const LASTING: ReadonlySet<number | undefined> = new Set([400, 403, 404, 413, 422]);
+const LASTING: ReadonlySet<number | undefined> = new Set([400, 403, 413, 422]);
 
 const isLasting = (error: Error): boolean =>
   error instanceof ControllerError || (error instanceof KubeError && LASTING.has(error.status));

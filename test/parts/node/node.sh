@@ -59,6 +59,7 @@ done
 ip link set lo up
 ip link add node0 type bridge; ip addr add "$2/32" dev node0; ip link set node0 up
 for c in $3; do ip route add "$c" dev node0 src "$2"; done   # a ClusterIP or load balancer address needs a route before kube-proxy rewrites it
+sysctl -qw net.ipv4.neigh.node0.retrans_time_ms=50   # until then, a connection to it fails at once instead of after 3 s
 sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.all.route_localnet=1 net.bridge.bridge-nf-call-iptables=1
 trap 'exit 0' TERM
 touch "$1/run/up"
@@ -158,8 +159,9 @@ clientConnection: {kubeconfig: $dir/etc/proxy.kubeconfig}
 clusterCIDR: $POD_CIDR
 bindAddress: $NODE_IP
 conntrack: {maxPerCore: 0, min: 0, tcpCloseWaitTimeout: 0s, tcpEstablishedTimeout: 0s}
-iptables: {minSyncPeriod: 0s, syncPeriod: 30s}
-nftables: {minSyncPeriod: 0s, syncPeriod: 30s}
+# A period of 0s would mean the default of 1s.
+iptables: {minSyncPeriod: 100ms, syncPeriod: 30s}
+nftables: {minSyncPeriod: 100ms, syncPeriod: 30s}
 Y
     launch kube-proxy kube-proxy --config="$dir/etc/proxy.yaml" -v=1
   fi
