@@ -79,12 +79,7 @@ test("`deployed` applies with the first pod and `enforced` with the last, and a 
   }) }}
   {{- statusPatch(thing, map[string]any{"deployed": map[string]any{"address": "user"}}) }}
 {% end %}`);
-  const [, slow] = ["one", "two"].map((name) => {
-    const agent = world.addPod(name);
-    const pod = world.api.at("pods", name);
-    world.api.put("pods", { ...pod, status: { ...pod.status, conditions: [{ type: "Ready", status: "True" }] } });
-    return agent;
-  });
+  const [, slow] = ["one", "two"].map((name) => world.addPod(name));
   await world.advance(2_000);
   assert.equal(status("a"), { phase: "enforced", value: 1, address: "user" });
   slow.silent = Infinity;

@@ -1,6 +1,7 @@
 /** Tracks which plan each HAProxy worker serves, and which ready pods are behind the last scheduled deployment. No I/O. */
 import type { BusEvent, PodRef } from "../../../machines/controller/events.ts";
 import type { KubeObject } from "../../stores/types.ts";
+import { getPath } from "./fields.ts";
 import { readinessOf } from "./pod-endpoints.ts";
 
 /** A pod that is behind for this long without progress is lagging. It is twice the default reload interval. */
@@ -39,7 +40,8 @@ export class PodRollout {
   readonly #now: () => number;
   /** Pods whose agent was reached, by name. */
   #agents = new Map<string, PodProgress>();
-  /** Pods that get traffic, by name. */
+  #pods: readonly KubeObject[] = [];
+  /** Names of the pods that get traffic. */
   #ready: readonly string[] = [];
   #target = "";
   readonly #behindSince = new Map<string, number>();
@@ -82,7 +84,8 @@ export class PodRollout {
   }
 
   setPods(pods: readonly KubeObject[]): void {
-    this.#ready = pods.filter((pod) => readinessOf(pod).ready).map(({ metadata }) => nameOf(metadata));
+    this.#pods = pods;
+    this.#selectReady();
     this.#update();
   }
 
@@ -90,6 +93,7 @@ export class PodRollout {
     if (event.type === "PODS.CHANGED") {
       const initial = { serving: "", applied: "", error: undefined, probeAt: 0 };
       this.#agents = new Map(event.pods.map((pod) => [nameOf(pod), this.#find(pod.id) ?? { pod, ...initial }]));
+      this.#selectReady();
     } else if (event.type === "TERM.ENDED") {
       // Another leader may deploy to the pods before the next term.
       this.#target = "";
@@ -105,6 +109,15 @@ export class PodRollout {
       if (COMPLETE_MODES.has(event.mode)) this.#setServing(progress, event.planId);
     } else return;
     this.#update();
+  }
+
+  /** A pod that no kubelet reports conditions for counts as ready while its agent responds. */
+  #selectReady(): void {
+    const isReady = (pod: KubeObject): boolean =>
+      getPath(pod, "status", "conditions") === undefined
+        ? this.#agents.has(nameOf(pod.metadata))
+        : readinessOf(pod).ready;
+    this.#ready = this.#pods.filter(isReady).map(({ metadata }) => nameOf(metadata));
   }
 
   #find(podId: string): PodProgress | undefined {
