@@ -94,6 +94,11 @@ export interface Manifest {
    * returns to service if it is added with the digest that it was deleted with.
    */
   definitions?: Record<string, string>;
+  /**
+   * The backends that `ops` delete keep serving for this long, for requests that were routed to them just before. Their
+   * servers then stay until no request waits for one.
+   */
+  linger_ms?: number;
   /** The inventory generation that the controller has; allows `runtime_inventory_delta` in the response. */
   inventory_generation?: number;
   mode: ApplyMode;

@@ -22,6 +22,8 @@ export interface OpsContext {
   readonly isInPlace?: boolean;
   /** Backends that may still exist, with the wanted definition. */
   readonly revived?: ReadonlySet<string>;
+  /** Deleted backends that stay in traffic for now. */
+  readonly lingering?: ReadonlySet<string>;
 }
 
 type Judge = (
@@ -250,8 +252,12 @@ function deleteFromCrtList(op: Op, context: OpsContext): Step {
   };
 }
 
+const QUEUED: Step = { lines: [], judge: () => ({ ok: true, output: "queued" }) };
+const STOPS_TRAFFIC = new Set(["server_disable", "server_del", "backend_unpublish", "backend_del"]);
+
 function compile(op: Op, context: OpsContext): Step {
   const file = (): string => safeWord(op.kind, context.nameOf(op.path ?? ""));
+  if (context.lingering?.has(op.backend ?? "") === true && STOPS_TRAFFIC.has(op.kind)) return QUEUED;
   switch (op.kind) {
     case "server_add":
       return addServer(op);
@@ -286,7 +292,7 @@ function compile(op: Op, context: OpsContext): Step {
     case "wait_srv_removable":
     case "wait_be_removable":
     case "shutdown_sessions":
-      return { lines: [], judge: () => ({ ok: true, output: "queued" }) };
+      return QUEUED;
     case "map_add": {
       const name = file();
       const key = safeWord("key", op.key);

@@ -30,3 +30,15 @@ export async function removeBackend(session: RuntimeSession, name: string): Prom
   if (/(No such backend|Backend deleted)\.\s*$/.test(last)) return "gone";
   return /attached streams|streams attached|without server/.test(last) ? "busy" : "refused";
 }
+
+/** Keeps new requests away from a backend. Returns how many of its requests are queued, or still in its rules. */
+export async function unpublishBackend(session: RuntimeSession, name: string): Promise<number> {
+  const backend = safeWord("backend", name);
+  const [, table] = await session.batch([`unpublish backend ${backend}`, `show stat ${backend} 6 -1`]);
+  let waiting = 0;
+  for (const line of table?.text.split("\n").slice(1) ?? []) {
+    const [, server, , , sessions = "0"] = line.split(",", 5);
+    waiting += server === "BACKEND" ? Number(sessions) : -Number(sessions);
+  }
+  return waiting;
+}

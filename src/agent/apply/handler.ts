@@ -121,8 +121,8 @@ export class ApplyHandler {
 
   /** Runs before the entry is written, so that a redo after a crash never adopts an object with another definition. */
   async #reclaimNames(ticket: ApplyContext): Promise<"operate" | "reload"> {
-    const { ops, in_place_ops: inPlace, op_batches: batches = [], definitions } = ticket.manifest;
-    [ticket.nameInUse] = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], definitions);
+    const { ops, in_place_ops: inPlace, op_batches: batches = [] } = ticket.manifest;
+    [ticket.nameInUse] = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], ticket.manifest);
     return ticket.nameInUse === undefined ? "operate" : "reload";
   }
 
@@ -152,7 +152,7 @@ export class ApplyHandler {
   async commit(id: number): Promise<void> {
     const ticket = this.#ticket(id);
     changes.commitEntry(this.#holding, ticket.entry!, ticket.set!);
-    const hasRemovals = this.#holding.removals.add(ticket.ops, ticket.manifest.definitions);
+    const hasRemovals = this.#holding.removals.add(ticket.ops, ticket.manifest);
     if (ticket.planBlob !== undefined) await this.#keepPlan(ticket);
     this.#finish(ticket, ticket.ops.length > 0 ? "runtime" : "file_only");
     if (hasRemovals) this.#options.onRemovals();
@@ -185,7 +185,7 @@ export class ApplyHandler {
       const { outcomes } = await changes.operateEntry(this.#holding, ticket.entry, set);
       ticket.outcomes = outcomes;
       changes.commitEntry(this.#holding, ticket.entry, set);
-      if (this.#holding.removals.add(ticket.ops, manifest.definitions)) this.#options.onRemovals();
+      if (this.#holding.removals.add(ticket.ops, manifest)) this.#options.onRemovals();
       // A missing server or certificate affects only itself. A missing map entry may be the guard of a later route.
       if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(ticket.ops[index]!.kind)))
         this.#holding.append({
@@ -203,7 +203,7 @@ export class ApplyHandler {
 
   async #inPlaceOps(manifest: Manifest): Promise<Op[]> {
     if (!changes.fitsWorker(this.#holding, manifest)) return [];
-    await reclaimNames(this.#holding, manifest.in_place_ops, manifest.definitions);
+    await reclaimNames(this.#holding, manifest.in_place_ops, manifest);
     return withoutDraining(this.#holding, manifest.in_place_ops);
   }
 

@@ -41,11 +41,18 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
   for (const field of ["expected_worker_ops_plan_id", "worker_ops_plan_id", "validated_plan_id"] as const)
     need(manifest[field] === undefined || isPlanId(manifest[field]), `${field} is not a printable string`);
   need(Array.isArray(manifest.ops) && Array.isArray(manifest.in_place_ops), "ops and in_place_ops are not lists");
-  const maxOps = manifest.mode === "reload" ? LIMITS.opsPerBatch * LIMITS.opBatches : LIMITS.opsPerBatch;
+  const maxOps =
+    manifest.mode === "reload" && manifest.ops.length === 0
+      ? LIMITS.opsPerBatch * LIMITS.opBatches
+      : LIMITS.opsPerBatch;
   need(manifest.ops.length + manifest.in_place_ops.length <= maxOps, `more than ${maxOps} operations`);
   checkBatches(manifest.op_batches);
   checkProofs(manifest);
-  const { definitions = {} } = manifest;
+  const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;
+  need(
+    isCount(lingerMs) && lingerMs <= LIMITS.waitBudgetMs,
+    `linger_ms is not a whole number to ${LIMITS.waitBudgetMs}`,
+  );
   need(
     isRecord(definitions) && Object.values(definitions).every((digest) => typeof digest === "string"),
     "definitions is not a map of strings",

@@ -361,6 +361,7 @@ export class StateStore {
       redo,
       isInPlace,
       revived: this.removals.revived,
+      lingering: this.removals.lingering,
     }).catch((error: unknown) => {
       // What came through the manifest's checks can be written as a command.
       if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });

@@ -1,5 +1,6 @@
 /** Servers (`backend/server`) and backends that take no new traffic, and are deleted once their streams have ended. */
 import type { Op } from "../../plan/ops.ts";
+import type { Manifest } from "../api.ts";
 
 export interface Pending {
   readonly pendingServers: Set<string>;
@@ -13,6 +14,8 @@ export function subjectOf({ kind, backend, server }: Op): string | undefined {
 }
 
 export const isServerName = (name: string): boolean => name.includes("/");
+
+export const backendOf = (name: string): string => name.split("/", 1)[0]!;
 
 export const isPending = (pending: Pending, name: string): boolean =>
   (isServerName(name) ? pending.pendingServers : pending.pendingBackends).has(name);
@@ -36,6 +39,8 @@ const MAX_RETRY_MS = 30_000;
 interface Draining {
   readonly since: number;
   readonly definition: string | undefined;
+  /** It was not taken out of traffic when it was removed. */
+  readonly lingers: boolean;
   dueAt: number;
 }
 
@@ -43,6 +48,8 @@ interface Draining {
 export class RemovalSchedule {
   /** The draining names that the current apply takes back into service. */
   readonly revived = new Set<string>();
+  /** The backends that the current apply deletes, but leaves in traffic for now. */
+  readonly lingering = new Set<string>();
   readonly #entries = new Map<string, Draining>();
   readonly #now: () => number;
   readonly #graceMs: number;
@@ -53,12 +60,17 @@ export class RemovalSchedule {
   }
 
   /** Schedules the deletions among these operations, and reports whether there are any. */
-  add(ops: readonly Op[], definitions: Readonly<Record<string, string>> = {}): boolean {
+  add(
+    ops: readonly Op[],
+    { definitions = {}, linger_ms: lingerMs = 0 }: Pick<Manifest, "definitions" | "linger_ms"> = {},
+  ): boolean {
     const since = this.#now();
     const names = ops.filter(({ kind }) => kind.endsWith("_del")).flatMap((op) => subjectOf(op) ?? []);
     for (const name of names) {
       const definition = Object.hasOwn(definitions, name) ? definitions[name] : undefined;
-      this.#entries.set(name, { since, definition, dueAt: since + SETTLE_MS });
+      const lingers = this.lingering.has(backendOf(name));
+      const settleMs = Math.max(SETTLE_MS, lingers ? Math.min(lingerMs, this.#graceMs) : 0);
+      this.#entries.set(name, { since, definition, lingers, dueAt: since + settleMs });
     }
     return names.length > 0;
   }
@@ -67,12 +79,19 @@ export class RemovalSchedule {
     return this.#entries.get(name)?.definition;
   }
 
+  /** Whether requests may still be waiting for this server, and are allowed to. */
+  isLingering(name: string): boolean {
+    const entry = this.#entries.get(name);
+    return entry?.lingers === true && this.#now() - entry.since < this.#graceMs;
+  }
+
   /** Keeps exactly the pending names. */
   sync(pending: Pending): void {
     for (const name of this.#entries.keys()) if (!isPending(pending, name)) this.#entries.delete(name);
     const since = this.#now();
     for (const name of [...pending.pendingServers, ...pending.pendingBackends])
-      if (!this.#entries.has(name)) this.#entries.set(name, { since, definition: undefined, dueAt: since });
+      if (!this.#entries.has(name))
+        this.#entries.set(name, { since, definition: undefined, lingers: false, dueAt: since });
   }
 
   /** Servers come first, because only an empty backend can be deleted. */

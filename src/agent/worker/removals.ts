@@ -2,10 +2,18 @@
  * Deletes drained servers and backends from the worker. It uses the connection of the applies, so a deletion cannot
  * overtake an operation that takes the same name back into service.
  */
-import { type Removal, removeBackend, removeServer, type RuntimeSession } from "../../haproxy/index.ts";
+import {
+  type Removal,
+  removeBackend,
+  removeServer,
+  type RuntimeSession,
+  safeWord,
+  unpublishBackend,
+} from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
+import type { Manifest } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { isPending, isServerName, subjectOf } from "./removal-queue.ts";
+import { backendOf, isPending, isServerName, subjectOf } from "./removal-queue.ts";
 
 /** An apply waits for at most this many deletions. */
 const BATCH = 32;
@@ -17,7 +25,11 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
   const due = removals.due();
   for (let at = 0; at < due.length; at += BATCH) {
     if (session === undefined || signal.aborted || store.isOperating) break;
-    const names = due.slice(at, at + BATCH).filter((name) => isPending(store.model, name));
+    const batch = due.slice(at, at + BATCH);
+    const awaited = await backendsWithWaitingRequests(store, session, batch);
+    if (store.isOperating) break;
+    for (const name of batch) if (awaited.has(backendOf(name))) removals.attempt(name);
+    const names = batch.filter((name) => isPending(store.model, name) && !awaited.has(backendOf(name)));
     const results = await Promise.all(names.map((name) => remove(session, name, removals.attempt(name))));
     // A reload has replaced the worker and the lists.
     if (store.session !== session) break;
@@ -25,6 +37,18 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
   }
   removals.sync(store.model);
   return removals.delayMs;
+}
+
+/** Unpublishes the lingering backends of these names. Returns those in which a request has no server yet. */
+async function backendsWithWaitingRequests(
+  store: StateStore,
+  session: RuntimeSession,
+  names: readonly string[],
+): Promise<Set<string>> {
+  const lingering = new Set(names.filter((name) => store.removals.isLingering(name)).map(backendOf));
+  const backends = [...lingering].filter((backend) => isPending(store.model, backend));
+  const waiting = await Promise.all(backends.map((backend) => unpublishBackend(session, backend)));
+  return new Set(backends.filter((_, index) => waiting[index]! > 0));
 }
 
 const remove = (session: RuntimeSession, name: string, cut: boolean): Promise<Removal> =>
@@ -55,22 +79,26 @@ function noteRemoval(store: StateStore, name: string, outcome: "done" | "superse
 export async function reclaimNames(
   store: StateStore,
   ops: readonly Op[],
-  definitions: Readonly<Record<string, string>> = {},
+  { definitions = {}, linger_ms: lingerMs = 0 }: Pick<Manifest, "definitions" | "linger_ms">,
 ): Promise<string[]> {
   const inUse: string[] = [];
   const { session, model, removals } = store;
   removals.revived.clear();
+  removals.lingering.clear();
+  for (const { kind, backend = "" } of ops) if (kind === "backend_del" && lingerMs > 0) removals.lingering.add(backend);
   if (session === undefined || model.pendingServers.size + model.pendingBackends.size === 0) return inUse;
   for (const op of ops) {
     const name = op.kind.endsWith("_add") ? subjectOf(op) : undefined;
     if (name === undefined || !isPending(model, name)) continue;
+    const servers = isServerName(name) ? [] : [...model.pendingServers].filter((each) => each.startsWith(`${name}/`));
     const definition = removals.definitionOf(name);
     if (definition !== undefined && definition === definitions[name]) {
+      // The servers of a lingering backend are still enabled. The operations enable those that are wanted.
+      await session.batch(servers.map((each) => `disable server ${safeWord("server", each)}`));
       removals.revived.add(name);
       noteRemoval(store, name, "superseded");
       continue;
     }
-    const servers = isServerName(name) ? [] : [...model.pendingServers].filter((each) => each.startsWith(`${name}/`));
     const names = [...servers, name];
     const results = await Promise.all(names.map((each) => remove(session, each, false)));
     record(store, names, results, "superseded");

@@ -14,6 +14,14 @@ import { agentReload, tellReasons } from "./reload-reasons.ts";
 /** Operations of one deployment; more are quicker by a reload. */
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
 
+/** Covers the time between a request's routing and its backend selection, as during external authentication. */
+const LINGER_MS = 1_000;
+
+/** Whether routes move to another backend while one is deleted, as when a backend is renamed. */
+const replacesBackend = (ops: readonly Op[]): boolean =>
+  ops.some(({ kind }) => kind === "backend_del") &&
+  ops.some(({ kind }) => kind === "map_set" || kind === "map_replace");
+
 /** What a pod said of itself last. */
 export interface PodState {
   readonly applied: string;
@@ -179,6 +187,7 @@ export function deltaDelivery(
     manifest: {
       ...common(plan, pod, token),
       ...(Object.keys(definitions).length > 0 && { definitions }),
+      ...(!reload && replacesBackend(diff.ops) && { linger_ms: LINGER_MS }),
       // Its reload may come before this does; the agent then says so, and nobody asks for one more.
       ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
         expected_worker_ops_plan_id: pod.workerOps,

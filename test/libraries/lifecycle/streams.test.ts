@@ -70,6 +70,33 @@ podSuite("streams", {}, (test) => {
       await until("everything has drained", async () => (await draining(pod)).length === 0);
     });
 
+  test("a queued request is served after its backend was replaced", async (pod) => {
+    const limited = (limit: string) =>
+      site("app", { "haproxy-haptic.org/maxconn-server": limit, "haproxy-haptic.org/timeout-queue": "1m" });
+    await pod.deploy(...base(), limited("1"));
+    const stream = await pod.openStream("site.test");
+    const queued = pod.outcome("site.test");
+    await until("the request is queued", async () => /,BACKEND,1,/.test(await pod.runtime("show stat -1 2 -1")));
+    const mode = await pod.deploy(limited("2"));
+    assert.is(await pod.outcome("site.test"), "app-1");
+    if (mode === "runtime")
+      await until("the backend is unpublished", async () => (await pod.runtime("show stat -1 2 -1")).includes("UNPUB"));
+    stream.close();
+    assert.is(await queued, "app-1");
+    await until("everything has drained", async () => (await draining(pod)).length === 0);
+  });
+
+  test("a request that is being authenticated is served after its backend was replaced", async (pod) => {
+    const authUrl = { "haproxy-haptic.org/auth-url": "http://other.default.svc.cluster.local/check" };
+    await pod.deploy(...base(), site("app", authUrl));
+    green.isHanging = true;
+    const outcome = pod.outcome("site.test");
+    await until("the subrequest runs", async () => (await pod.runtime("show sess")).includes("srv=app-2"));
+    await pod.deploy(site("app", { ...authUrl, "haproxy-haptic.org/maxconn-server": "200" }));
+    await green.recover();
+    assert.is(await outcome, "app-1");
+  });
+
   test("an endpoint that returns with other keywords reloads, so that its stream survives", async (pod) => {
     await pod.deploy(...base());
     const stream = await pod.openStream("site.test");
