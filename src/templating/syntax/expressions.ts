@@ -226,6 +226,10 @@ export class ExpressionParser {
     const params: Param[] = [];
     this.expect("(");
     let pending: Token[] = [];
+    const takePendingAsTypes = (): void => {
+      for (const { text, at } of pending.splice(0))
+        params.push({ name: "_", type: { kind: "named", name: text, at }, variadic: false, at });
+    };
     while (!this.is(")")) {
       this.skipNewlines();
       if (this.is(")")) break;
@@ -240,14 +244,14 @@ export class ExpressionParser {
         pending = [];
         params.push({ name: name.text, type, variadic, at: name.at });
       } else {
+        takePendingAsTypes();
         const variadic = this.accept("...");
         params.push({ name: "_", type: this.type(), variadic, at });
       }
       this.skipNewlines();
       if (!this.accept(",")) break;
     }
-    for (const name of pending)
-      params.push({ name: "_", type: { kind: "named", name: name.text, at: name.at }, variadic: false, at: name.at });
+    takePendingAsTypes();
     this.expect(")");
     return params;
   }

@@ -43,7 +43,10 @@ const HINTS: readonly (readonly [message: RegExp, hint: string])[] = [
   [/^wrong number of values in return/, "return as many values as the function declares"],
   [/^missing return/, "end the function with return"],
   // Calls and types.
-  [/^(not enough|too many) arguments/, "see the function reference for the signature"],
+  [
+    /^(not enough|too many) arguments/,
+    "see the function reference, or for an imported function its snippet and the library reference",
+  ],
   [/^cannot use .* in argument/, "convert it: toint(), tofloat(), tostring(), toSlice()"],
   [/^cannot use /, "convert the value, or declare the variable as any"],
   [/^cannot call a value/, "only macros and functions can be called"],

@@ -134,4 +134,8 @@ test("text that a stage discards gets a warning at its line", () => {
   assert.equal(warnings('# note {{ 1 }} more\n{{ "" }}\n{% macro M() %}text{% end %}\n'), []);
 });
 
+test("unnamed results keep their order when a plain type precedes a composite one", () => {
+  assert.is(render('{%% f := func() (int, []string) { return 1, []string{"a"} }; n, l := f() %%}{{ n + 1 }}{{ l[0] }}'), "2a");
+});
+
 test.run();
