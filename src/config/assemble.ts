@@ -2,6 +2,7 @@
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { GLOBAL_TEST, ISOLATED_TESTS_ANNOTATION } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
+import { applyRenamedResources } from "./renamed-resources.ts";
 import { applyRenamedSettings } from "./renamed-settings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
@@ -196,7 +197,7 @@ function mergeMembers(members: readonly Member[]): Assembled {
   return {
     state: "assembled",
     object: members.at(-1)!.object,
-    spec: effective,
+    spec: applyRenamedResources(effective),
     origins,
     overrides,
     problems,

@@ -4,6 +4,7 @@ import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
 import { checkSettingReads } from "./setting-reads.ts";
 import { checkStructure } from "./structure.ts";
+import { checkTemplateWarnings } from "./template-warnings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
 
 export interface CheckedConfig {
@@ -18,12 +19,14 @@ export function assembleAndCheck(
 ): CheckedConfig | Held {
   const assembled = assemble(config, libraries);
   if (assembled.state === "hold") return assembled;
+  // These libraries are tested on their own, so their templates get no warnings.
+  const bundled = new Set(libraries.filter(hasIsolatedTests).map(objectName));
   const all = [
     ...assembled.problems,
     ...checkStructure(config, assembled),
     ...checkOverrides(config, libraries),
-    // Like their tests, the templates of these libraries do not depend on which settings the user adds.
-    ...checkSettingReads(assembled, new Set(libraries.filter(hasIsolatedTests).map(objectName))),
+    ...checkSettingReads(assembled, bundled),
+    ...checkTemplateWarnings(assembled, bundled),
   ];
   return {
     assembled,

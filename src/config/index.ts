@@ -38,4 +38,5 @@ export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
 export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
-export { readRenamedSettings, RENAMED_SETTINGS } from "./renamed-settings.ts";
+export { readRenamedSettings } from "./renamed-settings.ts";
+export { findRenamedResources } from "./renamed-resources.ts";

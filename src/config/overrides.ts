@@ -45,7 +45,8 @@ function checkSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>, 
 }
 
 /** A setting that the user's own templates read is theirs, whatever it is called elsewhere. */
-function checkRenamedSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>): Finding[] {
+function checkRenamedSettings(own: JsonMap, defaults: JsonMap, ownText: string): Finding[] {
+  const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
   return readRenamedSettings(defaults).flatMap(([path, { to, hint, accepts = [] }]) => {
     const value = settingAt(own, path) ?? undefined;
     const keys = path.split(".");
@@ -53,8 +54,7 @@ function checkRenamedSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<st
     const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
     if (to !== undefined)
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
-    const isOwn = keys.every((key) => mentioned.has(key)) && mentioned.has("extraContext");
-    if (isOwn || accepts.some((accepted) => sameJson(accepted, value))) return [];
+    if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
     return { field, message: `this setting has no effect; ${hint}` };
   });
 }
@@ -88,10 +88,9 @@ export function checkOverrides(
   if (libraries.length === 0) return [];
   const defaults = libraries.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap);
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
-  const mentioned = wordsOf(own.map(templateText).join("\n"));
   const renamed = readRenamedSettings(defaults).flatMap(([path]) => path.split("."));
   return [
-    ...checkRenamedSettings(settingsOf(config), defaults, mentioned),
+    ...checkRenamedSettings(settingsOf(config), defaults, own.map(templateText).join("\n")),
     ...checkSettings(settingsOf(config), defaults, new Set([...wordsOf(templateText(config)), ...renamed])),
     ...checkSnippets(
       Object.keys(config.spec.templateSnippets ?? {}),

@@ -4,8 +4,6 @@
  */
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 
-export const RENAMED_SETTINGS = "renamedSettings";
-
 export interface RenamedSetting {
   readonly to?: string;
   /** Appended to a value that is a plain number. */
@@ -16,7 +14,7 @@ export interface RenamedSetting {
 }
 
 export function readRenamedSettings(defaults: JsonMap): [path: string, RenamedSetting][] {
-  const declared = defaults[RENAMED_SETTINGS];
+  const declared = defaults["renamedSettings"];
   return Object.entries(isMap(declared) ? declared : {}).filter(([, entry]) => isMap(entry)) as [
     string,
     RenamedSetting,

@@ -2,6 +2,7 @@
 import { findLocations, joinBlocks } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
 import type { ExplainedLine, LineOrigin } from "../templating/index.ts";
+import { refineOrigins } from "./literal-origins.ts";
 import type { RenderContext, RenderProgram } from "./types.ts";
 
 export interface ExplainedFile {
@@ -56,10 +57,11 @@ export async function traceOrigins(
 ): Promise<ExplainedFile[]> {
   const { createService, provenance } = await program.compileTraced();
   const { result } = await createService({ extraContext }).render(context, signal);
-  return files.map(({ path, blocks, secret }) => {
+  return files.map(({ path, kind, blocks, secret }) => {
     const marked = result?.plan.files.get(path);
     const unprocessed = marked === undefined ? [] : provenance!.linesOf(joinBlocks(marked.blocks).toString("utf8"));
-    const lines = matchLines(joinBlocks(blocks).toString("utf8"), unprocessed);
+    const matched = matchLines(joinBlocks(blocks).toString("utf8"), unprocessed);
+    const lines = kind === "config" ? refineOrigins(matched, program.sources) : matched;
     return { path, lines: secret ? lines.map(({ origin }) => ({ text: "", origin })) : lines };
   });
 }

@@ -75,6 +75,7 @@ function exposeProgram(program: Program, options: RenderServiceOptions): Created
       (traced ??= compileProgram({ ...uninstrumented, spec: withoutProcessors(options.spec), provenance: true })),
     problems: program.problems,
     warnings: program.warnings,
+    sources: options.sources,
     provenance,
     createService,
     service: createService(),

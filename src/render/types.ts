@@ -2,7 +2,7 @@
 import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
-import type { TemplateProblem } from "../templating/types.ts";
+import type { TemplateProblem, TemplateSource } from "../templating/types.ts";
 import type { DeployedState } from "./globals/deployed-state.ts";
 
 /** Everything a render reads besides the stores. Equal inputs give equal bytes. */
@@ -173,6 +173,7 @@ export interface RenderTransaction extends TransactionSource {
 export interface RenderProgram {
   readonly problems: readonly TemplateProblem[];
   readonly warnings: readonly TemplateProblem[];
+  readonly sources: readonly TemplateSource[];
   /** Present when compiled with `provenance`. */
   readonly provenance: Provenance | undefined;
   /** The same templates with `provenance` and without post-processors. They are compiled on first use. */

@@ -101,6 +101,26 @@ templatingSettings:
       name: {{ .Values.gatewayClass.name | default .Values.ingressClass.name | quote }}
       controllerName: {{ .Values.gatewayClass.controllerName | default $controller | quote }}
     {{- end }}
+{{- if and (has "ingress" .haptic.libraries) .haptic.spec.watchedResources.ingressClasses }}
+{{- if or (ne .Values.ingressClass.name "haptic") (ne .Values.ingressClass.controller "haproxy-haptic.org/ingress") }}
+validationTests:
+  _global:
+    assertions: []
+    fixtures:
+      ingressClasses:
+        - metadata: {name: {{ quote .Values.ingressClass.name }}}
+          spec: {controller: {{ quote .Values.ingressClass.controller }}}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{/* The additional PROXY protocol ports by name, as YAML. The defaults are those of the snippet util-proxy-ports. */}}
+{{- define "haptic.proxyPorts" -}}
+{{- $settings := default dict .haptic.context.proxyProtocol -}}
+{{- if and $settings.enabled (or $settings.httpPort $settings.httpsPort) -}}
+http-proxy: {{ $settings.httpPort | default 8081 | int }}
+https-proxy: {{ $settings.httpsPort | default 8444 | int }}
+{{- end -}}
 {{- end -}}
 
 {{/* (list . KIND NAME SPEC) */}}

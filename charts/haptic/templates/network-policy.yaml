@@ -51,6 +51,9 @@ spec:
         # Gateway listeners
         - {port: {{ .first }}, endPort: {{ .last }}}
         {{- end }}
+        {{- range include "haptic.proxyPorts" . | fromYaml }}
+        - {port: {{ . }}}
+        {{- end }}
         {{- range $haproxy.service.extraPorts }}
         - {port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }}}
         {{- end }}

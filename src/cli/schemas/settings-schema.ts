@@ -7,7 +7,6 @@ import {
   mergeAll,
   readCatalog,
   readRenamedSettings,
-  RENAMED_SETTINGS,
   withBundledLibraries,
 } from "../../config/index.ts";
 import { isMap } from "../../manifest/index.ts";
@@ -16,6 +15,8 @@ export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Deeper levels are catalogs, not settings. */
 const MAX_DEPTH = 3;
+/** Libraries use these keys to describe themselves. */
+const DECLARATIONS = new Set(["renamedSettings", "renamedResources", "templateWarnings"]);
 
 function readCommentAbove(library: LoadedObject, path: readonly string[]): string {
   const locate = (keys: readonly string[]): ReturnType<LoadedObject["locate"]> =>
@@ -44,7 +45,7 @@ function describe(library: LoadedObject, value: unknown, path: readonly string[]
   const description = path.length === 0 ? "" : readCommentAbove(library, path);
   const common = description === "" ? {} : { description };
   if (!isMap(value)) return { ...common, ...describeType(value), default: value };
-  const children = path.length < MAX_DEPTH ? Object.entries(value).filter(([key]) => key !== RENAMED_SETTINGS) : [];
+  const children = path.length < MAX_DEPTH ? Object.entries(value).filter(([key]) => !DECLARATIONS.has(key)) : [];
   const properties = children.map(([key, child]) => [key, describe(library, child, [...path, key])] as const);
   return { ...common, type: "object", properties: Object.fromEntries(properties) };
 }

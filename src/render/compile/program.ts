@@ -1,4 +1,5 @@
 /** Compiles a configuration. The result is immutable and shared by every render state of that configuration. */
+import { findRenamedResources } from "../../config/index.ts";
 import type { CompiledSet, EngineOptions, TemplateProblem, TemplateSource } from "../../templating/index.ts";
 import { BINDING_GLOBALS, GLOBALS, hostTypes } from "../globals/declarations.ts";
 import { PathResolver } from "../globals/path-resolver.ts";
@@ -50,7 +51,9 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const types = resourceTypes(spec, options.schemas);
   const declaredGroups = declareGroups(spec.templateSnippets, options.strippedSnippets, reject);
   const declared = membersByName(declaredGroups);
-  const common = { incremental: (name: string) => declared.has(name), hostTypes: hostTypes(types) };
+  const renamed = [...findRenamedResources(spec)].map(([name, { to }]) => [name, types.get(to)] as const);
+  const visibleTypes = new Map([...types, ...renamed]);
+  const common = { incremental: (name: string) => declared.has(name), hostTypes: hostTypes(visibleTypes) };
   const engineOptions = (members: ReadonlyMap<string, Component>): EngineOptions => ({
     ...common,
     sources,
@@ -59,7 +62,7 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
       ...[...members.values()].filter(({ projection }) => !projection).map(componentEntry),
     ],
     globals: GLOBALS,
-    resources: types,
+    resources: visibleTypes,
     coverage: options.coverage,
     provenance: options.provenance === true,
   });

@@ -6,6 +6,7 @@ import { parseEvent, parseStatusPatch } from "../effects/validate.ts";
 import { timeHasPassed } from "../graph/clock.ts";
 import type { Run } from "../graph/run.ts";
 import { lazyRecord } from "./deployed-state.ts";
+import { withHaproxyVersion } from "./haproxy-version.ts";
 import { httpGlobals } from "./http.ts";
 import { publicationFunctions, publicationMethods } from "./publications.ts";
 import { fileRegistry, planRegistries } from "./registries.ts";
@@ -19,6 +20,7 @@ export class Host {
   current: Run | undefined;
   readonly #forRoots: Globals;
   readonly #forComponents: Globals;
+  readonly #settingsFor: ReturnType<typeof withHaproxyVersion>;
 
   constructor(program: Program, extraContext: Globals) {
     const { paths, options } = program;
@@ -44,6 +46,7 @@ export class Host {
       timeHasPassed: (timestamp: string) => timeHasPassed(current(), timestamp),
       first_seen: (...parts: readonly unknown[]) => current().shared.firstSeen(parts),
     };
+    this.#settingsFor = withHaproxyVersion(program, extraContext);
     this.#forRoots = {
       ...common,
       ...publicationFunctions(current),
@@ -61,15 +64,15 @@ export class Host {
     const { id, item, props } = run.job;
     const { inputs } = run.scope;
     const capabilities = Object.freeze(inputs.context.capabilities);
+    const extraContext = this.#settingsFor(capabilities);
     if (id.source !== undefined) {
       const source = id.source.alias;
       const { namespace = "", name } = item!.metadata;
       const mode = inputs.modeOf(source, id.source.id);
       const renderSubject = Object.freeze({ mode, source, namespace, name, rejected: isClosedForm(item) });
       const subject = { source, item: originalOf(item!), props, renderSubject, renderMode: mode };
-      return { ...this.#forComponents, capabilities, ...subject };
+      return { ...this.#forComponents, capabilities, extraContext, ...subject };
     }
-    const { extraContext } = this.#forRoots;
     let ownExtraContext: unknown;
     // A root depends only on the context fields that its templates mention.
     return {

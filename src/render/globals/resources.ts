@@ -1,5 +1,6 @@
 /** `resources`, `controller`, `resource()` and `deriveResource()`. */
-import { deepFreeze, type KubeObject } from "../../stores/index.ts";
+import { findRenamedResources } from "../../config/index.ts";
+import { deepFreeze, firstValue, type JsonPath, type KubeObject, parseJsonPath } from "../../stores/index.ts";
 import { hostObject, type HostObject, plainJson, setAtPath, TemplateFault } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import { referenceOf } from "../effects/validate.ts";
@@ -11,12 +12,16 @@ import { storeTypeName } from "./declarations.ts";
 export const PODS = "\u0002haproxy_pods";
 
 export function resourceGlobals({ types, options }: Program, current: () => Run): Readonly<Record<string, unknown>> {
-  const store = (alias: string, type: string): HostObject =>
-    storeObject(alias, options.spec.watchedResources?.[alias]?.indexBy?.length ?? 1, type, current);
-  const typed = [...types].map(
-    ([alias, type]) => [alias, store(alias, type === undefined ? "Store" : storeTypeName(alias))] as const,
-  );
-  const untyped = new Map([...types.keys()].map((alias) => [alias, store(alias, "Store")]));
+  const renamed = findRenamedResources(options.spec);
+  const store = (name: string, isTyped: boolean): HostObject => {
+    const { to: alias = name, indexBy } = renamed.get(name) ?? {};
+    const type = isTyped && types.get(alias) !== undefined ? storeTypeName(name) : "Store";
+    const indexLength = (indexBy ?? options.spec.watchedResources?.[alias]?.indexBy)?.length ?? 1;
+    return storeObject(alias, indexLength, type, current, indexBy?.map(parseJsonPath));
+  };
+  const names = [...types.keys(), ...renamed.keys()];
+  const typed = names.map((name) => [name, store(name, true)] as const);
+  const untyped = new Map(names.map((name) => [name, store(name, false)]));
   const watched = (call: string, alias: string): string => {
     if (types.has(alias)) return alias;
     throw new TemplateFault(
@@ -27,9 +32,9 @@ export function resourceGlobals({ types, options }: Program, current: () => Run)
   return {
     resources: hostObject("Stores", {}, Object.fromEntries(typed)),
     controller: hostObject("Controller", {}, { haproxy_pods: storeObject(PODS, 2, "Store", current) }),
-    resource: (alias: string) => untyped.get(watched("resource", alias)),
+    resource: (alias: string) => untyped.get(alias) ?? watched("resource", alias),
     deriveResource: (alias: string, item: unknown, path: string, value: unknown) =>
-      derive(current(), watched("deriveResource", alias), item, path, value),
+      derive(current(), watched("deriveResource", renamed.get(alias)?.to ?? alias), item, path, value),
   };
 }
 
@@ -56,7 +61,20 @@ function derive(run: Run, alias: string, item: unknown, path: string, value: unk
   return derived;
 }
 
-function storeObject(alias: string, indexLength: number, type: string, current: () => Run): HostObject {
+/** With `otherIndex`, lookups filter the whole store by those fields. */
+function storeObject(
+  alias: string,
+  indexLength: number,
+  type: string,
+  current: () => Run,
+  otherIndex?: readonly JsonPath[],
+): HostObject {
+  const fetch = (keys: readonly string[]): readonly KubeObject[] =>
+    otherIndex === undefined
+      ? current().objects(alias, keys)
+      : current()
+          .objects(alias, [])
+          .filter((object) => keys.every((key, i) => firstValue(otherIndex[i]!, object) === key));
   const name = alias === PODS ? "controller.haproxy_pods" : `resources.${alias}`;
   const checked = (method: string, given: readonly unknown[]): string[] => {
     if (given.length === 0 || given.length > indexLength) {
@@ -69,10 +87,10 @@ function storeObject(alias: string, indexLength: number, type: string, current: 
   };
   return hostObject(type, {
     List: () => current().objects(alias, []),
-    Fetch: (...given: readonly unknown[]) => current().objects(alias, checked("Fetch", given)),
+    Fetch: (...given: readonly unknown[]) => fetch(checked("Fetch", given)),
     GetSingle(...given: readonly unknown[]): KubeObject | null {
       const keys = checked("GetSingle", given);
-      const found = current().objects(alias, keys);
+      const found = fetch(keys);
       if (found.length > 1)
         throw new TemplateFault(
           `${name}.GetSingle(${keys.join(", ")}) found ${found.length} objects`,

@@ -58,7 +58,10 @@ class Terminal {
   async expect(command: string, lines: string[]) {
     let output = "";
     const matches = async () => {
-      output = await this.run(command);
+      // A tutorial may show a command that fails, but then it shows its output too.
+      output = await this.run(command).catch((error) =>
+        lines.length > 0 ? `${error.stdout}${error.stderr}` : Promise.reject(error),
+      );
       return lines.every((line) => toPattern(line).test(output));
     };
     await until(command, matches, 60_000).catch((error) => assert.unreachable(`${error}\n${output}`));
@@ -70,7 +73,12 @@ class Terminal {
   }
 }
 
-for (const page of ["docs/getting-started.md", "docs/guides/writing-templates.md"]) {
+for (const page of [
+  "docs/getting-started.md",
+  "docs/guides/writing-templates.md",
+  "docs/guides/add-an-annotation.md",
+  "docs/guides/route-a-custom-resource.md",
+]) {
   test(`${page} works as written`, async () => {
     const blocks = [...readFileSync(join(root, page), "utf8").matchAll(/^```(\w*)\n(.*?)\n```$/gms)];
     assert.ok(blocks.some(([, language]) => language === "console"));

@@ -59,4 +59,44 @@ test("a template that reads a misspelled setting gets a warning", () => {
   assert.equal(read('{% extraContext["regions"] = 1 %}{{ extraContext.regions }}'), []);
 });
 
+test("a setting of Go HAPTIC without an equivalent names its replacement", () => {
+  const settings = {
+    routing: { regexMatchOrder: "last" },
+    governance: { rules: { a: {} } },
+    tracing: { enabled: false },
+  };
+  const found = warnings(settings);
+  assert.equal(
+    found.map((text) => text.split(":")[0]),
+    ["governance.rules", "routing.regexMatchOrder"],
+  );
+  assert.match(found[0], /has no effect; .*ValidatingAdmissionPolicy/);
+  assert.equal(warnings({ waf: {} }, { "global-top-500-a": { template: '{{ extraContext | dig("waf") }}' } }), []);
+  assert.equal(warnings({ tls: { minVersion: "TLSv1.3" }, timeoutConnect: 5, proxyProtocol: { httpPort: 1 } }), []);
+  assert.equal(warnings({ tls: { minVersion: "TLSv1.3" }, minTLSVersion: "TLSv1.2" }), [
+    "tls.minVersion: minTLSVersion is also set and takes precedence",
+  ]);
+});
+
+test("every renamed setting leads to a setting that exists, and the guide lists it", () => {
+  const { extraContext } = assembleAndCheck(bundled.config, libraries).assembled.spec.templatingSettings;
+  const page = readFileSync(new URL("../../../docs/guides/migrate-from-go-haptic.md", import.meta.url), "utf8");
+  for (const [path, { to }] of Object.entries(extraContext.renamedSettings)) {
+    assert.match(page, `\`${path.split(".")[0]}`);
+    if (to !== undefined)
+      assert.is.not(
+        to.split(".").reduce((value, key) => value?.[key], extraContext),
+        undefined,
+        to,
+      );
+  }
+});
+
+test("a loop over the Ingresses of all classes gets a warning", () => {
+  const loop = (body) =>
+    warnings({}, { "global-top-500-a": { template: `{% for i in resources.ingresses.List() %}${body}{% end %}` } });
+  assert.match(loop("")[0], /every class; test each with IsOurs/);
+  assert.equal(loop("{{ IsOurs(i) }}"), []);
+});
+
 test.run();

@@ -123,6 +123,11 @@ const WRONG: readonly [string, object, string][] = [
     { dataplane: { generalStorageDir: "/etc/haproxy/maps" } },
     "spec.dataplane.generalStorageDir",
   ],
+  [
+    "directories without a common parent",
+    { dataplane: { secretsDir: "/var/lib/secrets" } },
+    "spec.dataplane.secretsDir",
+  ],
   ["a directory with ..", { dataplane: { mapsDir: "/etc/x/../maps" } }, "spec.dataplane.mapsDir"],
   [
     "a renewal longer than the lease",

@@ -63,6 +63,7 @@ test("an error of HAProxy points to the innermost snippet, in any extension poin
     ["global-settings-500-mine", "maxcon 5"],
     ["backend-profile-500-mine", "retrys 2"],
     ["backend-directives-500-mine", "retrys {{ 1 + 1 }}"],
+    ["backend-directives-600-mine", `{% serverOpts["body"] = []any{"retrys " + tostring(2)} %}`],
   ]) {
     const spec = {
       templateSnippets: { [name]: { template: `# mine\n${line}\n` } },
@@ -85,6 +86,32 @@ test("a failed test shows the Events of its render", async () => {
   };
   const summary = formatSummary(await runTests(load({ validationTests: { own } }), { patterns: ["own"] }));
   assert.match(summary, /Event: Warning IngressClassNotFound .* default\/shop: IngressClass "hatpic" does not exist/);
+});
+
+test("a fixture of the class haptic is served, and Go HAPTIC's resource names work in tests and snippets", async () => {
+  const endpoints = [
+    {
+      metadata: { name: "web-1", labels: { "kubernetes.io/service-name": "web" } },
+      addressType: "IPv4",
+      ports: [{ port: 80 }],
+      endpoints: [{ addresses: ["192.0.2.7"] }],
+    },
+  ];
+  const own = {
+    ...check(
+      { type: "contains", target: "map:host.map", pattern: "shop.test" },
+      { type: "contains", pattern: "192.0.2.7:80" },
+      { type: "contains", pattern: "# slice web-1" },
+    ),
+    fixtures: { ingresses: [ingress({ ingressClassName: "haptic" })], services, endpoints },
+  };
+  const slices = {
+    requires: ["endpoints"],
+    incremental: { source: "endpoints" },
+    template: "# slice {{ item.metadata.name }}\n",
+  };
+  const loaded = load({ validationTests: { own }, templateSnippets: { "global-top-500-slices": slices } });
+  assert.equal(failures(await runTests(loaded, { patterns: ["own"] })), {});
 });
 
 test.run();

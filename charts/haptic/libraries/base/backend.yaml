@@ -17,6 +17,7 @@ templateSnippets:
 
   util-backend:
     template: |
+      {%- import "util-backend-records" for RecordOptions, RecordServers -%}
       {%%
         // Declares the defaults section that backends with these options share, and returns its name.
         var Profile = func(backend string, options map[string]any) string {
@@ -46,6 +47,12 @@ templateSnippets:
             address = "[" + address + "]"
           }
           line := "server " + tostring(server.name) + " " + address + ":" + tostring(server.port)
+          if not isNil(server.weight) {
+            line += " weight " + tostring(server.weight)
+          }
+          if server.guid {
+            line += " guid " + tostring(server.guid)
+          }
           if server.extra {
             line += " " + tostring(server.extra)
           }
@@ -55,10 +62,9 @@ templateSnippets:
           return line
         }
 
-        // Declares a backend and returns its section. A server has name, address, port, and optionally disabled and extra.
-        var Backend = func(name string, servers []any, options map[string]any) string {
+        var declareBackend = func(name string, servers []any, options map[string]any) string {
           profile := Profile(name, options)
-          guid := make_guid("be", name)
+          guid := options | dig_string(make_guid("be", name), "guid")
           body := toStringSlice(options.body)
           lines := append([]string{"backend " + name + " from " + profile, "guid " + guid}, body...)
           for _, server := range servers {
@@ -73,5 +79,18 @@ templateSnippets:
             "shape": options | dig_string("dynamic", "shape"),
           }, join(lines, "\n    ") + "\n")
           return section
+        }
+
+        // Declares a backend and returns its section. It takes a name, servers and options, or one record with all.
+        // A server has name, address and port, and optionally weight, guid, disabled and extra.
+        var Backend = func(first any, rest ...any) string {
+          if len(rest) == 0 {
+            options := RecordOptions(first)
+            return declareBackend(options.name, RecordServers(options), options)
+          }
+          if len(rest) != 2 {
+            fail("Backend takes a name, servers and options, or one record.")
+          }
+          return declareBackend(first, rest[0], rest[1])
         }
       %%}

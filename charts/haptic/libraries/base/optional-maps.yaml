@@ -12,10 +12,18 @@ templateSnippets:
   util-register-map:
     template: |
       {%%
-        // `ordered` is a bool, or a map with that key.
-        var RegisterMap = func(name string, lines string, ordered any) string {
-          path := fileRegistry.Register("map", name, "# " + name + "\n" + lines)
-          planRegistry.MapMeta(path, ordered == true or dig(ordered, "ordered") == true)
+        // As in Go HAPTIC, the lines may be a list, and ordered a map with that key.
+        var RegisterMap = func(name string, lines any, ordered any) string {
+          text, isText := lines.(string)
+          if not isText {
+            text = join(toStringSlice(lines), "\n") + "\n"
+          }
+          isOrdered, isBool := ordered.(bool)
+          if not isBool {
+            isOrdered = ordered | dig("ordered") | fallback(true)
+          }
+          path := fileRegistry.Register("map", name, "# " + name + "\n" + text)
+          planRegistry.MapMeta(path, isOrdered)
           return path
         }
       %%}

@@ -1,9 +1,47 @@
+templatingSettings:
+  extraContext:
+    templateWarnings:
+      ingress-class:
+        text: resources.ingresses.List()
+        unless: [IsOurs, ingressClassName]
+        message: this lists the Ingresses of every class; test each with IsOurs from util-ingress-class
+
+# Lets every test use the usual class name. The chart adds the release's class.
+validationTests:
+  _global:
+    assertions: []
+    fixtures:
+      ingressClasses:
+        - metadata: {name: haptic}
+          spec: {controller: haproxy-haptic.org/ingress}
+
 templateSnippets:
+  util-ingress-helpers:
+    template: |
+      {%- import "util-escape" for Quote -%}
+      {%%
+        // An ACL condition that is true for a request to any of the hosts. A wildcard covers one label.
+        var HostMatchCondition = func(hosts any) string {
+          conditions := []string{}
+          for _, host := range toStringSlice(hosts) {
+            if hasPrefix(host, "*.") {
+              conditions = append(conditions, "{ var(txn.host),regsub(^[^.]+,*) -m str " + Quote(host) + " }")
+            } else {
+              conditions = append(conditions, "{ var(txn.host) -m str -- " + Quote(host) + " }")
+            }
+          }
+          if not conditions {
+            return "{ always_false }"
+          }
+          return join(conditions, " || ")
+        }
+      %%}
+
   features-020-check-ingress-settings:
     template: |
       {%%
-        if not regex_search(extraContext.classlessIngresses, `^(auto|serve|ignore)$`) {
-          fail("extraContext.classlessIngresses is " + toJSON(extraContext.classlessIngresses) + ". Use auto, serve or ignore.")
+        if mode := extraContext.classlessIngresses; not regex_search(mode, `^(auto|serve|ignore)$`) {
+          fail("extraContext.classlessIngresses is " + toJSON(mode) + ". Use auto, serve or ignore.")
         }
       %%}
 
@@ -15,7 +53,8 @@ templateSnippets:
         }
 
         var isDefaultClass = func(class any) bool {
-          return dig_string(class, "", "metadata", "annotations", "ingressclass.kubernetes.io/is-default-class") == "true"
+          annotation := "ingressclass.kubernetes.io/is-default-class"
+          return dig_string(class, "", "metadata", "annotations", annotation) == "true"
         }
 
         var IsOurs = func(ingress any) bool {

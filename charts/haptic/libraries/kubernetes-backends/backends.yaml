@@ -4,6 +4,7 @@ templateSnippets:
       {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, ProtocolFlags -%}
       {%- import "util-endpoints" for Draining, Endpoints, Ready -%}
       {%- import "util-names" for IsIP -%}
+      {%- import "util-backend-servers-arguments" for ReadServerArguments -%}
       {%- import "util-services" for ServicePort -%}
       {%%
         const ResolveDirectly = "resolvers haptic-dns resolve-prefer ipv4 init-addr none"
@@ -62,7 +63,11 @@ templateSnippets:
 
         // Server records for Backend. A disabled server finishes its requests and gets no new ones.
         // Terminating endpoints that still serve are used only while no other is ready.
-        var BackendServers = func(port ServicePort, options map[string]any) []any {
+        var BackendServers = func(first any, rest ...any) []any {
+          port, options := ReadServerArguments(first, rest)
+          if port.Reason != "" {
+            return []any{}
+          }
           endpoints := Endpoints(port)
           wanted := Draining
           for _, endpoint := range endpoints {

@@ -53,6 +53,7 @@ templateSnippets:
 
       frontend https from haptic-frontend
           {{ bind }} {{ ssl }} alpn h2,http/1.1
+      {{ render "ssl-proxy-port" inherit_context }}
       {{- on_own_lines(render_glob "https-bind-extra-*") }}
       {% if extraContext.http3.enabled %}
           .if streq("${HAPTIC_BIND_ADDRESS-*}","[::]")

@@ -23,6 +23,14 @@ spec:
     {{- if and (.haptic.context.http3).enabled $values.service.https.enabled }}
     - {name: http3, protocol: UDP, port: {{ $values.service.https.port }}, targetPort: http3{{ with $values.service.https.nodePort }}, nodePort: {{ . }}{{ end }}}
     {{- end }}
+    {{- range $name, $port := include "haptic.proxyPorts" . | fromYaml }}
+    {{- /* A user may already publish the port. */}}
+    {{- $isPublished := false }}
+    {{- range $values.service.extraPorts }}{{ $isPublished = or $isPublished (eq (int .port) (int $port)) }}{{ end }}
+    {{- if not $isPublished }}
+    - {name: {{ $name }}, port: {{ $port }}}
+    {{- end }}
+    {{- end }}
     {{- with $values.service.extraPorts }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

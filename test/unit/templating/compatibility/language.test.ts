@@ -135,7 +135,10 @@ test("text that a stage discards gets a warning at its line", () => {
 });
 
 test("unnamed results keep their order when a plain type precedes a composite one", () => {
-  assert.is(render('{%% f := func() (int, []string) { return 1, []string{"a"} }; n, l := f() %%}{{ n + 1 }}{{ l[0] }}'), "2a");
+  assert.is(
+    render('{%% f := func() (int, []string) { return 1, []string{"a"} }; n, l := f() %%}{{ n + 1 }}{{ l[0] }}'),
+    "2a",
+  );
 });
 
 test.run();

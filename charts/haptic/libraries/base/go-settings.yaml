@@ -1,0 +1,67 @@
+# The settings of Go HAPTIC that have another name here, or no equivalent.
+# docs/reference/configuration.md has the format.
+templatingSettings:
+  extraContext:
+    renamedSettings:
+      forwardedHeaders.trustedProxies: {to: trustedProxies}
+      diagnostics.routingHeaders.enabled: {to: routingHeaders.enabled}
+      timeoutConnect: {to: timeouts.connect, unit: ms}
+      timeoutClient: {to: timeouts.client, unit: ms}
+      timeoutServer: {to: timeouts.server, unit: ms}
+      timeoutHttpRequest: {to: timeouts.httpRequest, unit: ms}
+      timeoutHttpKeepAlive: {to: timeouts.httpKeepAlive, unit: ms}
+      tls.minVersion: {to: minTLSVersion}
+      tls.ciphers: {to: tlsCiphers}
+      tls.ciphersuites: {to: tlsCiphersuites}
+      tls.hsts: {to: hsts}
+      sslRedirectDefault: {to: sslRedirect.enabled}
+      ingressDefaultSSLRedirect: {to: sslRedirect.enabled}
+      ingressDefaultSSLRedirectCode: {to: sslRedirect.code}
+      ingressPermissions.allowRawHAProxyConfig: {to: annotations.allowSnippets}
+
+      accessLog.maxLineBytes:
+        hint: "lines are cut at 65535 bytes; replace the snippet access-log-target to change that"
+      accessLog.suppress.successful:
+        accepts: [false]
+        hint: add "http-response set-log-level silent if { status lt 400 }" in a frontend-filters-* snippet
+      accessLog.targets: {hint: replace the snippet access-log-target with your own log lines}
+      annotationCompatibility: {hint: the annotation guide lists the accepted password hashes}
+      apiGateway: {hint: validate requests in an SPOP agent with the spoa-hub library}
+      dynamicCookieKey: {hint: "affinity cookies need no key, so remove it"}
+      governance.enabled: {accepts: [false], hint: use a ValidatingAdmissionPolicy}
+      governance.exemptNamespaces: {accepts: [[]], hint: use a ValidatingAdmissionPolicy}
+      governance.rules:
+        accepts: [{}]
+        hint: "enforce rules with a ValidatingAdmissionPolicy, and set defaults in routeDefaults"
+      http3.altSvc: {hint: Alt-Svc names publicPorts.https}
+      httpPort: {hint: "set ports.http, or the Helm value haproxy.ports.http"}
+      httpsPort: {hint: "set ports.https, or the Helm value haproxy.ports.https"}
+      ingressDefaultHTTPS:
+        accepts: [true]
+        hint: the HTTPS port always serves every host; disable haproxy.service.https
+      nginxDefaultBackendService: {hint: "create an Ingress with only a defaultBackend, or a default-backend-* snippet"}
+      nginxHttpRedirectCode: {accepts: [308, "308"], hint: set sslRedirect.code}
+      prometheusExporter:
+        hint: filter in the scrape URL or with the Helm value monitoring.podMonitor.metricRelabelings
+      requestBodyInspection: {hint: set buffers.size}
+      requestBuffering.enabled: {accepts: [false], hint: use the annotation haproxy-haptic.org/request-buffering}
+      requestBuffering.waitTimeout: {hint: set timeouts.httpRequest}
+      retryNonIdempotent: {accepts: [false], hint: replace the snippet backend-profile-100-retries}
+      retryOn: {hint: replace the snippet backend-profile-100-retries}
+      routing.regexMatchOrder:
+        accepts: [default]
+        hint: the order of matches is fixed; replace the snippet frontend-routing to change it
+      shardCountOverride: {hint: "rendering is incremental and has no shards, so remove it"}
+      ssoAuth: {hint: run a sign-in proxy and use the annotation haproxy-haptic.org/auth-url}
+      statusPatches.enabled:
+        accepts: [true]
+        hint: to delay a DNS cutover, set statusAddresses to the old controller's addresses
+      tls.sessionTickets.enabled:
+        accepts: [false]
+        hint: add tls-ticket-keys to a bind in an https-bind-extra-* snippet
+      tracing.enabled: {accepts: [false], hint: set the traceparent header in a frontend-filters-* snippet}
+      tracing.otlp: {hint: derive spans from the access log in your collector}
+      tracing.sampleRate: {hint: sample in your collector}
+      tune.bufsize: {to: buffers.size}
+      tune.cliMaxPayloadSize: {hint: add tune.cli.max-payload-size in a global-settings-* snippet}
+      waf: {hint: run a WAF as an SPOP agent with the spoa-hub library}

@@ -1,0 +1,17 @@
+# The additional PROXY protocol port belongs to the frontend that owns the HTTPS port.
+templateSnippets:
+  # Inherits the bind options `ssl` from frontends-300-https.
+  ssl-proxy-port:
+    template: |
+      {% import "util-proxy-ports" for ProxyBind %}
+      {% proxied := ProxyBind("httpsPort", 8444) %}
+      {% if proxied != "" and incremental_value_count("routes", "ssl-passthrough.map") == 0 %}
+          {{ proxied }} {{ ssl }} alpn h2,http/1.1
+      {% end %}
+
+  ssl-tcp-bind-extra-100-proxy-protocol:
+    template: |
+      {% import "util-proxy-ports" for ProxyBind %}
+      {% if bind := ProxyBind("httpsPort", 8444); bind != "" %}
+          {{ bind }}
+      {% end %}

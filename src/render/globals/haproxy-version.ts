@@ -1,0 +1,25 @@
+/** `extraContext.haproxyVersion`: the series of the fleet's oldest HAProxy, unless the configuration sets the key. */
+import type { Program } from "../compile/program.ts";
+import type { RenderContext } from "../types.ts";
+
+type Settings = Readonly<Record<string, unknown>>;
+
+/** The first capability of each series, newest first. */
+const SERIES = [
+  ["supports_dynamic_backends", "3.4"],
+  ["supports_automatic_sni", "3.3"],
+  ["supports_crt_list", "3.2"],
+] as const;
+
+/** Templates that never mention the key get the settings as they are. Equal versions give the same object. */
+export function withHaproxyVersion(
+  { options }: Program,
+  settings: Settings,
+): (capabilities: RenderContext["capabilities"]) => Settings {
+  if (Object.hasOwn(settings, "haproxyVersion") || !options.sources.some(({ text }) => text.includes("haproxyVersion")))
+    return () => settings;
+  const forVersion = (haproxyVersion: string): Settings => Object.freeze({ ...settings, haproxyVersion });
+  const variants = SERIES.map(([capability, version]) => [capability, forVersion(version)] as const);
+  const oldest = forVersion("3.0");
+  return (capabilities) => variants.find(([capability]) => capabilities[capability])?.[1] ?? oldest;
+}
