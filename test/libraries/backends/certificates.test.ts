@@ -27,10 +27,15 @@ const withKey =
 const rsa = withKey(pem(generateKeyPairSync("rsa", { modulusLength: 2048 })));
 const ecdsa = withKey(pem(generateKeyPairSync("ec", { namedCurve: "P-256" })));
 
-const site = (id, hosts, entries) =>
-  ingress(id, Object.fromEntries(hosts.map((host) => [`${host}/${id}`, "web"])), {
-    tls: Object.entries(entries).map(([secretName, listed]) => ({ secretName, hosts: listed })),
-  });
+const site = (id, hosts, entries, annotations = {}) =>
+  ingress(
+    id,
+    Object.fromEntries(hosts.map((host) => [`${host}/${id}`, "web"])),
+    {
+      tls: Object.entries(entries).map(([secretName, listed]) => ({ secretName, hosts: listed })),
+    },
+    annotations,
+  );
 const https = (name, port, hostname, ...secrets) =>
   listener(name, "HTTPS", port, { ...(hostname && { hostname }), tls: certificates(...secrets) });
 
@@ -53,7 +58,12 @@ const objects = [
     shop: ["shop.test"],
   }),
   site("newer", ["listed.shop.test"], { listed: ["listed.shop.test"] }),
-  site("dual", ["dual.test", "app.dual.test"], { "dual-rsa": ["dual.test"], "dual-ecdsa": ["dual.test"] }),
+  site(
+    "dual",
+    ["dual.test", "app.dual.test"],
+    { "dual-rsa": ["dual.test"], "dual-ecdsa": ["dual.test"] },
+    { "haproxy-haptic.org/host-alias": "alias.dual.test" },
+  ),
   site("rsa", ["rsa.test"], { shop: ["rsa.test"], "only-rsa": ["rsa.test"] }),
   site("tenant/rsa", [], { intruder: ["rsa.test"] }),
   gateway("edge", [
@@ -96,7 +106,7 @@ trafficSuite(
         [ONLY_RSA, "dual-rsa"],
         [ONLY_ECDSA, "dual-ecdsa"],
       ]) {
-        await assertServed(proxy, { "dual.test": name, "app.dual.test": name }, { tls });
+        await assertServed(proxy, { "dual.test": name, "app.dual.test": name, "alias.dual.test": name }, { tls });
         await assertServed(proxy, { "dual.test": name }, { tls, port: podPort(rendered, 445) });
         await assertServed(proxy, { "dual.test": name, "other.test": name }, { tls, port: podPort(rendered, 446) });
       }

@@ -11,9 +11,13 @@ templateSnippets:
             add("body", "acl " + list + " always_false")
             add("body", "acl not-" + list + " always_false")
             for network in networks {
-              add("body", "acl " + replace(regexp(`^!`).Find(network), "!", "not-") + list + " src " + trimPrefix(network, "!"))
+              acl := list
+              if hasPrefix(network, "!") {
+                acl = "not-" + list
+              }
+              add("body", sprintf("acl %s src %s", acl, trimPrefix(network, "!")))
             }
-            add("body", "tcp-request content reject " + test + " " + list + " !not-" + list)
+            add("body", sprintf("tcp-request content reject %s %s !not-%s", test, list, list))
           }
         }
       -%%}
@@ -29,8 +33,10 @@ templateSnippets:
         if not s["ssl-passthrough"] {
           return
         }
+        const authentication = `(auth|auth-tls|jwt|api-key)-secret|auth-url|oauth`
+        const inspection = `allowed-methods|require-.*|fixed-response|waf.*|rate-limit-(r.*|connections)`
         for setting in keys(s) {
-          if s[setting] and regex_search(setting, `^((auth|auth-tls|jwt|api-key)-secret|auth-url|oauth|allowed-methods|require-.*|fixed-response|waf.*|rate-limit-(r.*|connections))$`) {
+          if s[setting] and regex_search(setting, "^(" + authentication + "|" + inspection + ")$") {
             Invalid(a, setting, "it cannot be enforced on encrypted traffic. Remove it or ssl-passthrough")
           }
         }
@@ -58,6 +64,8 @@ templateSnippets:
   ssl-tcp-request-500-annotations:
     template: |
       {% import "util-optional-maps" for MapPath %}
-          tcp-request content set-var(txn.namespace) str(namespace/),concat(,txn.backend_name),map_str({{ MapPath("annotation-data") }})
-          acl foreign_root var(txn.host),concat(/),map_beg({{ MapPath("path-prefix") }}),field(2,/),strcmp(txn.namespace),bool -m bool
+      {% owner := "str(namespace/),concat(,txn.backend_name),map_str(" + MapPath("annotation-data") + ")" %}
+      {% rootOwner := "var(txn.host),concat(/),map_beg(" + MapPath("path-prefix") + "),field(2,/)" %}
+          tcp-request content set-var(txn.namespace) {{ owner }}
+          acl foreign_root {{ rootOwner }},strcmp(txn.namespace),bool -m bool
           tcp-request content unset-var(txn.backend_name) if foreign_root

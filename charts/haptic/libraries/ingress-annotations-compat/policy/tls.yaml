@@ -28,8 +28,9 @@ templateSnippets:
     template: |
       {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotation-hosts" for RedirectingHosts -%}
+      {%- import "util-certificates" for Covers -%}
       {%- import "util-publish" for MapEntry -%}
-      {%- import "util-serve-certificate" for ServeCertificate -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
       {%%-
         s, words := options.ownAnnotations.settings, tostring(tls.options)
         for name in []string{"ciphers", "ciphersuites"} {
@@ -48,11 +49,11 @@ templateSnippets:
 
         ranks := map[string]string{}
         for other in append(RedirectingHosts(s, tls.host), toStringSlice(s["host-alias"])...) {
-          names := certificate.Info.dnsNames
-          isCovered := names contains other or names contains regexp(`^[^.]+`).ReplaceAll(other, "*")
-          if isCovered and not IsReserved(ingress, other) {
+          covering := certificates | filter(each => Covers(each, other))
+          if covering and not IsReserved(ingress, other) {
             ranks[other] = "~" + rank
-            _ = ServeCertificate("certificates.list", certificate, other, tls.options, ranks[other])
+            lines := covering | map(each => CertificateLine(each, other, tls.options, ""))
+            shared.PublishRanked("certificates.list", other, ranks[other], join(lines, ""))
           }
         }
         ranks[tls.host] = rank
