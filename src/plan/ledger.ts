@@ -131,7 +131,13 @@ export class Ledger {
   }
 
   ops(): Op[] {
-    return STAGES.flatMap((stage) => this.#stages.get(stage) as Op[]);
+    // Entries are added in path order and deleted in reverse, so an entry may refer to one in a map that sorts earlier.
+    const pathOf = (op: Op): string => ("path" in op ? op.path : "");
+    const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
+    return STAGES.flatMap((stage) => {
+      const ops = this.#stages.get(stage) as Op[];
+      return stage === "mapDel" ? ops.toSorted(byPathDescending) : ops;
+    });
   }
 
   /** A server of a backend that stays is gone: until a reload removes it, it takes no traffic. */
