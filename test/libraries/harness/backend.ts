@@ -37,7 +37,11 @@ export async function startBackend(
   { address = "127.0.0.1", h2c, tls, handle }: Options = {},
 ): Promise<Backend> {
   const requests: Echo[] = [];
-  const server: Server = h2c ? createH2cServer() : tls ? createHttpsServer(tls) : createServer();
+  const server: Server = h2c
+    ? createH2cServer()
+    : tls
+      ? createHttpsServer(tls)
+      : createServer({ maxHeaderSize: 1 << 17 });
   server.on("request", (request: IncomingMessage, response: ServerResponse) => {
     const { method = "", url = "", httpVersion, headers } = request;
     const echo = { service: name, method, url, httpVersion, headers, body: "" };

@@ -6,7 +6,7 @@ import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeader
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:tls";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
@@ -36,6 +36,7 @@ interface Response {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: string;
+  readonly bytes: Buffer;
   /** What the backend received, if the request reached one. */
   readonly echo: Echo | undefined;
   /** The Service that responded, or else the status. */
@@ -70,12 +71,14 @@ export async function send(address: string, options: Request): Promise<Response>
       await once(socket, "secureConnect");
     }
     const certificate = socket instanceof TLSSocket ? String(socket.getPeerCertificate().subject.CN) : undefined;
-    const sent = request({ createConnection: () => socket, path, method, headers: { host, ...options.headers } });
+    const headers = { host, ...options.headers };
+    const sent = request({ createConnection: () => socket, path, method, headers, maxHeaderSize: 1 << 17 });
     const [response] = (await once(sent.end(options.body), "response")) as [IncomingMessage];
-    const body = await text(response);
+    const bytes = await buffer(response);
+    const body = bytes.toString();
     const echo = body.startsWith('{"service"') ? (JSON.parse(body) as Echo) : undefined;
     const status = response.statusCode!;
-    return { status, headers: response.headers, body, echo, outcome: echo?.service ?? status, certificate };
+    return { status, headers: response.headers, body, bytes, echo, outcome: echo?.service ?? status, certificate };
   } finally {
     socket.destroy();
   }

@@ -1,0 +1,242 @@
+/** Nothing is dropped silently, and one tenant's work has a budget. */
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { connect as connectTcp } from "node:net";
+import { test as plain } from "uvu";
+import * as assert from "uvu/assert";
+import { native, opaque, repeat } from "../annotations/fixtures.ts";
+import { filter, podPort, rule } from "../gateway/objects.ts";
+import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { serve } from "../harness/proxy.ts";
+import { basic, BCRYPT, clientOf, httpRoute, onBothApis, outcomes, site, withEdge } from "./site.ts";
+
+const PAGE = "p".repeat(200_000);
+const policy = (size) => "default-src 'self'; ".repeat(size / 20).trim();
+function sendsPage({ headers }, response) {
+  response.setHeader("set-cookie", `c=${"c".repeat(Number(headers["x-cookie"] ?? 1))}`);
+  response.end(PAGE);
+}
+const [web, large, h2c] = [
+  await startBackend("web"),
+  await startBackend("large", { handle: sendsPage }),
+  await startBackend("h2c", { h2c: true, handle: sendsPage }),
+];
+const refusing = await startBackend("refusing");
+refusing.server.close();
+
+const SLOW_HASH = BCRYPT.replace("$04$", "$10$");
+const users = (count, hash) =>
+  Array.from({ length: count }, (_, i) => `u${i}:${hash.slice(0, -3)}${100 + i}\n`).join("");
+const BACKTRACKS = "/([a-z]+-?)+/v1";
+const setsPolicy = (value) => filter("ResponseHeaderModifier", { set: [{ name: "Content-Security-Policy", value }] });
+const numbered = (count, side) =>
+  Array.from({ length: count }, (_, i) => `X-${side}-${i}: ${"v".repeat(5000)}`).join("\n");
+
+const objects = [
+  [web, large, refusing, { ...web, name: "tenant/web" }].map((backend) => workload(backend)),
+  workload(h2c, { appProtocol: "kubernetes.io/h2c" }),
+  service("empty"),
+  site("plain"),
+  site("cookies", {}, "cookies.test/", "large"),
+  ...["large", "h2c"].flatMap((backend) =>
+    [2000, 4080].map((size) => [
+      site(
+        `${backend}${size}`,
+        { "response-set-header": `Content-Security-Policy: ${policy(size)}` },
+        undefined,
+        backend,
+      )[0],
+      httpRoute(`${backend}${size}`, `${backend}${size}.test`, [
+        rule("/", backend, { filters: [setsPolicy(policy(size))] }),
+      ]),
+    ]),
+  ),
+  site("overflow-out", { "response-set-header": numbered(4, "Out") }, undefined, "large"),
+  site("overflow-in", { "request-set-header": numbered(4, "In") }),
+  site("empty", {}, undefined, "empty"),
+  site("refusing", {}, undefined, "refusing"),
+  site("denied", { "allowlist-source-range": "10.0.0.0/8" }),
+  site("fixed", { "fixed-response": true, "fixed-response-code": 410, "fixed-response-body": "gone" }),
+  opaque("users", { auth: `ann:${BCRYPT}` }),
+  site("basic", { "auth-secret": "users" }),
+  opaque("slow", { auth: `ann:${SLOW_HASH}` }, "tenant"),
+  site("tenant/slow", { "auth-secret": "slow" }),
+  site("tenant/root", {}, "regex.test/"),
+  ingress("tenant/regex", { [`~regex.test${BACKTRACKS}$`]: "web" }, {}, native({ "path-type": "regex" })),
+  httpRoute("tenant/regex", "regex.test", [rule({ path: { type: "RegularExpression", value: BACKTRACKS } }, "web")]),
+  Array.from({ length: 12 }, (_, i) =>
+    ingress(`many${i}`, { [`~many.test/.${"x".repeat(i + 1)}$`]: "web" }, {}, native({ "path-type": "regex" })),
+  ),
+];
+
+async function grpcCall({ proxy, rendered }, api, host, path = "/shop.Cart/Get") {
+  const session = connect(`http://${proxy.address}:${api === "Ingress" ? 8080 : podPort(rendered)}`);
+  const headers = { ":method": "POST", ":authority": host, ":path": path, "content-type": "application/grpc" };
+  const [response, flags] = await once(session.request(headers).end(Buffer.alloc(5)), "response");
+  session.destroy();
+  const endsStream = Boolean(flags & 1);
+  return [response[":status"], response["content-type"], response["grpc-status"], endsStream];
+}
+
+trafficSuite(
+  "limits",
+  (version) => withEdge({ version, extraContext: { budgets: { expressions: 10 } } }).put(...objects),
+  (test) => {
+    const both = onBothApis(test);
+    const reasonFor = async (proxy, part) => JSON.parse(await proxy.logLine(part)).reason;
+
+    both("a large security header is set on a large page", async (get) => {
+      for (const backend of ["large", "h2c"])
+        for (const size of [2000, 4080])
+          for (let i = 0; i < 5; i++) {
+            const { headers, body } = await get(`${backend}${size}`);
+            assert.equal([headers["content-security-policy"], body.length], [policy(size), PAGE.length]);
+          }
+    });
+
+    both("large and many headers pass", async (get) => {
+      const headersOf = (count, size) =>
+        Object.fromEntries(Array.from({ length: count }, (_, i) => [`x-${i}`, "v".repeat(size)]));
+      assert.is((await get("plain", { headers: headersOf(3, 7000) })).outcome, "web");
+      assert.is((await get("plain", { headers: headersOf(200, 10) })).outcome, "web");
+      assert.is((await get("cookies", { headers: { "x-cookie": 20_000 } })).status, 200);
+    });
+
+    both("a header that does not fit fails the request, with a reason", async (get, { proxy, api }) => {
+      assert.is((await get(`overflow-out/${api}-out`, { headers: { "x-cookie": 20_000 } })).status, 500);
+      assert.is(await reasonFor(proxy, `/${api}-out`), "response_headers_too_large");
+      assert.is((await get(`overflow-in/${api}-in`, { headers: { cookie: "c".repeat(20_000) } })).status, 500);
+      assert.is(await reasonFor(proxy, `/${api}-in`), "request_headers_too_large");
+    });
+
+    both("the proxy's own answers to a gRPC call carry a gRPC status", async (get, context) => {
+      const expected = { empty: "14", refusing: "14", unknown: "12", denied: "7", basic: "16", fixed: "2" };
+      for (const [name, status] of Object.entries(expected))
+        assert.equal(
+          [name, await grpcCall(context, context.api, `${name}.test`)],
+          [name, [200, "application/grpc", status, true]],
+        );
+      assert.equal(await grpcCall(context, context.api, "plain.test", "/a/../b"), [
+        200,
+        "application/grpc",
+        "13",
+        true,
+      ]);
+      assert.match((await get("empty")).body, "No endpoint of the service is ready");
+    });
+
+    both("wrong passwords use up only their namespace's budget", async (get, { api }) => {
+      const guess = (i) => get("slow", basic("ann", `${api}${i}`));
+      const results = await repeat(30, guess);
+      assert.equal(
+        [...new Set(results)].filter((status) => status !== 401),
+        [429],
+      );
+      assert.is((await get("basic", basic("ann"))).outcome, "web");
+      // Another client of the same route waits for its turn instead.
+      assert.is((await get("slow", { ...basic("ann", api), from: `127.0.9.${api.length}` })).outcome, 401);
+    });
+
+    both("an expression that backtracks too long fails its own request", async (get, { proxy, api }) => {
+      const almost = `/${api.toLowerCase()}${"a".repeat(40)}!/v1`;
+      const expected = { "regex/a-b/v1": "web", "regex/short": "web", [`regex${almost}`]: 503 };
+      assert.equal(await outcomes(get, expected), expected);
+      assert.is(await reasonFor(proxy, almost), "expression_budget");
+    });
+
+    test("a request runs a bounded number of expressions", async (context) => {
+      const expected = { [`many/a${"x".repeat(12)}`]: "web", "many/ax": 503 };
+      assert.equal(await outcomes(clientOf(context, "Ingress"), expected), expected);
+    });
+
+    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+  },
+);
+
+const held = [];
+const hanging = await startBackend("hanging", { handle: () => new Promise((release) => held.push(release)) });
+const releaseAll = () => held.splice(0).forEach((release) => release());
+async function untilHeld(count) {
+  while (held.length < count) await once(hanging.server, "request").then(() => new Promise(setImmediate));
+}
+
+trafficSuite(
+  "connections",
+  (version) =>
+    withEdge({ version, extraContext: { maxconn: 200 } }).put(
+      [web, hanging].map((backend) => workload(backend)),
+      site("plain"),
+      site("hanging", {}, undefined, "hanging"),
+      site("external", { "auth-url": "http://hanging.default.svc/" }),
+      site("healthy", { "auth-url": "http://web.default.svc/" }),
+      ingress("passthrough", { "passthrough.test/": "web" }, {}, native({ "ssl-passthrough": true })),
+    ),
+  (test) => {
+    const isReady = async (proxy) => (await proxy.request({ port: 8404, path: "/ready" })).status === 200;
+
+    test("TLS clients behind the passthrough hop leave room for probes and other hosts", async ({ proxy }) => {
+      const clients = Array.from({ length: 180 }, () => proxy.request({ host: "hanging.test", tls: true }));
+      await untilHeld(180);
+      assert.ok(await isReady(proxy));
+      assert.is((await proxy.request({ host: "plain.test", tls: true })).outcome, "web");
+      // The backend has its share of 90 %.
+      assert.is((await proxy.request({ host: "hanging.test" })).outcome, 503);
+      releaseAll();
+      assert.equal([...new Set((await Promise.all(clients)).map(({ outcome }) => outcome))], ["hanging"]);
+    });
+
+    onBothApis(test)("a hanging auth service holds only its share of the connections", async (get, { proxy }) => {
+      const waiting = Array.from({ length: 25 }, () => get("external"));
+      await untilHeld(25);
+      const others = await Promise.all(Array.from({ length: 100 }, () => get("external")));
+      assert.equal([...new Set(others.map(({ outcome }) => outcome))], [500]);
+      assert.equal([await isReady(proxy), (await get("healthy")).outcome], [true, "web"]);
+      releaseAll();
+      assert.equal([...new Set((await Promise.all(waiting)).map(({ outcome }) => outcome))], ["web"]);
+    });
+
+    test("all frontends share maxconn", async (context) => {
+      const { proxy, rendered } = context;
+      const idle = await Promise.all(
+        Array.from({ length: 200 }, async (_, i) => {
+          const socket = connectTcp(i % 2 ? 8080 : podPort(rendered), proxy.address);
+          await once(socket.setNoDelay(), "connect");
+          socket.write("GET / HTTP/1.1\r\nhost: unknown.test\r\n\r\n");
+          await once(socket, "data");
+          return socket;
+        }),
+      );
+      const further = await proxy.request({ host: "plain.test" }).catch(() => "refused");
+      assert.equal([further, await isReady(proxy)], ["refused", true]);
+      for (const socket of idle) socket.destroy();
+    });
+
+    test("a second release on the same address has its own internal sockets", async ({ proxy, rendered }) => {
+      const ports = { http: 18_080, https: 18_443, status: 18_404 };
+      const other = await new Libraries({ version: rendered.version, extraContext: { ports } })
+        .put(workload(web), site("healthy", { "auth-url": "http://web.default.svc/" })[0])
+        .render();
+      const second = await serve(other, { HAPTIC_BIND_ADDRESS: proxy.address });
+      const { outcome } = await proxy.request({ host: "healthy.test", port: ports.http });
+      await second.close();
+      assert.is(outcome, "web");
+    });
+  },
+);
+
+plain("the cost of a namespace's password hashes is bounded, oldest Secret first", async () => {
+  const live = new Libraries().put(
+    service("web"),
+    opaque("first", { auth: users(10, SLOW_HASH) }),
+    opaque("second", { auth: users(60, BCRYPT.replace("$04$", "$12$")) }),
+    opaque("own", { auth: users(3, SLOW_HASH.replace("abc", "xyz")) }, "tenant"),
+    ...["first", "second", "tenant/own"].map((id) => site(id, { "auth-secret": id.split("/").at(-1) })[0]),
+  );
+  const { cfg, events } = await live.render();
+  assert.equal([cfg.match(/password '\$2y\$10/g).length, cfg.match(/password '\$2y\$12/g).length], [13, 1]);
+  const exceeded = events.filter((event) => event.startsWith("PasswordBudgetExceeded"));
+  assert.match(exceeded.join(), /^\w+ Ingress default\/second: 59 of the users in Secret default\/second cannot[^,]*$/);
+  assert.equal(reasons(await live.render(), "Ingress default/first"), []);
+});
+
+plain.run();

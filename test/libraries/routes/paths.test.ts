@@ -1,0 +1,236 @@
+/** Which route gets a request, and which path its pod sees. */
+import { connect } from "node:http2";
+import { json } from "node:stream/consumers";
+import * as assert from "uvu/assert";
+import { closedFormOf } from "../../../src/stores/index.ts";
+import { haproxyIngress, haproxytech, native, nginx, repeat } from "../annotations/fixtures.ts";
+import { filter, podPort, route, routeProblems, rule } from "../gateway/objects.ts";
+import { ingress, issue, reasons, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { clientOf, httpRoute, onBothApis, outcomes, site, withEdge } from "./site.ts";
+
+const backends = await Promise.all(["web", "api", "old/web", "new/web"].map((name) => startBackend(name)));
+const grpc = await startBackend("grpc", { h2c: true });
+const CLOSED = { "allowlist-source-range": "10.0.0.0/8" };
+const regex = (id, target, annotations = {}) =>
+  ingress(id, { [`~${target}`]: "web" }, {}, native({ "path-type": "regex", ...annotations }));
+const specific = (name, path, annotations) => ingress(name, { [`~${name}.test${path}`]: "web" }, {}, annotations);
+const expression = (value) => ({ path: { type: "RegularExpression", value } });
+const rewrite = filter("URLRewrite", { path: { type: "ReplacePrefixMatch", replacePrefixMatch: "/" } });
+
+const shadow = await startBackend("shadow");
+const mirror = (share) => filter("RequestMirror", { backendRef: { name: "shadow", port: 80 }, ...share });
+
+const objects = [
+  [...backends, grpc, shadow].map((backend) => workload(backend)),
+  site("open", {}, "shop.test/"),
+  ["/admin", "/@team", "/%3Aid", "/café"].map((path, i) => site(`guarded${i}`, CLOSED, `shop.test${path}`)),
+  site("plain", {}, "shop.test/docs", "api"),
+
+  ingress("old/root", { "shared.test/": "web", "/open": "web" }),
+  regex("old/first", "first.test/(.*)"),
+  regex("new/everything", "shared.test/.*"),
+  regex("new/padded", "shared.test/padding-that-is-longer|/.*"),
+  regex("new/own", "shared.test/own(/|$)(.*)"),
+  regex("new/second", "first.test/(.*)(padding)?"),
+  ingress("new/root", { "first.test/": "web" }),
+  ingress(
+    "new/alias",
+    { "alias.test/open": "web", "alias.test/mine": "web" },
+    {},
+    native({ "host-alias-regex": ".*" }),
+  ),
+
+  specific("optional", "/api(/v1)?/(.*)", nginx({ "rewrite-target": "/$2" })),
+  specific("groups", "/(.+)", haproxyIngress({ "path-type": "regex", "rewrite-target": String.raw`/v1/\1` })),
+  specific("string", "/api", haproxytech({ "set-host": "inner" })),
+  specific("prefix", "/img", haproxyIngress({ "rewrite-target": "/" })),
+  specific("deeper", "/img", haproxyIngress({ "rewrite-target": "/static" })),
+  httpRoute("prefix", "prefix.test", [rule("/img", "web", { filters: [rewrite] })]),
+  regex("class", String.raw`class.test/f/[\w-.]+$`),
+  httpRoute("class", "class.test", [rule(expression(String.raw`/f/[\w-.]+`), "web")]),
+  httpRoute("pcre", "pcre.test", [rule(expression("/a{,2}"), "web")]),
+
+  closedFormOf(regex("rejected", "shop.test/rejected/[0-9]+", { "host-alias": "rejected.test", ...CLOSED })),
+  regex("broken", "shop.test/(broken", {}),
+  site("half-open", {}, "half.test/"),
+  regex("half-guarded", "half.test/(admin", CLOSED),
+
+  httpRoute("fields", "fields.test", [
+    rule("/full", "web", {
+      filters: [filter("URLRewrite", { path: { type: "ReplaceFullPath", replaceFullPath: "/x" } })],
+    }),
+    rule("/cors", "web", {
+      filters: [filter("CORS", { allowOrigins: ["https://a.test"], allowCredentials: true, exposeHeaders: ["X-A"] })],
+    }),
+    rule("/never", "web", { filters: [mirror({ percent: 0 })] }),
+    rule("/half", "web", { filters: [mirror({ fraction: { numerator: 1, denominator: 2 } })] }),
+    rule("/secure", "web", { filters: [filter("RequestRedirect", { scheme: "https", statusCode: 301 })] }),
+  ]),
+
+  httpRoute("mixed", "mixed.test", [rule("/", "web")]),
+  httpRoute("mixed-guard", "mixed.test", [rule("/admin", "web")], CLOSED),
+  route("mixed", [{ backendRefs: [{ name: "grpc", port: 80 }] }], { hostnames: ["mixed.test"] }, "GRPCRoute"),
+];
+
+const url = ({ outcome, echo }) => echo?.url ?? outcome;
+
+trafficSuite(
+  "paths",
+  (version) => withEdge({ version, libraries: ["nginx-ingress", "haproxytech", "haproxy-ingress"] }).put(...objects),
+  (test) => {
+    const both = onBothApis(test);
+    const assertIngress = async (context, expected, read) =>
+      assert.equal(await outcomes(clientOf(context, "Ingress"), expected, {}, read), expected);
+
+    both("a path that could be read as a guarded one is rejected", async (get, { proxy }) => {
+      const expected = {
+        "shop/admin/users": 403,
+        "shop/admin%2Fusers": 400,
+        "shop/%2Fadmin/users": 400,
+        "shop/admin%252Fusers": 400,
+        "shop/admin;a=1/users": 400,
+        "shop/;/admin": 400,
+        "shop/admin%3F": 400,
+        "shop/admin\\users": 400,
+        "shop/%40team": 400,
+        "shop/:id": 403,
+        "shop/caf%c3%a9": 403,
+        "shop/admin/a%2Fb": 403,
+        "shop/projects/a%2Fb;v=1": "web",
+        "shop/docs%2Fa": "web",
+      };
+      assert.equal(await outcomes(get, expected), expected);
+      assert.is(JSON.parse(await proxy.logLine("/admin%2Fusers")).reason, "ambiguous_path");
+    });
+
+    test("raw bytes in an HTTP/2 path do not avoid a guard", async ({ proxy }) => {
+      const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false, servername: "shop.test" });
+      const stream = session.request({ ":authority": "shop.test", ":path": Buffer.from("/café").toString("latin1") });
+      const status = await new Promise((done) =>
+        stream.on("response", (h) => done(h[":status"])).on("error", () => done(400)),
+      );
+      session.destroy();
+      assert.is(status, 400);
+    });
+
+    test("an expression does not take an older namespace's requests", async (context) => {
+      await assertIngress(context, {
+        "shared/": "old/web",
+        "shared/x": "old/web",
+        "shared/own/x": "new/web",
+        "first/x": "old/web",
+        "unknown/open/x": "old/web",
+        "unknown/mine/x": "new/web",
+        "unknown/x": 404,
+      });
+      for (const [name, expected] of Object.entries({ everything: 1, padded: 1, alias: 1, own: 0 }))
+        assert.equal(
+          [name, reasons(context.rendered, `Ingress new/${name}`)],
+          [name, Array(expected).fill("RouteConflict")],
+        );
+    });
+
+    test("a rejected or invalid expression keeps its guarded paths closed", (context) =>
+      assertIngress(context, {
+        "shop/rejected/7": 503,
+        "rejected/rejected/7": 503,
+        "shop/rejected": "web",
+        "half/admin": 503,
+      }));
+
+    test("the fields of an HTTPRoute's filters take effect", async (context) => {
+      const get = clientOf(context, "HTTPRoute");
+      assert.is((await get("fields/full/a?b")).echo.url, "/x?b");
+      assert.is((await get("fields/secure/a?b")).headers.location, "https://fields.test/secure/a?b");
+      const { headers } = await get("fields/cors", { headers: { origin: "https://a.test" } });
+      assert.equal(
+        [headers["access-control-allow-credentials"], headers["access-control-expose-headers"]],
+        ["true", "X-A"],
+      );
+      const earlier = shadow.requests.length;
+      for (const path of ["never", "half"]) await repeat(40, () => get(`fields/${path}`));
+      const copies = shadow.requests.slice(earlier).map((request) => request.url);
+      assert.equal([[...new Set(copies)], copies.length < 40], [["/half"], true]);
+    });
+
+    test("each dialect matches and rewrites in its own way", (context) =>
+      assertIngress(
+        context,
+        {
+          "optional/api/users": "/users",
+          "optional/api/v1/users": "/users",
+          "groups/a/b?c": "/v1/a/b?c",
+          "string/apiv2": "/apiv2",
+          "string/APIv2": 404,
+          "prefix/imgs": 404,
+          "deeper/%69mg/a//%7eb": "/static/a//%7eb",
+        },
+        url,
+      ));
+
+    both("a rewrite changes only the prefix", async (get) => {
+      const expected = { "prefix/img/a//b": "/a//b", "prefix/img/%7Ea%2Fb?c": "/%7Ea%2Fb?c", "prefix/img": "/" };
+      assert.equal(await outcomes(get, expected, {}, url), expected);
+    });
+
+    both("expressions have RE2's meaning", async (get) => {
+      const expected = { "class/f/a-b.c": "web", "class/f/a,b": 404 };
+      assert.equal(await outcomes(get, expected), expected);
+    });
+
+    test("an expression that HAProxy would read differently is reported", ({ rendered }) =>
+      assert.is(routeProblems(rendered, "pcre"), "Accepted=False/UnsupportedValue"));
+
+    test("an HTTPRoute and a GRPCRoute share a host, and a content type avoids no guard", async (context) => {
+      const session = connect(`http://${context.proxy.address}:${podPort(context.rendered)}`);
+      const call = (path) =>
+        session.request({ ":authority": "mixed.test", ":path": path, "content-type": "application/grpc" });
+      const { service } = await json(call("/shop.Cart/Get"));
+      const denied = await new Promise((done) => call("/admin").on("response", done));
+      session.destroy();
+      assert.equal([service, denied["grpc-status"]], ["grpc", "7"]);
+      assert.is((await clientOf(context, "HTTPRoute")("mixed")).outcome, "web");
+    });
+
+    test("no Lua step fails", ({ proxy }) => assert.equal(proxy.stderr().match(/.*Lua.*/g), null));
+  },
+);
+
+const certificate = secret("new/stolen", await issue(["shop.test"]));
+trafficSuite(
+  "reserved hosts",
+  (version) =>
+    withEdge({ version, extraContext: { reserveHosts: true } }).put(
+      backends.map((backend) => workload(backend)),
+      site("old/shop"),
+      site("old/wild", {}, "*.wild.test/"),
+      site("old/cart", {}, "shop.test/cart"),
+      site("new/admin", {}, "shop.test/admin"),
+      site("new/below", {}, "a.wild.test/"),
+      site("new/own"),
+      certificate,
+      ingress(
+        "new/alias",
+        { "~other.test/alias": "web" },
+        { tls: [{ hosts: ["shop.test"], secretName: "stolen" }] },
+        native({ "host-alias": "shop.test" }),
+      ),
+    ),
+  (test) => {
+    onBothApis(test)("a host belongs to the namespace that named it first", async (get, { rendered, api }) => {
+      const expected = {
+        "shop/cart": "old/web",
+        "shop/admin": "old/web",
+        "shop/alias": "old/web",
+        "a.wild": "old/web",
+        own: "new/web",
+      };
+      assert.equal(await outcomes(get, expected), expected);
+      assert.equal(reasons(rendered, `${api} new/admin`), ["HostReserved"]);
+      assert.equal(reasons(rendered, `${api} old/cart`), []);
+    });
+
+    test("another namespace cannot provide its certificate", async ({ proxy }) =>
+      assert.is((await proxy.request({ host: "shop.test", tls: true })).certificate, "default"));
+  },
+);

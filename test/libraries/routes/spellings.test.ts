@@ -1,0 +1,124 @@
+/** No spelling of a guarded path reaches its pod without passing the guard. */
+import { posix } from "node:path";
+import fc from "fast-check";
+import * as assert from "uvu/assert";
+import { isFullTier, testSeed } from "../../support/tier.ts";
+import { native } from "../annotations/fixtures.ts";
+import { rule } from "../gateway/objects.ts";
+import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { httpRoute, onBothApis, site, withEdge } from "./site.ts";
+
+const GUARDS = [{ "allowlist-source-range": "10.0.0.0/8" }, { "require-headers": "X-Never" }];
+const segment = fc.constantFrom("admin", "api", "a", "@team", "x:y", "a+b", "v1.0");
+const segments = fc.array(segment, { minLength: 1, maxLength: 3 });
+
+const routes = fc.uniqueArray(
+  fc.record({
+    path: segments.map((each) => `/${each.join("/")}`),
+    match: fc.constantFrom("prefix", "prefix", "exact", "regex"),
+    guard: fc.constantFrom(undefined, ...GUARDS),
+  }),
+  { minLength: 3, maxLength: 8, selector: ({ path }) => path },
+);
+const hosts = fc.sample(routes, { seed: testSeed(27), numRuns: isFullTier ? 60 : 12 });
+
+function objectsOf({ path, match, guard = {} }, host, id) {
+  if (match !== "regex") return site(id, guard, `${match === "exact" ? "=" : ""}${host}${path}`);
+  const value = `${path.replace(/[+.]/g, String.raw`\$&`)}/[a-z]+`;
+  return [
+    ingress(id, { [`~${host}${value}$`]: "web" }, {}, native({ ...guard, "path-type": "regex" })),
+    httpRoute(id, host, [rule({ path: { type: "RegularExpression", value } }, "web")], guard),
+  ];
+}
+
+const escape = (character) => `%${character.charCodeAt(0).toString(16)}`;
+const rarely = (usual, ...others) => fc.oneof({ weight: 4, arbitrary: fc.constant(usual) }, fc.constantFrom(...others));
+const separator = rarely(
+  "/",
+  "//",
+  "%2F",
+  "%2f",
+  "%252F",
+  "\\",
+  "%5C",
+  ";a=1/",
+  "/;/",
+  "%3Bx/",
+  "/./",
+  "/x/../",
+  "/%2F",
+);
+const spell = (text) =>
+  fc
+    .tuple(
+      ...Array.from(text, (each) =>
+        each === "/"
+          ? separator
+          : fc.oneof(
+              { weight: 4, arbitrary: fc.constant(each) },
+              rarely(each, escape(each), escape(each).toUpperCase()),
+            ),
+      ),
+    )
+    .map((parts) => `/${parts.join("").replace(/^\//, "")}`);
+
+const requests = fc
+  .nat(hosts.length - 1)
+  .chain((number) =>
+    fc.tuple(fc.constant(number), fc.constantFrom(...hosts[number]), fc.constantFrom("", "/a", "/api/a")),
+  )
+  .chain(([number, { path }, rest]) =>
+    fc.record({
+      name: fc.constant(`h${number}`),
+      path: fc
+        .tuple(spell(path + rest), rarely("", ";jsessionid=1", "?a=/", "%3F", "%00", "/"))
+        .map((parts) => parts.join("")),
+      host: rarely(`h${number}.test`, `H${number}.TEST`, `h${number}.test.`, `h${number}.test:80`),
+      isAbsolute: rarely(false, true),
+    }),
+  );
+
+/** How common application servers read a path. */
+function readings(target) {
+  const decode = (path) => path.replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+  const dropParameters = (path) => path.replace(/;[^/]*/g, "");
+  const path = target.replace(/^http:\/\/[^/]*/, "").split("?")[0];
+  const decoded = decode(path);
+  const all = [path, decoded, decode(decoded), decode(dropParameters(path)), dropParameters(decoded)];
+  return new Set([...all, decoded.replaceAll("\\", "/")].map((each) => posix.normalize(each)));
+}
+
+const web = await startBackend("web");
+
+trafficSuite(
+  "spellings",
+  (version) =>
+    withEdge({ version }).put(
+      workload(web),
+      ...hosts.map((each, number) => [
+        site(`h${number}`),
+        ...each.map((one, index) => objectsOf(one, `h${number}.test`, `h${number}-${index}`)),
+      ]),
+    ),
+  (test) => {
+    onBothApis(test)("a request that reaches a pod has no reading that is guarded", async (get) => {
+      const counts = { served: 0, guarded: 0, ambiguous: 0 };
+      const property = fc.asyncProperty(requests, async ({ name, path, host, isAbsolute }) => {
+        const { echo, status } = await get(name, { host, path: isAbsolute ? `http://${host}${path}` : path });
+        counts[echo ? "served" : status === 403 ? "guarded" : "ambiguous"]++;
+        assert.ok([200, 400, 403].includes(status), `status ${status}`);
+        // The proxy's answer to the plain spelling says whether a path is guarded.
+        for (const reading of echo ? readings(echo.url) : [])
+          if (/^[\w/@:+.]+$/.test(reading)) assert.is((await get(name + reading)).outcome, "web", reading);
+      });
+      await fc.assert(property, { numRuns: isFullTier ? 10_000 : 400 });
+      assert.ok(Math.min(...Object.values(counts)) > 10, JSON.stringify(counts));
+    });
+
+    onBothApis(test)("the plain spelling of each guarded route is rejected", async (get) => {
+      for (const [number, each] of hosts.entries())
+        for (const { path, match } of each.filter(({ guard }) => guard))
+          assert.is((await get(`h${number}${path}${match === "regex" ? "/zz" : ""}`)).echo, undefined, path);
+    });
+  },
+);
