@@ -100,7 +100,8 @@ templateSnippets:
           }
           bodies += status + " " + base64(parts[3]) + "\n"
           body := sprintf("%%[str(%d),%s]", status, lookUp)
-          show sprintf("    http-error status %d content-type %s lf-string %s%s\n", status, Quote(contentType), body, headers)
+          show "    http-error status ", status, " content-type ", Quote(contentType), " lf-string ", body, headers
+          show "\n"
         }
         _ = RegisterMap("error-pages.map", bodies, false)
       -%%}

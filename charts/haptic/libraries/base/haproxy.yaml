@@ -49,7 +49,8 @@ templateSnippets:
     template: |
       {# Paths are relative to haproxy.cfg, so the text is the same on every pod. #}
           default-path config
-          stats socket "${HAPTIC_WORKER_SOCKET-{{ pathResolver.GetBaseDir() }}/haproxy-worker.sock}" mode 600 level admin
+          {% socket := pathResolver.GetBaseDir() + "/haproxy-worker.sock" %}
+          stats socket "${HAPTIC_WORKER_SOCKET-{{ socket }}}" mode 600 level admin
           hard-stop-after {{ extraContext.hardStopAfter }}
           mworker-max-reloads {{ extraContext.maxReloads }}
 

@@ -1,4 +1,5 @@
-# Maps for users' own snippets. A map and its rules exist only if a snippet matches its pattern, so unused ones cost nothing.
+# Maps for users' own snippets. A map and its rules exist only if a snippet matches its pattern, so unused ones cost
+# nothing.
 templateSnippets:
   util-optional-maps:
     template: |
@@ -60,7 +61,8 @@ templateSnippets:
           acl weighted var(txn.path_match) -m beg MULTIBACKEND:
           http-request set-var(txn.total_weight) var(txn.path_match),field(2,:) if weighted
           http-request set-var(txn.route_key) var(txn.path_match),field(3,:) if weighted
-          http-request set-var(txn.backend_name) rand,mod(txn.total_weight),concat(:,txn.route_key),map_str({{ MapPath("weighted-multi-backend") }}) if weighted
+          {% key := "rand,mod(txn.total_weight),concat(:,txn.route_key)" %}
+          http-request set-var(txn.backend_name) {{ key }},map_str({{ MapPath("weighted-multi-backend") }}) if weighted
       {% end %}
 
   frontend-filters-590-backend-maps:
@@ -81,7 +83,8 @@ templateSnippets:
       {{ Refuse(413, "{ var(txn.body_size) -m int gt 0 } { req.hdr_val(content-length),sub(txn.body_size) gt 0 }") }}
       {% end %}
       {% if HasSnippets("map-request-buffering-*") %}
-          http-request wait-for-body time {{ extraContext.timeouts.httpRequest }} if { {{ lookup("request-buffering") }} -m str on } { req.hdr(content-length) -m found }
+          {% condition := "{ " + lookup("request-buffering") + " -m str on } { req.hdr(content-length) -m found }" %}
+          http-request wait-for-body time {{ extraContext.timeouts.httpRequest }} if {{ condition }}
       {% end %}
       {% for name, action := range actions %}
           {% if HasSnippets("map-" + name + "-*") %}

@@ -27,8 +27,9 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "path-prefix.map") }}
 
 templateSnippets:
-  # Routes match the normal form of the path (RFC 3986, section 6.2.2), with repeated slashes merged. The backend gets the
-  # original, so signed URLs stay valid. Dot segments are rejected, because applications resolve them in different ways.
+  # Routes match the normal form of the path (RFC 3986, section 6.2.2), with repeated slashes merged. The backend gets
+  # the original, so signed URLs stay valid. Dot segments are rejected, because applications resolve them in different
+  # ways.
   frontend-normalize-path:
     template: |
       {%%

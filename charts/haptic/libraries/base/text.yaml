@@ -19,7 +19,8 @@ templateSnippets:
 
         // A lower-case DNS name, optionally with a leading wildcard label.
         var IsHostname = func(text string) bool {
-          return len(text) <= 253 and regex_search(text, `^(\*\.)?[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`)
+          const label = `[a-z0-9]([-a-z0-9]*[a-z0-9])?`
+          return len(text) <= 253 and regex_search(text, `^(\*\.)?` + label + `(\.` + label + ")*$")
         }
 
         var IsPath = func(text string) bool {
@@ -53,7 +54,8 @@ templateSnippets:
             return IsIPv4(text) or regex_search(text, `^(?i)[0-9a-f]{1,4}(:[0-9a-f]{1,4}){7}$`)
           }
           groups := `([0-9a-f]{1,4}(:[0-9a-f]{1,4})*)?`
-          return regex_search(text, "^(?i)" + groups + "::" + groups + "$") and len(regexp(`[^:]+`).FindAll(text, 8)) < 8
+          hasRoom := len(regexp(`[^:]+`).FindAll(text, 8)) < 8
+          return hasRoom and regex_search(text, "^(?i)" + groups + "::" + groups + "$")
         }
 
         // An address with an optional prefix length.
@@ -105,7 +107,8 @@ templateSnippets:
         // Adds a map entry from a routes-* snippet. The smallest rank wins a key, and lines are sorted by rank.
         var MapEntry = func(name string, key string, value string, rank string) {
           if key == "" or value == "" or indexAny(key, " \t\r\n") >= 0 or indexAny(value, "\r\n") >= 0 {
-            fail("Invalid entry " + toJSON(key) + " for " + name + ". A key is one word and a value one line: encode them with MapValue.")
+            advice := "A key is one word and a value one line: encode them with MapValue."
+            fail("Invalid entry " + toJSON(key) + " for " + name + ". " + advice)
           }
           shared.PublishRanked(name, key, rank, key + " " + value + "\n")
         }

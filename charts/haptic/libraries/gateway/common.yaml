@@ -30,7 +30,8 @@ templateSnippets:
         type Reference struct { Group, Kind, Namespace, Name string }
 
         var ReadReference = func(from any, ref any, group string, kind string) Reference {
-          return Reference{fallback(ref.group, group), fallback(ref.kind, kind), fallback(ref.namespace, from.metadata.namespace), ref.name}
+          ownNamespace := fallback(ref.namespace, from.metadata.namespace)
+          return Reference{fallback(ref.group, group), fallback(ref.kind, kind), ownNamespace, ref.name}
         }
 
         var ReferenceKey = func(ref Reference) string {
@@ -47,8 +48,10 @@ templateSnippets:
         }
 
         var grants = func(grant any, from any, to Reference) bool {
-          sources := toSlice(grant.spec.from) | filter(f => f.group == Group and f.kind == from.kind and f.namespace == from.metadata.namespace)
-          targets := toSlice(grant.spec.to) | filter(t => tostring(t.group) == to.Group and t.kind == to.Kind and (not t.name or t.name == to.Name))
+          sources := toSlice(grant.spec.from) | filter(f => f.group == Group and f.kind == from.kind)
+          sources = sources | filter(f => f.namespace == from.metadata.namespace)
+          targets := toSlice(grant.spec.to) | filter(t => tostring(t.group) == to.Group and t.kind == to.Kind)
+          targets = targets | filter(t => not t.name or t.name == to.Name)
           return sources and targets
         }
 
@@ -62,7 +65,8 @@ templateSnippets:
               return nil
             }
           }
-          return Problem("RefNotPermitted", "No ReferenceGrant in the namespace " + to.Namespace + " allows the reference to " + to.Kind + " " + to.Name)
+          problem := "No ReferenceGrant in the namespace " + to.Namespace + " allows the reference to "
+          return Problem("RefNotPermitted", problem + to.Kind + " " + to.Name)
         }
 
         var selects = func(selector any, labels any) bool {
@@ -123,7 +127,8 @@ templateSnippets:
         // HAProxy takes the first wildcard that matches, so longer ones come first.
         var HostEntry = func(hostname string, parent string, value string, rank string) {
           if IsWildcard(hostname) {
-            MapEntry("gateway-wildcards.map", HostKey(hostname, parent), value, (999 - len(hostname)) + HostKey(hostname, parent) + " " + rank)
+            key := HostKey(hostname, parent)
+            MapEntry("gateway-wildcards.map", key, value, (999 - len(hostname)) + key + " " + rank)
           } else {
             MapEntry("gateway-hosts.map", HostKey(hostname, parent), value, rank)
           }

@@ -34,40 +34,63 @@ templatingSettings:
           agent-check-addr: *service
           agent-check-interval: *service
           agent-check-send: *service
-          affinity: {service: true, status: different, defaults: {session-cookie-path: /}, note: Cookies issued by the other controller are replaced.}
+          affinity:
+            service: true
+            status: different
+            defaults: {session-cookie-path: /}
+            note: Cookies issued by the other controller are replaced.
           session-cookie-name: *service
           session-cookie-strategy: *service
           session-cookie-keywords: *service
           session-cookie-domain: *service
           session-cookie-preserve: *service
           session-cookie-dynamic: *service
-          session-cookie-same-site: {service: true, setting: session-cookie-samesite, values: {"true": None, "false": ""}, doc: Adds SameSite=None and Secure.}
+          session-cookie-same-site:
+            service: true
+            setting: session-cookie-samesite
+            values: {"true": None, "false": ""}
+            doc: Adds SameSite=None and Secure.
           backend-protocol: *service
           secure-backends: {service: true, setting: backend-tls}
           secure-sni: {service: true, setting: backend-sni}
-          secure-crt-secret: {service: true, status: different, setting: backend-crt-secret, note: &implied "It turns TLS on. `file://` is invalid."}
+          secure-crt-secret:
+            service: true
+            status: different
+            setting: backend-crt-secret
+            note: &implied "It turns TLS on. `file://` is invalid."
           secure-verify-ca-secret: {service: true, status: different, setting: backend-ca-secret, note: *implied}
           secure-verify-hostname: {service: true, setting: backend-verify-host}
           ssl-ciphers-backend: {service: true, setting: backend-ciphers}
           ssl-cipher-suites-backend: {service: true, setting: backend-ciphersuites}
           config-backend: {service: true, status: different, note: "Needs `allowSnippets`."}
-          config-frontend: &snippet {status: different, note: "Needs `allowSnippets`. The other controller reads it only from its ConfigMap."}
+          config-frontend: &snippet
+            status: different
+            note: "Needs `allowSnippets`. The other controller reads it only from its ConfigMap."
           config-defaults: *snippet
           config-global: *snippet
 
-          path-type: {status: different, note: The default is prefix instead of begin. The longest path wins whatever its type.}
+          path-type:
+            status: different
+            note: The default is prefix instead of begin. The longest path wins whatever its type.
           rewrite-target: {setting: prefix-rewrite}
           server-alias: {status: different, setting: host-alias, note: &own Covers only the paths of this Ingress.}
           server-alias-regex: {status: different, setting: host-alias-regex, note: *own}
           app-root: {status: different, setting: root-redirect, note: "It has no effect if another Ingress serves `/`."}
           redirect-to: {setting: temporary-redirect}
-          redirect-to-code: {status: different, setting: temporary-redirect-code, note: &global Applies to this Ingress. The other controller reads it only from its ConfigMap.}
+          redirect-to-code:
+            status: different
+            setting: temporary-redirect-code
+            note: &global Applies to this Ingress. The other controller reads it only from its ConfigMap.
           redirect-from: {defaults: {redirect-from-code: 302}}
           redirect-from-code: &local {status: different, note: *global}
           default-backend-redirect: *local
           default-backend-redirect-code: *local
           forwardfor: *local
-          ssl-redirect: {status: different, setting: https-redirect-tls-hosts, defaults: {https-redirect-code: 302}, note: "The default is `sslRedirect.enabled`."}
+          ssl-redirect:
+            status: different
+            setting: https-redirect-tls-hosts
+            defaults: {https-redirect-code: 302}
+            note: "The default is `sslRedirect.enabled`."
           ssl-redirect-code: {status: different, setting: https-redirect-code, note: *global}
           hsts: {defaults: {hsts-max-age: 15768000}}
           hsts-max-age: {}
@@ -78,10 +101,17 @@ templatingSettings:
           ssl-ciphers: {}
           ssl-cipher-suites: {setting: ssl-ciphersuites}
           tls-alpn: {}
-          headers: {status: different, setting: request-set-header, reject: '%[\[{]', note: "Values are literal. `%[...]` is invalid."}
+          headers:
+            status: different
+            setting: request-set-header
+            reject: '%[\[{]'
+            note: "Values are literal. `%[...]` is invalid."
           proxy-body-size: {setting: max-request-body-size}
           cors-enable: {defaults: {cors-allow-credentials: true}}
-          cors-allow-origin-regex: {status: different, replace: {" ": "|"}, note: An expression must match the whole origin.}
+          cors-allow-origin-regex:
+            status: different
+            replace: {" ": "|"}
+            note: An expression must match the whole origin.
           cors-allow-origin: {}
           cors-allow-methods: {}
           cors-allow-headers: {}
@@ -92,8 +122,14 @@ templatingSettings:
           allowlist-source-range: {}
           denylist-source-range: {}
           whitelist-source-range: {setting: allowlist-source-range, yields: true}
-          allowlist-source-header: {status: different, setting: src-ip-header, note: "The address also applies to the deny list, limits and logs."}
-          limit-rps: {status: different, setting: rate-limit-rps, note: &requests Counts requests instead of connections.}
+          allowlist-source-header:
+            status: different
+            setting: src-ip-header
+            note: "The address also applies to the deny list, limits and logs."
+          limit-rps:
+            status: different
+            setting: rate-limit-rps
+            note: &requests Counts requests instead of connections.
           limit-rpm: {status: different, setting: rate-limit-rpm, note: *requests}
           limit-connections: {status: different, setting: rate-limit-connections, note: *requests}
           limit-whitelist: {setting: rate-limit-allowlist}
@@ -104,12 +140,22 @@ templatingSettings:
           auth-headers-request: {}
           auth-headers-fail: {}
           auth-url: {defaults: {auth-headers-succeed: ["*"], auth-headers-fail: ["*"]}}
-          auth-signin: {status: different, replace: {"%[path]": $uri, "%[pathq]": $request_uri, "%[hdr(host)]": $http_host, "%[req.hdr(host)]": $http_host}, reject: '%\[', note: "Expressions other than path, pathq and hdr(host) are invalid."}
+          auth-signin:
+            status: different
+            replace:
+              "%[path]": $uri
+              "%[pathq]": $request_uri
+              "%[hdr(host)]": $http_host
+              "%[req.hdr(host)]": $http_host
+            reject: '%\['
+            note: "Expressions other than path, pathq and hdr(host) are invalid."
           auth-headers-succeed: {status: different, note: Content headers are never copied.}
           oauth: {status: different, note: The rule for oauth2-proxy must be a prefix on the same host.}
           oauth-uri-prefix: {}
           oauth-headers: {status: different, note: "Takes header names. The `header:source` form is invalid."}
-          auth-tls-secret: {status: different, note: "Protects only the paths of this Ingress, not the whole host. A missing certificate gets 403."}
+          auth-tls-secret:
+            status: different
+            note: "Protects only the paths of this Ingress, not the whole host. A missing certificate gets 403."
           auth-tls-verify-client: {status: different, note: optional_no_ca is invalid.}
           auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
           auth-tls-cert-header: {}
@@ -117,8 +163,14 @@ templatingSettings:
           waf: {status: unsupported, security: true, note: &waf Enable the library spoa-hub and connect a WAF.}
           waf-mode: {status: unsupported, note: *waf}
           auth-tls-strict: {status: unsupported, accepts: ["true"], note: An unusable CA always closes the routes.}
-          auth-external-placement: {status: unsupported, accepts: [frontend], note: Authentication always runs in the frontend.}
-          ssl-options-host: &options {status: unsupported, security: true, note: Use extraContext.minTLSVersion or haproxy-haptic.org/backend-ssl-protocols.}
+          auth-external-placement:
+            status: unsupported
+            accepts: [frontend]
+            note: Authentication always runs in the frontend.
+          ssl-options-host: &options
+            status: unsupported
+            security: true
+            note: Use extraContext.minTLSVersion or haproxy-haptic.org/backend-ssl-protocols.
           ssl-options-backend: *options
           tcp-service-port: {status: unsupported, security: true, note: Use a TCPRoute.}
           http-header-match: &match {status: unsupported, security: true, note: Use an HTTPRoute.}
@@ -128,7 +180,10 @@ templatingSettings:
           blue-green-mode: *split
           blue-green-cookie: *split
           blue-green-header: *split
-          dynamic-scaling: &slots {status: unsupported, accepts: ["true", pod], note: Servers are added at run time and named after their pods.}
+          dynamic-scaling: &slots
+            status: unsupported
+            accepts: ["true", pod]
+            note: Servers are added at run time and named after their pods.
           slots-min-free: *slots
           backend-server-slots-increment: *slots
           backend-server-naming: *slots

@@ -19,59 +19,126 @@ templatingSettings:
           auth-type: {values: {basic-auth: basic}}
           auth-secret: {defaults: {auth-secret-type: auth-map, auth-realm: Protected Content}}
           auth-realm: {}
-          rate-limit-requests: {status: different, defaults: {rate-limit-status-code: 403}, note: "Counts per Ingress, and only accepted requests."}
+          rate-limit-requests:
+            status: different
+            defaults: {rate-limit-status-code: 403}
+            note: "Counts per Ingress, and only accepted requests."
           rate-limit-period: {}
           rate-limit-size: {}
           rate-limit-status-code: {doc: The default is 403.}
           rate-limit-whitelist: {status: different, setting: rate-limit-allowlist, note: *patterns}
 
-          cors-enable: {status: different, defaults: {cors-allow-methods: ["*"], cors-allow-headers: ["*"], cors-max-age: 5}, note: HAProxy always answers preflight requests.}
-          cors-allow-origin: {status: different, setting: cors-origin-pattern, type: text, security: true, note: The expression must match the whole origin.}
+          cors-enable:
+            status: different
+            defaults: {cors-allow-methods: ["*"], cors-allow-headers: ["*"], cors-max-age: 5}
+            note: HAProxy always answers preflight requests.
+          cors-allow-origin:
+            status: different
+            setting: cors-origin-pattern
+            type: text
+            security: true
+            note: The expression must match the whole origin.
           cors-allow-methods: &any {doc: "The default is `*`."}
           cors-allow-headers: *any
           cors-allow-credentials: {}
           cors-max-age: {setting: cors-max-duration, type: duration, doc: Time to cache a preflight response.}
-          request-set-header: &headers {status: different, reject: '%[\[{]|\s%[A-Za-z]{1,4}\b', note: Values are literal. Log-format expressions are invalid.}
+          request-set-header: &headers
+            status: different
+            reject: '%[\[{]|\s%[A-Za-z]{1,4}\b'
+            note: Values are literal. Log-format expressions are invalid.
           response-set-header: *headers
           set-host: {}
           path-rewrite: {}
-          forwarded-for: {status: different, setting: forwardfor, values: {"true": replace, "false": ignore}, note: The client's own header is replaced.}
-          request-capture: {status: different, note: "Logs headers, cookies and query parameters in the field `capture`. Converters are invalid."}
+          forwarded-for:
+            status: different
+            setting: forwardfor
+            values: {"true": replace, "false": ignore}
+            note: The client's own header is replaced.
+          request-capture:
+            status: different
+            note: "Logs headers, cookies and query parameters in the field `capture`. Converters are invalid."
           request-capture-len: {}
           request-redirect: {type: text, doc: Redirects to this host and keeps the path.}
           request-redirect-code: {setting: temporary-redirect-code}
-          ssl-redirect: {status: different, setting: https-redirect, defaults: {https-redirect-code: 302}, note: "The default is `sslRedirect.enabled`."}
+          ssl-redirect:
+            status: different
+            setting: https-redirect
+            defaults: {https-redirect-code: 302}
+            note: "The default is `sslRedirect.enabled`."
           ssl-redirect-code: {setting: https-redirect-code}
           ssl-redirect-port: {setting: https-redirect-port}
           ssl-passthrough: {status: different, note: It is not read from Services. HTTP is redirected.}
 
           load-balance: {service: true, status: different, note: Hashing is consistent. rdp-cookie is invalid.}
-          check: {service: true, status: different, note: It is off unless a check annotation is set. Readiness probes decide otherwise.}
+          check:
+            service: true
+            status: different
+            note: It is off unless a check annotation is set. Readiness probes decide otherwise.
           check-http: {service: true, setting: health-check-uri}
           check-interval: {service: true, setting: health-check-interval}
           abortonclose: {service: true, setting: abort-on-close}
-          cookie-persistence: {service: true, status: different, setting: session-cookie-name, defaults: {affinity: cookie, session-cookie-path: /, session-cookie-keywords: [indirect, nocache]}, note: Cookies issued by the other controller are replaced.}
-          cookie-persistence-no-dynamic: {service: true, status: different, setting: session-cookie-name, defaults: {affinity: cookie, session-cookie-path: /, session-cookie-keywords: [indirect, nocache], session-cookie-dynamic: false}, note: The value is the pod's name.}
-          send-proxy-protocol: {service: true, setting: proxy-protocol, values: {proxy: send-proxy, proxy-v1: send-proxy, proxy-v2: send-proxy-v2, proxy-v2-ssl: send-proxy-v2-ssl, proxy-v2-ssl-cn: send-proxy-v2-ssl-cn}}
+          cookie-persistence:
+            service: true
+            status: different
+            setting: session-cookie-name
+            defaults: {affinity: cookie, session-cookie-path: /, session-cookie-keywords: [indirect, nocache]}
+            note: Cookies issued by the other controller are replaced.
+          cookie-persistence-no-dynamic:
+            service: true
+            status: different
+            setting: session-cookie-name
+            defaults:
+              affinity: cookie
+              session-cookie-path: /
+              session-cookie-keywords: [indirect, nocache]
+              session-cookie-dynamic: false
+            note: The value is the pod's name.
+          send-proxy-protocol:
+            service: true
+            setting: proxy-protocol
+            values:
+              proxy: send-proxy
+              proxy-v1: send-proxy
+              proxy-v2: send-proxy-v2
+              proxy-v2-ssl: send-proxy-v2-ssl
+              proxy-v2-ssl-cn: send-proxy-v2-ssl-cn
           server-ssl: {service: true, status: different, setting: backend-tls, note: HTTP/2 also needs server-proto.}
           server-proto: {service: true, setting: backend-protocol, values: [h2]}
-          server-ca: {service: true, setting: backend-ca-secret, defaults: {backend-ca-key: tls.crt}, doc: "Secret whose `tls.crt` or `ca.crt` verifies pods."}
+          server-ca:
+            service: true
+            setting: backend-ca-secret
+            defaults: {backend-ca-key: tls.crt}
+            doc: "Secret whose `tls.crt` or `ca.crt` verifies pods."
           server-crt: {service: true, setting: backend-crt-secret}
-          backend-config-snippet: {service: true, status: different, setting: config-backend, note: "Needs `allowSnippets`."}
+          backend-config-snippet:
+            service: true
+            status: different
+            setting: config-backend
+            note: "Needs `allowSnippets`."
           pod-maxconn: &service {service: true}
           standalone-backend: *service
           timeout-check: *service
           timeout-server: *service
-          timeout-connect: &global {service: true, status: different, note: Applies to this backend. The other controller reads it only from its ConfigMap.}
+          timeout-connect: &global
+            service: true
+            status: different
+            note: Applies to this backend. The other controller reads it only from its ConfigMap.
           timeout-queue: *global
           timeout-tunnel: *global
           timeout-server-fin: *global
 
-          cors-respond-to-options: {status: unsupported, accepts: ["true"], note: HAProxy always answers preflight requests.}
+          cors-respond-to-options:
+            status: unsupported
+            accepts: ["true"]
+            note: HAProxy always answers preflight requests.
           timeout-client: &frontend {status: unsupported, note: Set extraContext.timeouts.}
           timeout-http-request: *frontend
           timeout-http-keep-alive: *frontend
           scale-server-slots: {status: unsupported, note: Servers are added at run time without slots.}
           route-acl: {service: true, status: unsupported, note: Use a canary Ingress or an HTTPRoute.}
-          cr-backend: {service: true, status: unsupported, security: true, note: Backend resources are not read and may contain access rules.}
+          cr-backend:
+            service: true
+            status: unsupported
+            security: true
+            note: Backend resources are not read and may contain access rules.
           client-ca: {status: unsupported, security: true, note: Use haproxy-haptic.org/auth-tls-secret.}

@@ -31,7 +31,8 @@ templateSnippets:
   ingress-claim-600-haproxytech:
     template: |
       {%%-
-        if route.match != "prefix" or path.pathType != "ImplementationSpecific" or options.annotations.settings["path-type"] {
+        hasOwnType := options.annotations.settings["path-type"]
+        if route.match != "prefix" or path.pathType != "ImplementationSpecific" or hasOwnType {
           return
         }
         sources, dialects := options.annotations.sources, keys(extraContext.migrationCoverage)

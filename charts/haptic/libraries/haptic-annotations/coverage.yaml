@@ -207,7 +207,9 @@ templatingSettings:
           timeout-keep-alive: *frontend
           scale-server-slots: {status: unsupported, note: Servers are added at run time without slots.}
           bandwidth-limit-scope: {status: unsupported, accepts: [stream], note: Bandwidth is limited per request.}
-          rate-limit-algorithm: &shared {status: unsupported, note: Limits use a sliding window in each HAProxy pod. There is no shared Valkey store.}
+          rate-limit-algorithm: &shared
+            status: unsupported
+            note: Limits use a sliding window in each HAProxy pod. There is no shared Valkey store.
           rate-limit-burst: *shared
           cache-enable: &cache {status: unsupported, accepts: ["false"], note: There is no shared cache.}
           cache-exclude-content-types: *cache
@@ -225,7 +227,10 @@ templatingSettings:
           mock-response-content-type: *mock
           waf-policy: {status: unsupported, security: true, note: &waf Enable the library spoa-hub and connect a WAF.}
           waf-mode: {status: unsupported, note: *waf}
-          hmac-secret: &external {status: unsupported, security: true, note: Check this in the application or with auth-url.}
+          hmac-secret: &external
+            status: unsupported
+            security: true
+            note: Check this in the application or with auth-url.
           hmac-algorithm: *external
           hmac-header: *external
           hmac-signed-string: *external

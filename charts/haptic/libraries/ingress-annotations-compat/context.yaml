@@ -1,6 +1,6 @@
 # The context `a` describes the annotations of one object:
 #   object    the Ingress, route or Service
-#   settings  parsed values by setting; snippets see them as `s`
+#   settings  parsed values by setting; snippets see them as `settings` and `s`
 #   sources   the annotation behind each setting: key, library, layer and the fields of its coverage entry
 #   closed    a security annotation cannot be enforced
 templateSnippets:

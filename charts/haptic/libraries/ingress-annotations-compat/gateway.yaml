@@ -93,7 +93,7 @@ templateSnippets:
           dropUnsupported(options[attachment.Gateway.key])
         }
         var a map[string]any = options[attachment.Gateway.key]
-        var s map[string]any = a.settings
+        var s, settings map[string]any = a.settings, a.settings
         var ingress, path, canary any = object, nil, nil
         rank, canaryKey := AgeRank(object), ""
         if s {

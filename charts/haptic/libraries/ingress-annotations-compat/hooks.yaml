@@ -31,7 +31,8 @@ templateSnippets:
         a := ReadAnnotations(item, false)
         s, rank := a.settings, AgeRank(item)
         if s["host-defaults"] {
-          layer := Layer{"Ingress " + item.metadata.name, item.metadata.namespace, to_str_map(item.metadata.annotations)}
+          values := to_str_map(item.metadata.annotations)
+          layer := Layer{"Ingress " + item.metadata.name, item.metadata.namespace, values}
           for _, rule := range item.spec.rules {
             PublishHostLayer(tostring(rule.host), layer, rank)
           }
@@ -92,6 +93,7 @@ templateSnippets:
       {%%-
         own := ReadAnnotations(service, true)
         s := merge(options.annotations.settings, own.settings)
+        settings := s
         sources := merge(options.annotations.sources, own.sources)
         a := map[string]any{"object": ingress, "settings": s, "sources": sources}
         add := func(option string, text string) {
@@ -111,7 +113,7 @@ templateSnippets:
           return
         }
         var a map[string]any = options.annotations
-        var s map[string]any = a.settings
+        var s, settings map[string]any = a.settings, a.settings
         route["skip"] = s.canary
         if not route.skip {
           _ = render_glob "annotation-path-*" inherit_context
@@ -141,8 +143,9 @@ templateSnippets:
       {%- import "util-route-backends" for RespondStep, Response -%}
       {%- import "util-route-paths" for ServiceStep -%}
       {%%-
-        var a map[string]any = fallback(options.annotations, map[string]any{"object": ingress, "settings": map[string]any{}})
-        var s map[string]any = a.settings
+        empty := map[string]any{"object": ingress, "settings": map[string]any{}}
+        var a map[string]any = fallback(options.annotations, empty)
+        var s, settings map[string]any = a.settings, a.settings
         route["closed"] = route.closed or options.backendClosed
         route["policy"] = render_glob "annotation-policy-*" inherit_context
         if route.policy contains "service_" {

@@ -18,7 +18,8 @@ templateSnippets:
           for _, other := range keys(known) {
             if distance := editDistance(toLower(name), other); distance < best and distance * 4 <= len(name) {
               best = distance
-              meant := extraContext.annotationSettings[known[other] | dig_string(other, "setting")] | merge(known[other])
+              setting := known[other] | dig_string(other, "setting")
+              meant := merge(extraContext.annotationSettings[setting], known[other])
               entry["suggestion"] = other
               entry["security"] = looksProtective(name) or meant.security == true
             }
@@ -66,7 +67,8 @@ templateSnippets:
             // Without a prefix, only a known name is an annotation of ours.
             isRead := not isNil(dialect.annotations[name]) or prefix != "" and looksProtective(name)
             if isRead and toStringSlice(dialect.detect.sharedPrefixes) contains prefix {
-              entries = append(entries, merge(entryOf(key, library, dialect.annotations, name), map[string]any{"yields": true}))
+              entry := entryOf(key, library, dialect.annotations, name)
+              entries = append(entries, merge(entry, map[string]any{"yields": true}))
             }
           }
           return entries
@@ -79,7 +81,8 @@ templateSnippets:
           for entry in sharedEntries(key) {
             score := 0
             for other, text := range annotations {
-              for each in sharedEntries(other) | filter(each => each.library == entry.library and (each.values or each["type"])) {
+              own := sharedEntries(other) | filter(each => each.library == entry.library)
+              for each in own | filter(each => each.values or each["type"]) {
                 if _, expected := ParseValue(each, strip(text)); expected == "" {
                   score++
                 }
@@ -107,7 +110,8 @@ templateSnippets:
             return entry
           }
           isShared := prefix == "ingress.kubernetes.io/"
-          if library := extraContext.annotations.libraries[prefix]; library and (not isShared or looksProtective(name)) {
+          library := extraContext.annotations.libraries[prefix]
+          if library and (not isShared or looksProtective(name)) {
             return map[string]any{"key": prefix + "*", "library": library, "status": "disabled"}
           }
           if looksProtective(name) {

@@ -94,7 +94,8 @@ templateSnippets:
               entries = append(entries, entry)
             }
           }
-          for entry in append(entries | reject(each => each.yields == true), (entries | filter(each => each.yields == true))...) {
+          yielding := entries | filter(each => each.yields == true)
+          for entry in append(entries | reject(each => each.yields == true), yielding...) {
             if entry.service or not a.isService {
               read(a, entry, entry.text)
             } else if extraContext.migrationCoverage[tostring(entry.library)].readsServices and entry.text != "false" {
@@ -106,7 +107,8 @@ templateSnippets:
 
         var readAll = func(a map[string]any, inherited []Layer) map[string]any {
           s, object := map[string]any{}, a.object
-          a["settings"], a["sources"] = s, map[string]any{}
+          settings := s
+          a["settings"], a["sources"] = settings, map[string]any{}
           own := Layer{Namespace: object.metadata.namespace, Values: to_str_map(object.metadata.annotations)}
           for layer in append([]Layer{own}, inherited...) {
             written := keys(s)

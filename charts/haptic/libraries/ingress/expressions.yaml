@@ -1,4 +1,5 @@
-# Paths and hosts that are regular expressions become candidates under the key HOST~. route-match.lua has the precedence.
+# Paths and hosts that are regular expressions become candidates under the key HOST~. route-match.lua has the
+# precedence.
 templateSnippets:
   # Inherits ingress, route, rank, hostKey, path and value from PublishRoute.
   ingress-publish-expression:

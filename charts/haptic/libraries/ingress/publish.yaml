@@ -9,7 +9,8 @@ templateSnippets:
         var checkPath = func(ingress resources.ingresses.T, path string) bool {
           subject := "The path " + toJSON(abbreviate(path, 200))
           if not IsPath(path) or regex_search(path, `[?#]|/\.\.?(/|$)`) {
-            rules := "A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or dot segments."
+            rules := "A path starts with /, has at most 1024 bytes, and contains no control characters, ?, # or " +
+              "dot segments."
             if renderMode == "admission" {
               fail("spec.rules[].http.paths[].path: " + subject + " is invalid. " + rules)
             }
@@ -29,8 +30,8 @@ templateSnippets:
           return trimSuffix(path, "/") + "/"
         }
 
-        // Publishes the route's map entries, and returns its claim if it is valid. A snippet that sets match to "regex",
-        // or sets hostPattern, must have validated the expression.
+        // Publishes the route's map entries, and returns its claim if it is valid. A snippet that sets match to
+        // "regex", or sets hostPattern, must have validated the expression.
         var PublishRoute = func(ingress resources.ingresses.T, route map[string]any, rank string) []any {
           hostKey, path := trimPrefix(route.host, "*"), NormalizePath(route.path)
           if route.match != "regex" and not checkPath(ingress, path) or IsReserved(ingress, route.host) {

@@ -50,7 +50,8 @@ templateSnippets:
             recordEvent(ingress, "InvalidBackend", "Only Service backends are supported. Other backends return 503.")
             return "service_unavailable"
           }
-          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}, "settings": map[string]any{}}
+          serverOpts := map[string]any{"flags": []any{}, "profile": []any{}, "body": []any{}}
+          serverOpts["settings"] = map[string]any{}
           if directives := strip(render_glob "backend-directives-*" inherit_context); directives != "" {
             serverOpts["body"] = append(toStringSlice(serverOpts.body), split(directives, "\n")...)
           }

@@ -8,24 +8,63 @@ templatingSettings:
         controllerDefaults: {sslRedirect: {enabled: true, code: 308}, hsts: {enabled: true, includeSubdomains: true}}
         annotations:
           proxy-connect-timeout: {setting: timeout-connect, type: seconds}
-          proxy-read-timeout: &timeout {status: different, type: seconds, note: "The larger of the read and send timeouts applies to both directions, also for WebSockets."}
+          proxy-read-timeout: &timeout
+            status: different
+            type: seconds
+            note: "The larger of the read and send timeouts applies to both directions, also for WebSockets."
           proxy-send-timeout: *timeout
-          proxy-next-upstream: {status: different, type: tokens, note: "Only GET, HEAD and OPTIONS are sent twice, even with non_idempotent. http_429 is not retried."}
-          proxy-next-upstream-tries: {status: different, type: weight, note: 0 means four attempts instead of unlimited.}
-          load-balance: {status: different, values: {round_robin: roundrobin, ewma: leastconn, least_conn: leastconn, ip_hash: source}, note: ewma becomes leastconn.}
+          proxy-next-upstream:
+            status: different
+            type: tokens
+            note: "Only GET, HEAD and OPTIONS are sent twice, even with non_idempotent. http_429 is not retried."
+          proxy-next-upstream-tries:
+            status: different
+            type: weight
+            note: 0 means four attempts instead of unlimited.
+          load-balance:
+            status: different
+            values: {round_robin: roundrobin, ewma: leastconn, least_conn: leastconn, ip_hash: source}
+            note: ewma becomes leastconn.
           upstream-hash-by: {setting: consistent-hash-by}
-          proxy-body-size: {status: different, setting: max-request-body-size, note: Only Content-Length is checked. There is no default limit.}
-          proxy-request-buffering: {status: different, setting: request-buffering, note: Buffers the first 15 KiB. It is off by default.}
-          backend-protocol: {status: different, values: {HTTP: h1, AUTO_HTTP: h1, HTTPS: h1-ssl, GRPC: h2, GRPCS: h2-ssl}, note: AUTO_HTTP means HTTP. FCGI and AJP are invalid.}
-          proxy-ssl-secret: {type: reference, security: true, doc: Secret with the CA of the pods and an optional client certificate.}
-          proxy-ssl-verify: {status: different, type: bool, security: true, needs: proxy-ssl-secret, note: "Without proxy-ssl-name, any name from the CA is accepted."}
+          proxy-body-size:
+            status: different
+            setting: max-request-body-size
+            note: Only Content-Length is checked. There is no default limit.
+          proxy-request-buffering:
+            status: different
+            setting: request-buffering
+            note: Buffers the first 15 KiB. It is off by default.
+          backend-protocol:
+            status: different
+            values: {HTTP: h1, AUTO_HTTP: h1, HTTPS: h1-ssl, GRPC: h2, GRPCS: h2-ssl}
+            note: AUTO_HTTP means HTTP. FCGI and AJP are invalid.
+          proxy-ssl-secret:
+            type: reference
+            security: true
+            doc: Secret with the CA of the pods and an optional client certificate.
+          proxy-ssl-verify:
+            status: different
+            type: bool
+            security: true
+            needs: proxy-ssl-secret
+            note: "Without proxy-ssl-name, any name from the CA is accepted."
           proxy-ssl-name: {type: host, security: true, doc: Name that the pod's certificate must have.}
           proxy-ssl-server-name: {type: bool, doc: Sends proxy-ssl-name as SNI.}
           proxy-ssl-ciphers: {setting: backend-ciphers}
-          proxy-ssl-protocols: {status: different, setting: backend-ssl-protocols, note: Versions between the lowest and the highest are offered too.}
+          proxy-ssl-protocols:
+            status: different
+            setting: backend-ssl-protocols
+            note: Versions between the lowest and the highest are offered too.
 
-          affinity: {status: different, note: "Sessions are never rebalanced, as with affinity-mode persistent. Cookies issued by ingress-nginx are replaced."}
-          affinity-canary-behavior: {status: different, setting: canary-sticky, values: {sticky: true, legacy: false}, note: A second cookie keeps clients on both sides of the split.}
+          affinity:
+            status: different
+            note: "Sessions are never rebalanced, as with affinity-mode persistent. Cookies issued by ingress-nginx are
+              replaced."
+          affinity-canary-behavior:
+            status: different
+            setting: canary-sticky
+            values: {sticky: true, legacy: false}
+            note: A second cookie keeps clients on both sides of the split.
           session-cookie-name: {}
           session-cookie-path: {}
           session-cookie-domain: {}
@@ -34,36 +73,82 @@ templatingSettings:
           session-cookie-max-age: {}
           session-cookie-expires: {status: different, type: number, note: Sets Max-Age instead of Expires.}
 
-          use-regex: {status: different, type: bool, security: true, note: Other Ingresses of the host and Exact paths stay literal. Lookbehind and backreferences are invalid.}
-          rewrite-target: {status: different, type: template, note: "Without use-regex, a path that has no pattern characters stays a case-sensitive prefix."}
+          use-regex:
+            status: different
+            type: bool
+            security: true
+            note: Other Ingresses of the host and Exact paths stay literal. Lookbehind and backreferences are invalid.
+          rewrite-target:
+            status: different
+            type: template
+            note: "Without use-regex, a path that has no pattern characters stays a case-sensitive prefix."
           app-root: {status: different, setting: root-redirect, note: "It has no effect if another Ingress serves `/`."}
           permanent-redirect: {}
           permanent-redirect-code: {}
           temporal-redirect: {setting: temporary-redirect}
           temporal-redirect-code: {setting: temporary-redirect-code}
           from-to-www-redirect: {setting: apex-www-redirect}
-          ssl-redirect: {status: different, setting: https-redirect-tls-hosts, note: "The default is `sslRedirect.enabled`."}
+          ssl-redirect:
+            status: different
+            setting: https-redirect-tls-hosts
+            note: "The default is `sslRedirect.enabled`."
           force-ssl-redirect: {setting: https-redirect}
-          hsts: &global {status: different, note: Applies to this Ingress. ingress-nginx reads it only from its ConfigMap.}
+          hsts: &global
+            status: different
+            note: Applies to this Ingress. ingress-nginx reads it only from its ConfigMap.
           hsts-max-age: *global
           hsts-include-subdomains: *global
           hsts-preload: *global
-          server-alias: {status: different, setting: host-alias, note: Covers only the paths of this Ingress. Regular expressions are invalid.}
-          ssl-passthrough: {status: different, note: Connects to the pods instead of the cluster IP. Address lists apply; other access rules close the routes.}
+          server-alias:
+            status: different
+            setting: host-alias
+            note: Covers only the paths of this Ingress. Regular expressions are invalid.
+          ssl-passthrough:
+            status: different
+            note: Connects to the pods instead of the cluster IP. Address lists apply; other access rules close the
+              routes.
           ssl-ciphers: {}
           default-backend: {}
-          custom-http-errors: {status: different, setting: custom-errors, note: Needs default-backend. The status is kept and pages are limited to 12 KiB. HAProxy's own 502 and 504 are not replaced.}
+          custom-http-errors:
+            status: different
+            setting: custom-errors
+            note: Needs default-backend. The status is kept and pages are limited to 12 KiB. HAProxy's own 502 and 504
+              are not replaced.
 
           upstream-vhost: {setting: set-host}
           x-forwarded-prefix: {}
-          connection-proxy-header: {status: different, setting: backend-connection-header, note: "keep-alive is left out, as HTTP/1.1 implies it."}
+          connection-proxy-header:
+            status: different
+            setting: backend-connection-header
+            note: "keep-alive is left out, as HTTP/1.1 implies it."
           custom-headers: {setting: response-headers-configmap}
-          custom-request-headers: {status: different, setting: request-set-header, type: piped-headers, note: Sets request headers. ingress-nginx ignores it.}
-          custom-response-headers: {status: different, setting: response-set-header, type: piped-headers, note: Sets response headers. ingress-nginx ignores it.}
-          configuration-snippet: {status: different, type: lines, security: true, optional: true, note: "Translates more_set_headers, more_clear_headers, add_header and proxy_set_header. Any other directive is invalid."}
-          proxy-cookie-domain: {status: different, setting: response-cookie-domain, note: &literal Regular expressions and variables are invalid.}
+          custom-request-headers:
+            status: different
+            setting: request-set-header
+            type: piped-headers
+            note: Sets request headers. ingress-nginx ignores it.
+          custom-response-headers:
+            status: different
+            setting: response-set-header
+            type: piped-headers
+            note: Sets response headers. ingress-nginx ignores it.
+          configuration-snippet:
+            status: different
+            type: lines
+            security: true
+            optional: true
+            note: "Translates more_set_headers, more_clear_headers, add_header and proxy_set_header. Any other directive
+              is invalid."
+          proxy-cookie-domain:
+            status: different
+            setting: response-cookie-domain
+            note: &literal Regular expressions and variables are invalid.
           proxy-cookie-path: {status: different, setting: response-cookie-path, note: *literal}
-          proxy-redirect-from: {status: different, setting: response-location-rewrite-from, reject: "^~", note: Changes Location but not Refresh. Regular expressions are invalid.}
+          proxy-redirect-from:
+            status: different
+            setting: response-location-rewrite-from
+            reject: "^~"
+            note: Changes Location but not Refresh. Regular expressions are invalid.
           proxy-redirect-to: {setting: response-location-rewrite-to}
           enable-access-log: {setting: access-log}
           enable-cors: {setting: cors-enable, defaults: {cors-allow-credentials: true, cors-max-age: 1728000}}
@@ -78,7 +163,11 @@ templatingSettings:
           whitelist-source-range: {setting: allowlist-source-range}
           denylist-source-range: {}
           satisfy: {status: different, note: The deny list always applies.}
-          limit-rps: {status: different, setting: rate-limit-rps, defaults: &limits {rate-limit-burst-multiplier: 5, rate-limit-status-code: 503}, note: &window A sliding window replaces the leaky bucket.}
+          limit-rps:
+            status: different
+            setting: rate-limit-rps
+            defaults: &limits {rate-limit-burst-multiplier: 5, rate-limit-status-code: 503}
+            note: &window A sliding window replaces the leaky bucket.
           limit-rpm: {status: different, setting: rate-limit-rpm, defaults: *limits, note: *window}
           limit-burst-multiplier: {status: different, setting: rate-limit-burst-multiplier, note: *window}
           limit-connections: {setting: rate-limit-connections, defaults: *limits}
@@ -91,44 +180,71 @@ templatingSettings:
           auth-secret: {status: different, note: It is enforced even without auth-type.}
           auth-secret-type: {}
           auth-realm: {}
-          auth-url: {status: different, note: "The host must be fixed or `$host`. The auth service has 10 seconds to respond."}
+          auth-url:
+            status: different
+            note: "The host must be fixed or `$host`. The auth service has 10 seconds to respond."
           auth-signin: {defaults: {auth-signin-redirect-param: rd}}
           auth-signin-redirect-param: {}
           auth-method: {}
           auth-request-redirect: {}
           auth-response-headers: {setting: auth-headers-succeed}
           auth-proxy-set-headers: {setting: auth-headers-configmap}
-          auth-tls-secret: {status: different, note: "Protects only the paths of this Ingress, not the whole host. A missing certificate gets 403."}
+          auth-tls-secret:
+            status: different
+            note: "Protects only the paths of this Ingress, not the whole host. A missing certificate gets 403."
           auth-tls-verify-client: {status: different, note: optional_no_ca is invalid.}
           auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
           auth-tls-pass-certificate-to-upstream: {setting: auth-tls-cert-header}
           auth-tls-match-cn: {}
 
-          canary: {status: different, note: Both Ingresses must be in one namespace. The canary also inherits balancing and affinity.}
+          canary:
+            status: different
+            note: Both Ingresses must be in one namespace. The canary also inherits balancing and affinity.
           canary-by-header: {}
           canary-by-header-value: {}
           canary-by-header-pattern: {}
           canary-by-cookie: {}
           canary-weight: {}
           canary-weight-total: {}
-          mirror-target: {status: different, note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."}
+          mirror-target:
+            status: different
+            note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."
           mirror-host: {}
 
-          server-snippet: &snippet {status: unsupported, security: true, note: NGINX configuration cannot run in HAProxy and may contain access rules.}
+          server-snippet: &snippet
+            status: unsupported
+            security: true
+            note: NGINX configuration cannot run in HAProxy and may contain access rules.
           auth-snippet: *snippet
           stream-snippet: {status: unsupported, note: Use a TCPRoute.}
-          enable-modsecurity: &waf {status: unsupported, security: true, accepts: ["false"], note: Enable the library spoa-hub and connect a WAF.}
+          enable-modsecurity: &waf
+            status: unsupported
+            security: true
+            accepts: ["false"]
+            note: Enable the library spoa-hub and connect a WAF.
           enable-owasp-core-rules: *waf
           modsecurity-snippet: *waf
           modsecurity-transaction-id: {status: unsupported, note: There is no built-in WAF.}
-          global-rate-limit: {status: unsupported, security: true, note: &local Rate limits are counted per HAProxy pod.}
+          global-rate-limit:
+            status: unsupported
+            security: true
+            note: &local Rate limits are counted per HAProxy pod.
           global-rate-limit-window: &shared {status: unsupported, note: *local}
           global-rate-limit-key: *shared
           global-rate-limit-ignored-cidrs: *shared
-          enable-global-auth: {status: unsupported, security: true, accepts: ["false"], note: There is no global auth service. Set auth-url.}
-          auth-tls-verify-depth: &depth {status: unsupported, note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.}
+          enable-global-auth:
+            status: unsupported
+            security: true
+            accepts: ["false"]
+            note: There is no global auth service. Set auth-url.
+          auth-tls-verify-depth: &depth
+            status: unsupported
+            note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.
           proxy-ssl-verify-depth: *depth
-          auth-always-set-cookie: {status: unsupported, accepts: ["true"], note: The auth service's cookies are always passed on.}
+          auth-always-set-cookie:
+            status: unsupported
+            accepts: ["true"]
+            note: The auth service's cookies are always passed on.
           auth-cache-key: &cache {status: unsupported, note: Every request is checked.}
           auth-cache-duration: *cache
           auth-keepalive: &keepalive {status: unsupported, note: Connections to the auth service are always reused.}
@@ -136,8 +252,14 @@ templatingSettings:
           auth-keepalive-requests: *keepalive
           auth-keepalive-timeout: *keepalive
           affinity-mode: {status: unsupported, accepts: [persistent], note: Sessions are never rebalanced.}
-          session-cookie-change-on-failure: {status: unsupported, accepts: ["true"], note: A session always leaves a failed pod.}
-          session-cookie-conditional-samesite-none: {status: unsupported, accepts: ["false"], note: All browsers get the same cookie.}
+          session-cookie-change-on-failure:
+            status: unsupported
+            accepts: ["true"]
+            note: A session always leaves a failed pod.
+          session-cookie-conditional-samesite-none:
+            status: unsupported
+            accepts: ["false"]
+            note: All browsers get the same cookie.
           session-cookie-hash: {status: unsupported, note: The cookie is always a SHA-256 hash.}
           upstream-hash-by-subset: &subset {status: unsupported, accepts: ["false"], note: A key maps to one pod.}
           upstream-hash-by-subset-size: *subset
@@ -147,7 +269,10 @@ templatingSettings:
           proxy-busy-buffers-size: *buffers
           proxy-max-temp-file-size: *buffers
           client-body-buffer-size: *buffers
-          proxy-buffer-size: {status: unsupported, accepts: [4k, 8k], note: Headers may take about 15 KiB. Raise tune.bufsize in a global-settings snippet for more.}
+          proxy-buffer-size:
+            status: unsupported
+            accepts: [4k, 8k]
+            note: Headers may take about 15 KiB. Raise tune.bufsize in a global-settings snippet for more.
           proxy-http-version: {status: unsupported, accepts: ["1.1"], note: Requests are not downgraded to HTTP/1.0.}
           service-upstream: {status: unsupported, accepts: ["false"], note: Requests go to the pods directly.}
           preserve-trailing-slash: {status: unsupported, accepts: ["true"], note: Redirects always keep the path.}

@@ -26,6 +26,13 @@ templateSnippets:
       {# With "config", HAProxy stays in the folder of spoe.conf after reading it, which breaks later relative paths. #}
           default-path current
 
+  frontend-extra-180-spoa-routes:
+    template: |
+      {# A path with several readings must not move a request to a route with another policy. #}
+      {% if keys(extraContext.spoaHub.routes) | filter(key => key != "*") %}
+          http-request set-var(txn.all_routes_guarded) int(1)
+      {% end %}
+
   # A policy from spoaHub.routes is the operator's, so annotations can neither replace nor weaken it.
   frontend-filters-180-spoa-select:
     template: |

@@ -1,5 +1,6 @@
 -- Applications read a path in different ways: they decode it, drop ";parameters" or treat "\" as "/". A request is
--- rejected if any such reading belongs to a route with a guard that the request's own route lacks.
+-- rejected if any such reading belongs to a route with a guard that the request's own route lacks. Rules that
+-- guard routes by their id are invisible here, so they set txn.all_routes_guarded.
 
 local R = Routes
 local MAX_READINGS, MAX_DECODINGS = 24, 2
@@ -29,7 +30,9 @@ local function readings_of(path)
     readings[normalize(current)] = true
     for _, read in ipairs(READERS) do
       local reading, count = read(current), decodings[current] + (read == R.decode and 1 or 0)
-      if not decodings[reading] and count <= MAX_DECODINGS then queue[#queue + 1], decodings[reading] = reading, count end
+      if not decodings[reading] and count <= MAX_DECODINGS then
+        queue[#queue + 1], decodings[reading] = reading, count
+      end
     end
   end
   readings[path] = nil
@@ -48,11 +51,14 @@ end)
 local function is_safe(txn)
   local query = R.new_query(txn)
   local match = R.matchers[txn:get_var("txn.matcher") or "paths"]
-  local own, readings = guards_of(txn:get_var("txn.path_match") or ""), readings_of(query.path)
+  local route = txn:get_var("txn.path_match") or ""
+  local own, readings = guards_of(route), readings_of(query.path)
   if not readings then return false end
   for reading in pairs(readings) do
     query.path = reading
-    for guard in pairs(guards_of(match(query) or "")) do
+    local other = match(query) or ""
+    if other ~= "" and other ~= route and txn:get_var("txn.all_routes_guarded") then return false end
+    for guard in pairs(guards_of(other)) do
       if not own[guard] then return false end
     end
   end

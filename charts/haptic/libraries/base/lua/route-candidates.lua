@@ -75,12 +75,14 @@ local function holds(query, candidate)
   return result
 end
 
--- Returns the route and the member of the first candidate that matches. One without an entry was just removed.
-function R.first_candidate(query, group)
+-- Returns the route and the member of the first candidate that matches and that `accepts`, if given, lets win.
+-- One without an entry was just removed.
+function R.first_candidate(query, group, accepts)
   for _, member in ipairs(group) do
     member.candidate = member.candidate or read_candidate(member.id)
     local result = member.candidate ~= nil and holds(query, member.candidate)
-    local route = result ~= false and (entries:lookup(member.id) or ""):match(":(.*)")
+    local is_chosen = result ~= false and (not accepts or accepts(member))
+    local route = is_chosen and (entries:lookup(member.id) or ""):match(":(.*)")
     if route then return result and route or UNDECIDED .. R.decode_route(route).id .. ":,undecided,", member end
   end
 end

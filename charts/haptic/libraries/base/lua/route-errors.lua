@@ -38,7 +38,8 @@ function R.error_page(context, reply)
   for _, header in ipairs(reply.headers or {}) do
     if not R.has_prefix(header[1], "content-") then headers[#headers + 1] = header end
   end
-  return with_page(step, { status = reply.status, reason = reply.reason, headers = headers }, page_headers(context, step))
+  local copy = { status = reply.status, reason = reply.reason, headers = headers }
+  return with_page(step, copy, page_headers(context, step))
 end
 
 -- The request is no longer readable when the response arrives.

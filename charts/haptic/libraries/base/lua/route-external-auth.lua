@@ -43,7 +43,9 @@ function R.check.external_auth(context, step)
   if is_relayed(response) and step.signin == "" then return relay(response, step) end
 
   -- The auth service refreshes its session with these.
-  for _, cookie in ipairs(R.select_headers(response, "set-cookie")) do R.on_response(txn, "add", table.unpack(cookie)) end
+  for _, cookie in ipairs(R.select_headers(response, "set-cookie")) do
+    R.on_response(txn, "add", "set-cookie", cookie[2])
+  end
   if response.status < 300 then
     for _, header in ipairs(R.select_headers(response, step.identity)) do
       if not R.has_prefix(header[1], "content-") then table.insert(context.identity, header) end

@@ -4,7 +4,8 @@ local R = Routes
 local prepare, request, response = R.prepare, R.request, R.response
 
 function R.is_framing(name)
-  return R.has_word("host connection content-length transfer-encoding keep-alive upgrade te trailer expect", name:lower())
+  local names = "host connection content-length transfer-encoding keep-alive upgrade te trailer expect"
+  return R.has_word(names, name:lower())
 end
 
 local function matches_wildcard(pattern, name)

@@ -26,11 +26,13 @@ local function match_scope(query, scope)
   local route = exact:lookup(key) or custom_expressions:lookup(key)
   if route then return route end
   local prefix, best = prefixes:lookup(key .. "/"), nil
+  local function wins(member)
+    return (not best or start_length(member) > start_length(best)) and beats_prefix(member, prefix, scope, query.path)
+  end
   -- There is one group for each namespace, oldest first.
   for _, group in ipairs(R.candidate_groups(scope .. "~")) do
-    local candidate, member = R.first_candidate(query, group)
-    local is_longer = candidate and (not best or start_length(member) > start_length(best))
-    if is_longer and beats_prefix(member, prefix, scope, query.path) then route, best = candidate, member end
+    local candidate, member = R.first_candidate(query, group, wins)
+    if candidate then route, best = candidate, member end
   end
   return route or custom_exact and custom_exact:lookup(key) or prefix
 end

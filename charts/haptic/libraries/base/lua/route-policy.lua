@@ -79,7 +79,9 @@ end
 
 register("route_prepare", "^p", function(context, chain) return R.run(R.prepare, context, chain) end)
 
-register("route_access", "^a", function(context, chain) return R.run(R.request, context, chain, 1, chain.last_guard) end)
+register("route_access", "^a", function(context, chain)
+  return R.run(R.request, context, chain, 1, chain.last_guard)
+end)
 
 register("route_filters", "^f?u?", function(context, chain)
   local is_pending = (context.txn:get_var("txn.route_state") or ""):find("^f")

@@ -40,7 +40,8 @@ function R.test_regex(counts, namespace, pattern, subject)
   -- Few distinct limits keep the number of compiled variants small.
   local size = 256
   while size < #subject do size = size * 4 end
-  local limit = math.max(16, math.min(MAX_FREE_STEPS, (count <= FIRST_EXPRESSIONS and FIRST_WORK or LATER_WORK) // size))
+  local free_work = count <= FIRST_EXPRESSIONS and FIRST_WORK or LATER_WORK
+  local limit = math.max(16, math.min(MAX_FREE_STEPS, free_work // size))
   local result = attempt(limit, pattern, subject)
   if result ~= nil or budget:balance(namespace) <= 0 then return result, limit end
 

@@ -57,7 +57,8 @@ end
 
 -- Returns status, headers, fields and perhaps body, or nil. An empty backend routes by host and path.
 function R.subrequest(backend, method, target, header_lines, wants_body)
-  return exchange(R.sockets.subrequest, method, target, "x-haptic-target: " .. backend .. "\r\n" .. header_lines, wants_body)
+  local lines = "x-haptic-target: " .. backend .. "\r\n" .. header_lines
+  return exchange(R.sockets.subrequest, method, target, lines, wants_body)
 end
 
 -- Runs native rules that would otherwise be evaluated for every request, or block Lua on all threads.

@@ -12,7 +12,8 @@ local verified_claims = R.memoize(function(_, txn, step, token)
   local header, payload = token:match("^([%w_-]+)%.([%w_-]+)%.[%w_-]+$")
   header = header and decode_object(txn, header)
   if not header or (header.members.alg or {}).text ~= step.algorithm then return nil end
-  local response = R.internal_check("/token", "x-keys: " .. step.keys .. "\r\nauthorization: Bearer " .. token .. "\r\n")
+  local lines = "x-keys: " .. step.keys .. "\r\nauthorization: Bearer " .. token .. "\r\n"
+  local response = R.internal_check("/token", lines)
   return response.status == 204 and decode_object(txn, payload) or nil
 end)
 

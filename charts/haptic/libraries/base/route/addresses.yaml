@@ -42,8 +42,8 @@ templateSnippets:
           return result
         }
 
-        // Publishes valid addresses or CIDRs, and returns the list's id, or "" if there are none. "!" marks an exception,
-        // which always wins. The id comes from the name, so an edit changes only the entries that differ.
+        // Publishes valid addresses or CIDRs, and returns the list's id, or "" if there are none. "!" marks an
+        // exception, which always wins. The id comes from the name, so an edit changes only the entries that differ.
         var AddressList = func(name string, networks []string) string {
           if not networks {
             return ""

@@ -16,7 +16,8 @@ templateSnippets:
           return Filter("if_method", method)
         }
 
-        // The pattern matches from the start of the path. A prefix of the same namespace wins if it is longer than `length`.
+        // The pattern matches from the start of the path. A prefix of the same namespace wins if it is longer than
+        // `length`.
         var PathCondition = func(pattern string, length int) string {
           return Filter("if_path", ToPCRE(pattern), toLower(LiteralStart(pattern)), length)
         }
@@ -53,7 +54,8 @@ templateSnippets:
         var PublishCandidate = func(candidate Candidate) {
           id := sha256(join([]string{candidate.Key, candidate.Owner, candidate.Conditions}, " "))[:16]
           rank := candidate.Precedence + " " + candidate.Age
-          MapEntry("candidate-entries.map", id, StoreText(candidate.Conditions, 3000) + ":" + candidate.Route, id + rank)
+          entry := StoreText(candidate.Conditions, 3000) + ":" + candidate.Route
+          MapEntry("candidate-entries.map", id, entry, id + rank)
           member := map[string]any{"id": id, "rank": rank, "age": candidate.Age, "details": candidate.Details}
           shared.PublishRanked("candidates/" + candidate.Key, id, rank, member)
           shared.PublishRanked("candidate-owners", candidate.Key, candidate.Age, candidate.Owner)

@@ -25,7 +25,8 @@ templateSnippets:
 
         // RE2 reads a hyphen after a class, as in [\w-.], literally. PCRE2 needs it escaped.
         var ToPCRE = func(pattern string) string {
-          return regexp(`\\Q.*?\\E|\\(?:[wdsWDS]|[pP]\w|[pP]\{\^?\w+\})-|:\]-|\\.`).ReplaceAllFunc(pattern, func(token string) string {
+          tokens := regexp(`\\Q.*?\\E|\\(?:[wdsWDS]|[pP]\w|[pP]\{\^?\w+\})-|:\]-|\\.`)
+          return tokens.ReplaceAllFunc(pattern, func(token string) string {
             if len(token) > 2 and hasSuffix(token, "-") {
               return trimSuffix(token, "-") + `\-`
             }

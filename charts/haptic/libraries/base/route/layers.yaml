@@ -16,7 +16,8 @@ templateSnippets:
         }
 
         var ClusterLayer = func() Layer {
-          return Layer{"extraContext.routeDefaults", extraContext.controllerNamespace, to_str_map(extraContext.routeDefaults)}
+          values := to_str_map(extraContext.routeDefaults)
+          return Layer{"extraContext.routeDefaults", extraContext.controllerNamespace, values}
         }
 
         // For a route-inputs-* snippet. The oldest object provides a host's layer.
@@ -37,11 +38,12 @@ templateSnippets:
       {%%
         // For a snippet of the stage before routes-*. The scope separates listeners that do not share hosts.
         var ReserveHost = func(scope string, host string, namespace string, age string) {
-          shared.PublishRanked("host-reservations", scope + " " + host, age, map[string]any{"namespace": namespace, "age": age})
+          reservation := map[string]any{"namespace": namespace, "age": age}
+          shared.PublishRanked("host-reservations", scope + " " + host, age, reservation)
         }
 
-        // Takes the reservations of a host and of the wildcards that cover it, which may be nil. Records an Event if the
-        // host belongs to another namespace.
+        // Takes the reservations of a host and of the wildcards that cover it, which may be nil. Records an Event if
+        // the host belongs to another namespace.
         var IsReservedForOthers = func(object any, host string, reservations []any) bool {
           oldest := reservations | filter(each => not isNil(each)) | sort_by([]string{"age"})
           if not oldest or oldest[0].namespace == object.metadata.namespace {

@@ -1,4 +1,5 @@
-# Each namespace counts rates in tables of its own, so its clients cannot evict another's. route-limits.lua does the rest.
+# Each namespace counts rates in tables of its own, so its clients cannot evict another's. route-limits.lua does the
+# rest.
 templateSnippets:
   util-route-limits:
     template: |
@@ -29,7 +30,8 @@ templateSnippets:
           lines, selected := "", ""
           for longest in []int{10000, 600000, day, 12 * day} {
             name := sprintf("%s-%ds", limit.Namespace, longest / 1000)
-            lines += sprintf("    table %s type string len 20 size %d expire %d store gpc0\n", name, 2 * clients, 2 * longest)
+            capacity := sprintf("size %d expire %d", 2 * clients, 2 * longest)
+            lines += sprintf("    table %s type string len 20 %s store gpc0\n", name, capacity)
             table := "haptic-limits/" + name
             selects := sprintf("if { req.fhdr(x-table) -m str %s }", table)
             Rule("counters", sprintf("http-request track-sc0 req.fhdr(x-key) table %s %s", table, selects))
@@ -47,7 +49,8 @@ templateSnippets:
           limit.Period = min(limit.Period, 12 * day)
           table := tableFor(limit)
           if limit.Period > 0 {
-            return Filter("rate_limit", limit.Name, table, limit.Period, limit.Key, limit.Exempt, limit.Requests, limit.Status)
+            window := []any{limit.Name, table, limit.Period}
+            return Filter("rate_limit", append(window, limit.Key, limit.Exempt, limit.Requests, limit.Status)...)
           }
           return Filter("connection_limit", limit.Key, limit.Exempt, limit.Requests, limit.Status)
         }

@@ -2,7 +2,8 @@ templateSnippets:
   util-lua:
     template: |
       {%%
-        // Registers a script and returns the global lines that load it. Before 3.4, per-thread loading ignores default-path.
+        // Registers a script and returns the global lines that load it. Before 3.4, per-thread loading ignores
+        // default-path.
         var LoadLua = func(name string, script string, arguments ...string) string {
           path := fileRegistry.Register("file", name, script)
           words := strip(path + " " + join(arguments, " "))

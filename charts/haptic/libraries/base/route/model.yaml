@@ -29,7 +29,8 @@ templateSnippets:
         // An application takes /%40team and /@team for the same path, so a guarded route must have both. Returns the
         // decoded form of a normalized path, or "" if the encoded route needs none.
         var GuardedSpelling = func(path string, route string) string {
-          if path not contains "%" or not regex_search(route, `^BACKEND:(service_unavailable|internal_error)|,waf=|:p?af?(:|$)`) {
+          const guarded = `^BACKEND:(service_unavailable|internal_error)|,waf=|:p?af?(:|$)`
+          if path not contains "%" or not regex_search(route, guarded) {
             return ""
           }
           decoded := regexp(`%(2[1-9A-F]|[3-6][\dA-F]|7[\dA-E])`).ReplaceAllFunc(path, func(escape string) string {

@@ -42,7 +42,8 @@ templateSnippets:
 
         // Takes an absolute URL whose only variables are $host and a final $request_uri.
         var setRedirect = func(form *nativeForm, status string, location string) bool {
-          parts := regexp(`^(https?%3a%2f%2f.*?)(?:(%24host)(%(?:2f|3a).*?)??)?(%24request_uri)?$`).FindSubmatch(location)
+          const start, host, uri = `^(https?%3a%2f%2f.*?)`, `(?:(%24host)(%(?:2f|3a).*?)??)?`, `(%24request_uri)?$`
+          parts := regexp(start + host + uri).FindSubmatch(location)
           if not parts or parts[1] + parts[3] contains "%24" or not regex_search(status, `^30[12378]$`) {
             return false
           }

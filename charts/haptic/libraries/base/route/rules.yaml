@@ -1,5 +1,5 @@
-# Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native.yaml the fields of
-# txn.native.
+# Runs the steps of the route in txn.path_match. route-policy.lua describes txn.route_state, and native.yaml the fields
+# of txn.native.
 templateSnippets:
   util-route-phases:
     template: |
@@ -57,7 +57,8 @@ templateSnippets:
           acl mirrored var(txn.filters_mirrors) -m found
           http-request set-var(txn.route_state,ifnotempty) var(txn.native),field(3,|) if native !pending
           .if version_atleast(3.4)
-          http-request set-headers-bin var(txn.native),field(7,|),b64dec if native { var(txn.native),field(7,|) -m len gt 0 }
+          acl has_request_headers var(txn.native),field(7,|) -m len gt 0
+          http-request set-headers-bin var(txn.native),field(7,|),b64dec if has_request_headers
           http-after-response set-headers-bin var(txn.native),field(8,|),b64dec if native !{ var(txn.native) -m end | }
           .endif
           http-request set-var(txn.route_state) str(),concat(,txn.route_state,u) if { var(txn.filters) -m found }
@@ -97,7 +98,8 @@ templateSnippets:
       {% end %}
           http-request set-var(txn.redirect_host) var(txn.host) if { {{ field(4) }} -m sub h }
           http-request set-var(txn.redirect_uri) pathq if { {{ field(4) }} -m sub u }
-      {% location := "%[" + field(5) + ",url_dec]%[var(txn.redirect_host)]%[" + field(6) + ",url_dec]%[var(txn.redirect_uri)]" %}
+      {% location := "%[" + field(5) + ",url_dec]%[var(txn.redirect_host)]" %}
+      {% location += "%[" + field(6) + ",url_dec]%[var(txn.redirect_uri)]" %}
       {% for status in []int{301, 302, 303, 307, 308} %}
           {% condition := "native { var(txn.route_state) -m beg " + status + " }" %}
           http-request return status {{ status }} hdr location {{ location }} if {{ condition }}

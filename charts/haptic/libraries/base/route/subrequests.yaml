@@ -19,7 +19,8 @@ templateSnippets:
       {% import "util-connection-limits" for SubrequestLimit %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
-      {% prefix := "var(txn.host_match),concat(,txn.target),map_str(" + MapPath("path-prefix") + ",BACKEND:internal_error)" %}
+      {% key := "var(txn.host_match),concat(,txn.target)" %}
+      {% prefix := key + ",map_str(" + MapPath("path-prefix") + ",BACKEND:internal_error)" %}
 
       frontend annotation-subrequests from haptic-base
           bind {{ InternalSocket("subrequest") }}

@@ -183,7 +183,8 @@ templateSnippets:
           steps := ""
           for status in target.ErrorStatuses {
             page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
-            Rule("response", "http-response return " + page + " if edits_response { var(txn.route_state) -m str " + status + " }")
+            condition := "edits_response { var(txn.route_state) -m str " + status + " }"
+            Rule("response", "http-response return " + page + " if " + condition)
           }
           if target.ErrorStatuses {
             steps = Filter("error_pages", target.Backend, join(target.ErrorStatuses, " "), target.Service)

@@ -11,7 +11,8 @@ templateSnippets:
           if not bind.crtList {
             return ""
           }
-          list := fileRegistry.Register("crt-list", bind.crtList, incremental_ranked_text_fragment("routes", bind.crtList))
+          lines := incremental_ranked_text_fragment("routes", bind.crtList)
+          list := fileRegistry.Register("crt-list", bind.crtList, lines)
           planRegistry.CrtListMeta(list, bind.hasDefault)
           options := " ssl crt-list " + list + " " + alpn
           if not bind.hasDefault {
@@ -61,7 +62,8 @@ templateSnippets:
           tcp-request content lua.route_access if { var(txn.route_state) -m beg a }
           tcp-request content lua.route_filters if { var(txn.route_state) -m beg f }
           tcp-request content reject if { var(txn.route_state) -m found }
-          tcp-request content reject if { var(txn.backend_name,internal_error) -m str internal_error service_unavailable }
+          acl is_closed var(txn.backend_name,internal_error) -m str internal_error service_unavailable
+          tcp-request content reject if is_closed
           use_backend %[var(txn.backend_name)]
       {%- end %}
 

@@ -30,9 +30,11 @@ templateSnippets:
           return route
         }
 
-        // Returns why the rule is invalid, or "". A rule with an invalid match is dropped. Any other invalid rule answers
-        // with an error, so that its requests do not reach a less specific rule.
-        var publishRule = func(route any, attachments []Attachment, position int, rule any, options map[string]any) string {
+        // Returns why the rule is invalid, or "". A rule with an invalid match is dropped. Any other invalid rule
+        // answers with an error, so that its requests do not reach a less specific rule.
+        var publishRule = func(
+          route any, attachments []Attachment, position int, rule any, options map[string]any,
+        ) string {
           matches := ReadMatches(route, rule)
           for _, match := range matches {
             if match.Error != "" {
@@ -125,7 +127,7 @@ templateSnippets:
           if renderSubject.rejected {
             rejected = Problem("UnsupportedValue", "The route is quarantined and answers 503. See its Events.")
           } else if options.closed {
-            rejected = Problem("UnsupportedValue", "A guard cannot be enforced, so the route answers 503. See its Events.")
+            rejected = Problem("UnsupportedValue", "A guard cannot be enforced, so it answers 503. See its Events.")
           } else if served and not (served | filter(each => len(each.Hostnames) > 0)) {
             rejected = Problem("NotAllowedByListeners", "Its hostnames are reserved for another namespace")
           } else if errors and len(errors) == len(rules) {

@@ -1,4 +1,5 @@
-# A value must match the whole pattern. With a separator, each item must. values.yaml has the further checks and conversions.
+# A value must match the whole pattern. With a separator, each item must. values.yaml has the further checks and
+# conversions.
 templatingSettings:
   extraContext:
     annotationTypes:
@@ -20,19 +21,28 @@ templatingSettings:
       tokens: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of names}
       header: {pattern: '\w[-.\w]*', expected: a header name}
       headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '\n', expected: a header name and value on each line}
-      piped-headers: {pattern: '\w[-.\w]*(:\s*|\s+).+', separator: '[\n|]', expected: "Name: value pairs, separated by line breaks or vertical bars"}
+      piped-headers:
+        pattern: '\w[-.\w]*(:\s*|\s+).+'
+        separator: '[\n|]'
+        expected: "Name: value pairs, separated by line breaks or vertical bars"
       claims: {pattern: '\w[-.\w]*:\w[-.\w]*', separator: '[,\s]+', expected: "a list of claim:Header pairs"}
       media-types: {pattern: '[-.+\w]+/[-.+\w]+', separator: '[,\s]+', expected: a list of media types}
       host: {pattern: '[-.\w]+', expected: a DNS name}
       hosts: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of DNS names}
       address: {pattern: '[\d.]+', expected: an IPv4 address that is not loopback or link-local}
       networks: {pattern: '!?[\da-fA-F.:/]+', separator: '[,\s]+', expected: a list of IP addresses or CIDRs}
-      origins: {pattern: '\*|null|[a-z][-+.a-z\d]*://(\*\.)?[-.\w]+(:\d+)?/?', separator: '[,\s]+', expected: "a list of origins such as https://*.example.com"}
+      origins:
+        pattern: '\*|null|[a-z][-+.a-z\d]*://(\*\.)?[-.\w]+(:\d+)?/?'
+        separator: '[,\s]+'
+        expected: "a list of origins such as https://*.example.com"
       path: {pattern: '/[-.~\w/%@:+=]*', expected: a path}
       target: {pattern: '/([-.~\w/%@:+=]|\\\d)*', expected: a path}
       pair: {pattern: '[^\s;~$][^\s$]*[ ]+[^$\n]+|off', expected: "the old and the new text, separated by a space"}
       regex: {pattern: ".+", expected: a regular expression}
-      rewrites: {pattern: '\S+( +\S+)?', separator: '\n', expected: "a path, or a regular expression and its replacement, on each line"}
+      rewrites:
+        pattern: '\S+( +\S+)?'
+        separator: '\n'
+        expected: "a path, or a regular expression and its replacement, on each line"
       template: {pattern: ".+", expected: text with supported variables}
       location: {pattern: '(/|(https?|\$scheme)://)[!-~]*', expected: a URL or path with supported variables}
       url: {pattern: '(https?|svc|service|\$scheme)://[!-~]+', expected: an http or https URL with supported variables}
@@ -41,13 +51,23 @@ templatingSettings:
       ciphers: {pattern: '[-\w:+!@=.]+', expected: an OpenSSL cipher list}
       tls-versions: {pattern: 'TLSv1(\.[123])?', separator: '[,\s]+', expected: a list of versions such as TLSv1.2}
       alpn: {pattern: 'h2|http/1\.[01]', separator: '[,\s]+', expected: a list of h2 and http/1.1}
-      health-check: {pattern: '([A-Z]+ )?/[!-~]*( HTTP/1\.[01])?', expected: "a path, optionally with a method and HTTP version"}
-      samples: {pattern: '(req\.)?(f?hdr|cook(ie)?|url_?p(aram)?)\([-\w]+\)|src|path|method', separator: '\n', expected: "hdr(NAME), cookie(NAME), url_param(NAME), src, path or method on each line"}
-      cookie-keywords: {pattern: indirect|nocache|postonly|preserve|httponly|secure, separator: '\s+', expected: "a list of indirect, nocache, postonly, preserve, httponly and secure"}
+      health-check:
+        pattern: '([A-Z]+ )?/[!-~]*( HTTP/1\.[01])?'
+        expected: "a path, optionally with a method and HTTP version"
+      samples:
+        pattern: '(req\.)?(f?hdr|cook(ie)?|url_?p(aram)?)\([-\w]+\)|src|path|method'
+        separator: '\n'
+        expected: "hdr(NAME), cookie(NAME), url_param(NAME), src, path or method on each line"
+      cookie-keywords:
+        pattern: indirect|nocache|postonly|preserve|httponly|secure
+        separator: '\s+'
+        expected: "a list of indirect, nocache, postonly, preserve, httponly and secure"
       balance:
-        pattern: 'roundrobin|static-rr|leastconn|first|source|random(\([1-9]\))?|uri( (whole|path-only|(len|depth) [1-9]\d?))*|url_param [-\w]+|hdr\([-\w]+\)( use_domain_only)?'
+        pattern: "roundrobin|static-rr|leastconn|first|source|random(\\([1-9]\\))?|\
+          uri( (whole|path-only|(len|depth) [1-9]\\d?))*|url_param [-\\w]+|hdr\\([-\\w]+\\)( use_domain_only)?"
         expected: an algorithm such as roundrobin, leastconn, source or hdr(NAME)
       retry-conditions:
-        pattern: none|conn-failure|empty-response|junk-response|response-timeout|all-retryable-errors|40[1348]|425|50[0-4]
+        pattern: "none|conn-failure|empty-response|junk-response|response-timeout|all-retryable-errors|\
+          40[1348]|425|50[0-4]"
         separator: '[,\s]+'
         expected: a list of HAProxy retry-on conditions

@@ -1,5 +1,6 @@
-# Each annotation-policy-* snippet prints steps of the route model, which run in this order. It sees the context `a`, its
-# settings `s`, and `route`, `rank` and `ingress`, which may also be a Gateway API route. Only an Ingress has a `path`.
+# Each annotation-policy-* snippet prints steps of the route model, which run in this order. It sees the context `a`,
+# its settings `s`, and `route`, `rank` and `ingress`, which may also be a Gateway API route. Only an Ingress has a
+# `path`.
 templateSnippets:
   annotation-policy-200-access:
     template: |

@@ -1,0 +1,6 @@
+std = "lua54"
+-- tools/lint/libraries.ts checks the width.
+max_line_length = false
+read_globals = { "core", "filter", "Map", "Regex" }
+globals = { "Routes" }
+self = false
