@@ -302,9 +302,10 @@ export class Cluster {
   /** `haptic run`, in a process of its own. */
   startController(): void {
     const { example = false, webhook = !example } = this.options;
+    const webhookFlags = ["--webhook-address=127.0.0.1", `--webhook-port=${WEBHOOK_PORT}`];
     this.#controller = this.runController("haptic-controller", "controller", [
       `--debug-port=${DEBUG_PORT}`,
-      ...(webhook ? [`--webhook-cert-dir=${join(this.folder, "webhook-tls")}`, `--webhook-port=${WEBHOOK_PORT}`] : []),
+      ...(webhook ? [...webhookFlags, `--webhook-cert-dir=${join(this.folder, "webhook-tls")}`] : []),
     ]);
   }
 

@@ -13,6 +13,7 @@ const WEBHOOK_PORT = 9443;
 const GROUPS = [
   "",
   "networking.k8s.io",
+  "gateway.networking.k8s.io",
   "coordination.k8s.io",
   "events.k8s.io",
   "apiextensions.k8s.io",

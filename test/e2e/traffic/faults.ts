@@ -110,6 +110,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     await until("the configuration's condition is well", async () => (await validated())?.status === "True");
   };
 
+  // The libraries' own tests render each edit and run HAProxy on it before it can reach a pod.
   const edits = [
     {
       what: "does not compile",
@@ -120,7 +121,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     {
       what: "does not render",
       edit: `{% fail("nobody may serve this") %}\n`,
-      reason: "ConfigInvalid",
+      reason: "TestsFailed",
       text: /nobody may serve this/,
     },
     {
@@ -132,7 +133,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     {
       what: "HAProxy refuses",
       edit: `backend broken\n    no-such-keyword\n`,
-      reason: "HAProxyValidationFailed",
+      reason: "TestsFailed",
       text: /no-such-keyword/,
     },
   ] as const;
