@@ -23,6 +23,7 @@ const office = { "whitelist-source-range": "192.0.2.0/24" };
 
 const cases = {
   same: [
+    site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
     site("unrelated", { "cert-manager.io/issuer": "a" }),
     site("allow-list", office),
     site("harmless-value", { "enable-modsecurity": "false" }),
@@ -54,7 +55,6 @@ const cases = {
   exposed: [
     site("snippet-sibling", {}, "host-snippet.test/api"),
     site("mtls-sibling", {}, "mtls.test/api"),
-    site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
     site("literal-pattern", office, "~literal.test/admin/.*"),
     site("shadowed", office, "unrelated.test/"),
     {
@@ -88,7 +88,7 @@ for (const [verdict, objects] of Object.entries(cases))
 
 test("it suggests the libraries in use, and opt-ins separately", () => {
   const { templateLibraries, config } = report.helmValues.controller;
-  assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "nginxIngress"]);
+  assert.deepEqual(Object.keys(templateLibraries), ["haproxytech", "haproxyIngress", "nginxIngress"]);
   assert.deepEqual(config.templatingSettings.extraContext.sslRedirect, { enabled: true, code: 308 });
   assert.deepEqual(report.optInValues.controller.config.templatingSettings.extraContext, {
     annotations: { allowCrossNamespaceSecrets: true },

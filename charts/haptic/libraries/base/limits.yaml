@@ -57,3 +57,9 @@ templateSnippets:
       http-request set-var(txn.reason) str(backend_share) if {{ exceeded }}
       http-request deny deny_status 503 if {{ exceeded }}
       {% end %}
+
+  tcp-backend-profile-200-share:
+    template: |
+      {% if share := toint(extraContext.budgets.backendShare); share < 100 %}
+      tcp-request content reject if { be_conn gt {{ toint(extraContext.maxconn) * share / 100 }} }
+      {% end %}

@@ -25,6 +25,7 @@ templateSnippets:
   annotation-policy-020-passthrough:
     template: |
       {%- import "ingress-backend" for BackendFor -%}
+      {%- import "ingress-reservations" for IsReserved -%}
       {%- import "util-annotations" for Derive, Invalid -%}
       {%- import "util-publish" for MapEntry -%}
       {%- import "util-route-filters" for Filter -%}
@@ -48,7 +49,7 @@ templateSnippets:
         }
         // The host's shortest path provides the Service.
         backend := BackendFor(ingress, merge(options, map[string]any{"passthrough": true}), path)
-        for host in append(toStringSlice(s["host-alias"]), route.host) {
+        for host in append(toStringSlice(s["host-alias"]), route.host) | reject(each => IsReserved(ingress, each)) {
           MapEntry("ssl-passthrough.map", host, backend, rank + sprintf(" %04d", len(path.path)))
         }
         MapEntry("annotation-data.map", "namespace/" + backend, ingress.metadata.namespace, rank)
