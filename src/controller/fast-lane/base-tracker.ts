@@ -43,10 +43,7 @@ export class BaseTracker {
     else if (event.type === "PLAN.RELEASED") {
       this.scheduled = event.planId;
       const plan = this.#planOf(event.planId);
-      if (plan === undefined) return;
-      const released = { plan, position: this.#position++ };
-      this.#released.set(plan, released);
-      this.#pending = [...this.#pending, released].slice(-MAX_PENDING);
+      if (plan !== undefined) this.add(plan);
     } else if (event.type === "PLAN.PASSED") this.#passed = newer(this.#passed, this.#find(event.planId));
     else if (event.type === "POD.APPLIED") {
       // A plan that waits for its reload has not been loaded.
@@ -55,6 +52,13 @@ export class BaseTracker {
     // Any plan that no pod has loaded may have the same error.
     else if (event.type === "PLAN.REFUSED" || (event.type === "POD.FAILED" && event.message.includes("[ALERT]")))
       this.#pending = [];
+  }
+
+  /** Notes a complete plan that is on its way to the pods. */
+  add(plan: RenderPlan): void {
+    const released = { plan, position: this.#position++ };
+    this.#released.set(plan, released);
+    this.#pending = [...this.#pending, released].slice(-MAX_PENDING);
   }
 
   #find(planId: string): Released | undefined {

@@ -1,6 +1,5 @@
 /** Builds a plan from a deployed one and those later changes that leave its structure alone. See docs/adr/0026-fast-lane.md. */
 import type { RenderPlan } from "../../plan/types.ts";
-import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, TransactionSource } from "../../render/types.ts";
 import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { entriesOf, findObject, type Input, type InputCatalog, isClosed } from "../isolation/inputs.ts";
@@ -12,8 +11,8 @@ export interface LaneOptions {
   readonly base: RenderPlan;
   /** The context that `base` was rendered from. */
   readonly context: RenderContext;
-  /** Must pass for each change. */
-  readonly check: CheckPlan | undefined;
+  /** Must hold for each change. */
+  readonly isDeployable: (plan: RenderPlan, signal: AbortSignal) => Promise<boolean>;
   /** Keys of the inputs that an earlier lane deployed. They are tried in the first pass, so that it takes none of them back. */
   readonly deployed?: ReadonlySet<string> | undefined;
 }
@@ -58,12 +57,12 @@ export class Lane {
   }
 
   async #try(entries: readonly OverlayEntry[], signal: AbortSignal): Promise<boolean> {
-    const { context, check } = this.options;
+    const { context, isDeployable } = this.options;
     const snapshot = this.#snapshot.overlay(entries);
     const transaction = await this.#source.begin({ ...context, snapshot }, signal);
     const { result, isolated } = transaction.outcome;
     const isData = result !== undefined && isolated.length === 0 && hasSameStructure(this.plan, result.plan);
-    if (!isData || (result.plan.id !== this.plan.id && (await check?.(result.plan, signal))?.passed === false)) {
+    if (!isData || (result.plan.id !== this.plan.id && !(await isDeployable(result.plan, signal)))) {
       // The service's state has all changes. Any trial is closer to the next one.
       if (this.#source === this.options.service) this.#source = transaction;
       return false;

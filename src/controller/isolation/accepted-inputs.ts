@@ -32,6 +32,8 @@ export class AcceptedInputs {
   readonly catalog: InputCatalog;
   /** The context of the last reconcile render, successful or not. */
   attempted: RenderContext | undefined;
+  /** A recent plan that HAProxy accepted. */
+  validatedPlan: RenderPlan | undefined;
   readonly #deps: AcceptedInputsDeps;
   readonly #history: RevisionHistory;
   readonly #contexts = new WeakMap<RenderPlan, RenderContext>();
@@ -83,6 +85,8 @@ export class AcceptedInputs {
   /** Takes over the quarantine of another process. An object that changed since is tried, and falls back to the recorded revision. */
   restore(records: readonly QuarantineRecord[]): void {
     const { snapshot: observed } = this.#observe();
+    // The previous leader may have deployed a fix that this replica has not retried yet.
+    for (const { input } of this.quarantine.changed(observed)) this.quarantine.release(input.key);
     for (const { rejection, isCurrent } of records.flatMap((each) => fromRecord(each, this.catalog, observed) ?? [])) {
       const { input } = rejection;
       if (isCurrent) this.quarantine.set(rejection, observed);
@@ -123,7 +127,7 @@ export class AcceptedInputs {
   /** HAProxy accepted a plan that `render` returned. */
   notePassed(plan: RenderPlan): void {
     const context = this.#contexts.get(plan);
-    if (context !== undefined) this.#noteValid(context.snapshot);
+    if (context !== undefined) this.#noteValid(context.snapshot, plan);
   }
 
   /** Validates the accepted inputs and quarantines what breaks them. Returns a failure that no object is to blame for. */
@@ -164,13 +168,13 @@ export class AcceptedInputs {
     }
     for (const rejection of rejections) this.quarantine.set(rejection, observed);
     const excluded = rejections.map(({ input }) => input);
-    this.#noteValid(exclude(snapshot, excluded));
+    this.#noteValid(exclude(snapshot, excluded), trials.passed);
     return undefined;
   }
 
-  #noteValid(snapshot: StoreSnapshot): void {
+  #noteValid(snapshot: StoreSnapshot, plan: RenderPlan | undefined): void {
     if (snapshot.revision < (this.#validated?.revision ?? 0)) return;
-    this.#validated = snapshot;
+    [this.#validated, this.validatedPlan] = [snapshot, plan];
     this.#history.prune(snapshot);
   }
 

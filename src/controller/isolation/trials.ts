@@ -1,4 +1,5 @@
 /** Uncommitted renders and HAProxy checks of candidate inputs. */
+import type { RenderPlan } from "../../plan/types.ts";
 import { type CheckPlan, dryRun } from "../../render/index.ts";
 import type { RenderContext, RenderTransaction, TransactionSource } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
@@ -12,6 +13,8 @@ export interface Failure {
 
 /** A series of trials. Each builds on the one before, so it costs only their difference. */
 export class Trials {
+  /** The plan of the last trial that passed its check. */
+  passed: RenderPlan | undefined;
   #base: TransactionSource;
   readonly #context: RenderContext;
   readonly #check: CheckPlan;
@@ -36,6 +39,7 @@ export class Trials {
     const check = upTo === "RenderFailed" ? undefined : this.#check;
     const { transaction, failure } = await dryRun(this.#base, { ...this.#context, snapshot }, check, this.#signal);
     this.#base = transaction;
+    if (failure === undefined && check !== undefined) this.passed = transaction.outcome.result?.plan;
     return failure && { ...failure, transaction };
   }
 }

@@ -44,7 +44,7 @@ export async function whileAnswering<T>(system: System, expected: Expected, work
           violation ??= `${request} got ${answer}, expected ${[allowed].flat().join(" or ")} at all times`;
       }
     }
-    await new Promise((wake) => setTimeout(wake, 50));
+    await new Promise((wake) => setTimeout(wake, 150));
     if (!isDone) await watch();
   };
   const watching = watch();

@@ -15,6 +15,7 @@ import {
   keySecret,
   POISON,
   secret,
+  service,
   tenant,
   tlsSecret,
   workload,
@@ -34,6 +35,12 @@ const manyIngresses = numbers.map((n) =>
 );
 const office = (range: string) => ingress("other", "office", ["/office"], { "allowlist-source-range": range });
 
+const snippets = {
+  "global-top-900-fragile": {
+    template: '{% if resources.services.Fetch("many", "breaks-root") %}{{ fail("a root template fails") }}{% end %}',
+  },
+};
+
 /** No check of any controller ends while `work` runs. */
 async function withChecksHeld(work: () => Promise<unknown>): Promise<void> {
   writeFileSync(holdFile, "");
@@ -46,7 +53,10 @@ test("the system starts", async () => {
   writeFileSync(wrapper, `#!/bin/sh\n${wait}\nexec ${system.checkBinary} "$@"\n`, { mode: 0o755 });
   system.checkBinary = wrapper;
   const many = [...workload("many"), ...(await renewals(false)), ...manyIngresses];
-  await system.start([...(await clusterObjects()), ...(await tenant("other")), office("127.0.0.0/8"), ...many]);
+  await system.start(
+    [...(await clusterObjects()), ...(await tenant("other")), office("127.0.0.0/8"), ...many],
+    snippets,
+  );
 });
 
 test("endpoints, keys and allow lists change while many bad certificates are still being searched", async () => {
@@ -67,6 +77,31 @@ test("endpoints, keys and allow lists change while many bad certificates are sti
   for (const object of [...manyIngresses, ...(await renewals(false))]) system.remove(object);
   await awaitAnswers(system, { "many-0.test/": 404 });
   await system.settle();
+});
+
+test("endpoints change while a root template fails", async () => {
+  await withChecksHeld(async () => {
+    system.put(service("many", "breaks-root"), endpoints("other", "green"), ingress("other", "new", ["/new"]));
+    await awaitAnswers(system, { "other.test/": "green" });
+    assert.equal(await system.quarantined(), []);
+  });
+  await eventually("it is quarantined", async () => (await system.quarantined()).includes("Service many/breaks-root"));
+  for (const object of [service("many", "breaks-root"), ingress("other", "new", [])]) system.remove(object);
+  await eventually("it is released", async () => (await system.quarantined()).length === 0);
+});
+
+test("endpoints change while a new leader's first check is running", async () => {
+  await system.restartAll();
+  await system.settle();
+  const { name } = await system.leader();
+  await withChecksHeld(async () => {
+    system.put(keySecret("other", "key-1", "unchecked"));
+    await awaitAnswers(system, { "other.test/admin unchecked": "green" });
+    await system.stopReplica(name);
+    system.put(endpoints("other", "blue"));
+    await awaitAnswers(system, { "other.test/": "blue" });
+  });
+  await system.startReplica(name);
 });
 
 test("a guard that was deployed but not yet validated survives a bad edit", async () => {

@@ -37,7 +37,7 @@ const LIMIT_MS = Number(process.env["HAPTIC_WAIT_MS"] ?? 60_000);
 // Each HAProxy runs in its pod's directory.
 process.env["HAPTIC_WORKER_SOCKET"] = "/proc/self/cwd/haproxy-worker.sock";
 
-export const eventually = <T>(what: string, condition: () => T | Promise<T>) => until(what, condition, LIMIT_MS, 40);
+export const eventually = <T>(what: string, condition: () => T | Promise<T>) => until(what, condition, LIMIT_MS, 75);
 
 export interface Replica {
   readonly name: string;

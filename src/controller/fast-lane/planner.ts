@@ -1,0 +1,101 @@
+/** Chooses the plan to deploy while the render gate holds the newest one, or no render succeeds. */
+import { LRUCache } from "lru-cache";
+import type { BusEvent } from "../../../machines/controller/events.ts";
+import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import type { StoreSnapshot } from "../../stores/types.ts";
+import type { Iteration } from "../config/iteration.ts";
+import { UnclosedQuotes } from "../gate/unclosed-quotes.ts";
+import type { ControllerServices } from "../services.ts";
+import { BaseTracker } from "./base-tracker.ts";
+import { Lane } from "./lane.ts";
+import { hasSameStructure } from "./structure.ts";
+
+type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "verdicts">;
+
+const NOTHING: FastLaneResult = { planId: "", hasMore: false };
+
+export class FastLanePlanner {
+  readonly #deps: PlannerDeps;
+  readonly #tracker: BaseTracker;
+  readonly #quotes = new UnclosedQuotes();
+  readonly #expedited = new LRUCache<string, true>({ max: 16 });
+  /** Pods whose HAProxy rejected an expedited plan and has accepted none since. */
+  readonly #failedPods = new Set<string>();
+  /** The inputs of the newest render, and its plan if it has one. */
+  #target: { readonly snapshot: StoreSnapshot; readonly plan: RenderPlan | undefined } | undefined;
+  #lane: Lane | undefined;
+  /** Each change is checked by HAProxy until the render gate releases a plan again. */
+  #isCareful = false;
+
+  constructor(deps: PlannerDeps) {
+    this.#deps = deps;
+    this.#tracker = new BaseTracker((planId) => deps.plans.get(planId));
+  }
+
+  note(event: BusEvent): void {
+    const { iterations, plans } = this.#deps;
+    this.#tracker.note(event);
+    if (event.type === "PLAN.RENDERED" || event.type === "RENDER.FAILED") {
+      const snapshot = iterations.serving?.inputs.attempted?.snapshot;
+      this.#target = snapshot && { snapshot, plan: "planId" in event ? plans.get(event.planId) : undefined };
+    } else if (event.type === "PLAN.RELEASED" || event.type === "TERM.ENDED") {
+      [this.#lane, this.#isCareful] = [undefined, false];
+      this.#failedPods.clear();
+      plans.hold("expedited", "");
+    } else if (event.type === "POD.APPLIED") this.#failedPods.delete(event.pod);
+    else if (event.type === "POD.FAILED" && event.message.includes("[ALERT]") && this.#expedited.has(event.planId)) {
+      // A pod reports a failure under the plan that it wants next, so its first one may be about the plan before.
+      if (this.#failedPods.has(event.pod) && !this.#isCareful) [this.#lane, this.#isCareful] = [undefined, true];
+      this.#failedPods.add(event.pod);
+    }
+  }
+
+  async expedite(signal: AbortSignal): Promise<FastLaneResult> {
+    const [{ serving }, { base }, target] = [this.#deps.iterations, this.#tracker, this.#target];
+    if (serving === undefined || target === undefined) return NOTHING;
+    const { inputs, service } = serving;
+    // A plan of another configuration has no context here.
+    const context = base && inputs.contextOf(base);
+    if (base === undefined || context === undefined) return this.#expediteWhole(target.plan, inputs.validatedPlan);
+    if (this.#lane?.options.base !== base) {
+      this.#lane = new Lane({
+        catalog: inputs.catalog,
+        service,
+        base,
+        context,
+        deployed: this.#lane?.included,
+        isDeployable: (plan, trialSignal) => this.#isDeployable(serving, plan, trialSignal),
+      });
+    }
+    const lane = this.#lane;
+    const hasMore = await lane.advance(target.snapshot, signal);
+    if (lane.plan.id !== base.id) this.#expedited.set(lane.plan.id, true);
+    return { planId: this.#offer(lane.plan), hasMore };
+  }
+
+  /** What the pods run is unknown, so any partial plan could take changes back. The whole one cannot. */
+  #expediteWhole(plan: RenderPlan | undefined, validated: RenderPlan | undefined): FastLaneResult {
+    if (plan === undefined || validated === undefined || this.#failedPods.size > 0) return NOTHING;
+    if (!hasSameStructure(validated, plan) || this.#quotes.of(plan)) return NOTHING;
+    const planId = this.#offer(plan);
+    if (planId === "") return NOTHING;
+    this.#expedited.set(planId, true);
+    this.#tracker.add(plan);
+    return { planId, hasMore: false };
+  }
+
+  async #isDeployable({ validators, checkChange }: Iteration, plan: RenderPlan, signal: AbortSignal): Promise<boolean> {
+    if (this.#isCareful || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
+    return validators.isEmpty || (await validators.check(plan, signal)).passed;
+  }
+
+  /** The plan's id, or "" when it is scheduled already or known to be invalid. */
+  #offer(plan: RenderPlan): string {
+    const { plans, verdicts } = this.#deps;
+    if (plan.id === this.#tracker.scheduled || verdicts.of(plan.id)?.passed === false) return "";
+    plans.hold("expedited", plan.id);
+    plans.put(plan);
+    return plan.id;
+  }
+}
