@@ -86,7 +86,7 @@ export function assemble(
     }
     members.push({
       object: objectName(library),
-      spec: pick(library.spec),
+      spec: applyRenamedSettings(pick(library.spec), mergeSettings(members)),
       revision: library.spec.revision,
       isolated: hasIsolatedTests(library),
     });

@@ -89,12 +89,17 @@ export function checkOverrides(
   const defaults = libraries.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap);
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
   const renamed = readRenamedSettings(defaults).flatMap(([path]) => path.split("."));
+  const ownText = own.map(templateText).join("\n");
+  const toProblems = (member: Member, findings: readonly Finding[]): ConfigProblem[] =>
+    findings.map(({ field, message }) => ({ kind: "ignored", object: objectName(member), field, message }));
   return [
-    ...checkRenamedSettings(settingsOf(config), defaults, own.map(templateText).join("\n")),
-    ...checkSettings(settingsOf(config), defaults, new Set([...wordsOf(templateText(config)), ...renamed])),
-    ...checkSnippets(
-      Object.keys(config.spec.templateSnippets ?? {}),
-      [config, ...libraries].map(templateText).join("\n"),
-    ),
-  ].map(({ field, message }) => ({ kind: "ignored", object: objectName(config), field, message }));
+    ...own.flatMap((member) => toProblems(member, checkRenamedSettings(settingsOf(member), defaults, ownText))),
+    ...toProblems(config, [
+      ...checkSettings(settingsOf(config), defaults, new Set([...wordsOf(templateText(config)), ...renamed])),
+      ...checkSnippets(
+        Object.keys(config.spec.templateSnippets ?? {}),
+        [config, ...libraries].map(templateText).join("\n"),
+      ),
+    ]),
+  ];
 }

@@ -39,7 +39,7 @@ function translate(settings: JsonMap, defaults: JsonMap): JsonMap {
   return [...moved, settings].reduce((merged, layer) => deepMerge(merged, layer)!) as JsonMap;
 }
 
-/** Translates the `extraContext` and `testExtraContext` of a configuration's spec, and the `extraContext` of its tests. */
+/** Translates the `extraContext` and `testExtraContext` of a spec, and the `extraContext` of its tests. */
 export function applyRenamedSettings(spec: JsonMap, defaults: JsonMap): JsonMap {
   const translateFields = (holder: Json): Json =>
     mapValues(holder, (value, key) =>

@@ -99,4 +99,23 @@ test("a loop over the Ingresses of all classes gets a warning", () => {
   assert.equal(loop("{{ IsOurs(i) }}"), []);
 });
 
+test("Go HAPTIC's settings are also translated and reported in the user's own library", () => {
+  const extraContext = { tls: { minVersion: "TLSv1.3" }, retryOn: "all" };
+  const own = {
+    ...libraries[0],
+    metadata: { name: "own", namespace: "default" },
+    spec: { revision: "1", templatingSettings: { extraContext } },
+  };
+  const spec = {
+    ...bundled.config.spec,
+    libraryRefs: [...bundled.config.spec.libraryRefs, { name: "own", revision: "1" }],
+  };
+  const { assembled, warnings: found } = assembleAndCheck({ ...bundled.config, spec }, [...libraries, own]);
+  assert.is(assembled.spec.templatingSettings.extraContext.minTLSVersion, "TLSv1.3");
+  assert.equal(
+    found.map(({ object, field }) => `${object} ${field}`),
+    ["HAProxyTemplateLibrary default/own spec.templatingSettings.extraContext.retryOn"],
+  );
+});
+
 test.run();
