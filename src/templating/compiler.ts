@@ -8,6 +8,14 @@ import type { Declarations } from "./check/declarations.ts";
 import type { Symbol_ } from "./check/scope.ts";
 import { Statements } from "./check/statements.ts";
 import { finish, type Kind, type Steps, type UnitHost } from "./check/unit.ts";
+import {
+  type CheckedUnit,
+  type Compilation,
+  findUnchanged,
+  type PrintedUnit,
+  type UnitMap,
+  UnitRecord,
+} from "./compile-cache.ts";
 import { literal, type Code } from "./emit/code.ts";
 import { analyse, print, unitEntry } from "./emit/print.ts";
 import { natives } from "./functions/registry.ts";
@@ -17,24 +25,9 @@ import { compileInRealm } from "./runtime/realm.ts";
 import type { Unit } from "./runtime/runtime.ts";
 import { makeProblem, type Place } from "./syntax/problems.ts";
 import { findJoinedLines } from "./syntax/joined-lines.ts";
-import { parseInSteps } from "./syntax/parser.ts";
+import { type ParsedTemplate, parseInSteps } from "./syntax/parser.ts";
 import type { Statement } from "./syntax/tree.ts";
 import type { EntryPoint, TemplateProblem, TemplateSource } from "./types.ts";
-
-/** Where the parts of a unit's emitted text came from. */
-export interface UnitMap {
-  readonly key: string;
-  readonly text: string;
-  readonly offsets: readonly number[];
-  readonly places: readonly (Place | undefined)[];
-}
-
-interface CheckedUnit {
-  readonly includes: ReadonlySet<string>;
-  readonly mounts: ReadonlySet<string>;
-  readonly exports: ReadonlyMap<string, Symbol_>;
-  readonly imports: readonly string[];
-}
 
 /** A rendered file that waits for its turn. */
 interface Waiting {
@@ -80,6 +73,8 @@ export interface CompilerOptions {
   readonly provenance?: boolean;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
+  /** Set when the result will be cached. `previous` must have had the same snippet names and declarations. */
+  readonly reuse?: { readonly previous: Compilation | undefined };
 }
 
 export class Compiler extends Eta {
@@ -87,13 +82,15 @@ export class Compiler extends Eta {
   /** Keyed by location, because a snippet may be compiled in several contexts. */
   readonly warnings = new Map<string, TemplateProblem>();
   /** Emitted units by number: `haptic-unit-N` is the file name that stacks show. */
-  readonly maps: UnitMap[] = [];
+  readonly maps: UnitMap[];
   /** Places of pieces of output, by the numbers that emitted code has for them. */
-  readonly pieces: Place[] = [];
+  readonly pieces: Place[];
   readonly #sources = new Map<string, TemplateSource>();
   readonly #trees = new Map<string, readonly Statement[]>();
   readonly #checked = new Map<string, CheckedUnit>();
-  readonly #printed = new Map<string, { text: string; number: number }>();
+  readonly #printed = new Map<string, PrintedUnit>();
+  readonly #records = new Map<string, UnitRecord>();
+  readonly #parsed = new Map<string, ParsedTemplate>();
   /** Units asked for whose turn has not come, last first; problems come in the order of the text. */
   readonly #waiting: Waiting[] = [];
   readonly #asked = new Set<string>();
@@ -111,6 +108,8 @@ export class Compiler extends Eta {
   constructor(options: CompilerOptions) {
     super({ cache: true });
     this.#options = options;
+    this.maps = [...(options.reuse?.previous?.maps ?? [])];
+    this.pieces = [...(options.reuse?.previous?.pieces ?? [])];
     for (const source of options.sources) this.#sources.set(source.name, source);
     const roots = new Set(options.entries.filter((entry) => entry.kind === "root").map((entry) => entry.template));
     this.#snippets = [...this.#sources.keys()]
@@ -123,8 +122,9 @@ export class Compiler extends Eta {
       readFile: (key: string) => key,
       compileToString: (key: string) => this.#printed.get(key)!.text,
       compile: (key: string) => {
-        const { number } = this.#printed.get(key)!;
-        const unit = compileInRealm(this.compileToString(key), natives.table, `haptic-unit-${number}`) as Unit;
+        const printed = this.#printed.get(key)!;
+        const name = `haptic-unit-${printed.number}`;
+        const unit = (printed.compiled ??= compileInRealm(this.compileToString(key), natives.table, name) as Unit);
         // Eta calls templates with the data first; ours is the run.
         return (runtime: Parameters<Unit>[0]) => unit(runtime);
       },
@@ -193,7 +193,15 @@ export class Compiler extends Eta {
 
   *#checkUnit({ key, kind, from }: Waiting, source: TemplateSource): Generator<void, void, void> {
     const tree = yield* this.#tree(source);
-    const unit = new Statements(this.#host(kind), kind, source, { kind: "main", results: [] }, from);
+    this.#current = key;
+    if (yield* this.#reuse(key, kind)) return;
+    const unit = new Statements(
+      this.#recordingHost(key, kind, source),
+      kind,
+      source,
+      { kind: "main", results: [] },
+      from,
+    );
     const steps = unit.checkTemplate(tree);
     let step: IteratorResult<void, Code>;
     for (;;) {
@@ -293,7 +301,9 @@ export class Compiler extends Eta {
   *#tree(source: TemplateSource): Steps<readonly Statement[]> {
     const known = this.#trees.get(source.name);
     if (known !== undefined) return known;
-    const parsed = yield* parseInSteps(source.text);
+    const { reuse } = this.#options;
+    const parsed = reuse?.previous?.parsed.get(source.text) ?? (yield* parseInSteps(source.text));
+    if (reuse !== undefined) this.#parsed.set(source.text, parsed);
     for (const fault of parsed.faults) this.#report({ source, offset: fault.offset }, fault.message, fault.detail);
     for (const { offset, message, detail } of parsed.warnings ?? [])
       this.#host("root").warn({ source, offset }, message, detail!);
@@ -303,6 +313,32 @@ export class Compiler extends Eta {
 
   get coverage(): Set<string> | undefined {
     return this.#options.coverage;
+  }
+
+  get compilation(): Compilation {
+    return { records: this.#records, parsed: this.#parsed, maps: this.maps, pieces: this.pieces };
+  }
+
+  /** Takes a unit from the previous compilation, and repeats the calls that checking it made. */
+  *#reuse(key: string, kind: Kind): Steps<boolean> {
+    const record = findUnchanged(this.#options.reuse?.previous, key, this.#sources);
+    if (record === undefined) return false;
+    const host = this.#host(kind);
+    for (const name of record.trees) yield* this.#tree(this.#sources.get(name)!);
+    for (const call of record.imports) yield* host.requireImport(...call);
+    for (const call of record.renders) host.requireUnit(...call);
+    for (const call of record.warnings) host.warn(...call);
+    this.#records.set(key, record);
+    this.#checked.set(key, record.result!.checked);
+    this.#printed.set(key, record.result!.printed);
+    return true;
+  }
+
+  #recordingHost(key: string, kind: Kind, source: TemplateSource): UnitHost {
+    if (this.#options.reuse === undefined) return this.#host(kind);
+    const record = new UnitRecord(source);
+    this.#records.set(key, record);
+    return record.observe(this.#host(kind));
   }
 
   #host(kind: Kind): UnitHost {
@@ -378,6 +414,7 @@ export class Compiler extends Eta {
     this.#asked.delete(key);
     this.#checked.delete(key);
     this.#printed.delete(key);
+    this.#records.delete(key);
   }
 
   *#requireImport(
@@ -399,8 +436,14 @@ export class Compiler extends Eta {
     if (known !== undefined) return { key, exports: known.exports };
     const source = this.#sources.get(name)!;
     this.#open.push(key);
-    const unit = new Statements(this.#host(kind), kind, source, { kind: "import", results: [] }, from);
-    const { code, exports } = yield* unit.checkImported(yield* this.#tree(source));
+    const tree = yield* this.#tree(source);
+    if (yield* this.#reuse(key, kind)) {
+      this.#open.pop();
+      return { key, exports: this.#checked.get(key)!.exports };
+    }
+    const host = this.#recordingHost(key, kind, source);
+    const unit = new Statements(host, kind, source, { kind: "import", results: [] }, from);
+    const { code, exports } = yield* unit.checkImported(tree);
     this.#open.pop();
     yield* this.#finish(key, unit, code, exports);
     return { key, exports };
@@ -433,5 +476,7 @@ export class Compiler extends Eta {
     const printed = yield* print(code);
     this.#printed.set(key, { text: printed.text, number: this.maps.length });
     this.maps.push({ key, ...printed });
+    const record = this.#records.get(key);
+    if (record !== undefined) record.result = { checked: this.#checked.get(key)!, printed: this.#printed.get(key)! };
   }
 }

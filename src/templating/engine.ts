@@ -2,6 +2,7 @@
 import { TemplateError } from "../errors.ts";
 import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
+import type { CompileCache } from "./compile-cache.ts";
 import { Compiler } from "./compiler.ts";
 import { natives } from "./functions/registry.ts";
 import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
@@ -40,6 +41,8 @@ export interface EngineOptions {
   readonly provenance?: boolean;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
+  /** Makes compiling the same set again after an edit faster. Not used with `coverage`. */
+  readonly cache?: CompileCache | undefined;
 }
 
 /** Checks and compiles a set. Never throws for what is in the templates: see `problems`. */
@@ -65,10 +68,28 @@ export async function createEngineInSlices(
 
 function compilerOf(options: EngineOptions): Compiler {
   const declarations = new Declarations(options.hostTypes, options.globals, options.resources);
-  return new Compiler({ ...options, declarations });
+  const cache = options.coverage === undefined ? options.cache : undefined;
+  return new Compiler({
+    ...options,
+    declarations,
+    ...(cache && { reuse: { previous: cache.get(signatureOf(options)) } }),
+  });
+}
+
+/** Everything that each unit may depend on, besides the templates that it reads. */
+function signatureOf({ sources, entries, incremental, globals, hostTypes, provenance }: EngineOptions): string {
+  return JSON.stringify([
+    sources.map(({ name }) => [name, incremental(name)]),
+    entries,
+    globals,
+    hostTypes,
+    provenance,
+  ]);
 }
 
 function engineOf(compiler: Compiler, options: EngineOptions): CompiledSet {
+  if (options.coverage === undefined && compiler.problems.length === 0)
+    options.cache?.set(signatureOf(options), compiler.compilation);
   const kinds = new Map<string, EntryKind>(options.entries.map((entry) => [entry.template, entry.kind]));
   return new Engine(compiler, kinds);
 }

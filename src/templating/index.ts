@@ -10,6 +10,7 @@
  * with `yield* callFunction(fn, args)`. Hosts report template mistakes with `TemplateFault`; a run throws `TemplateError`.
  */
 export { createEngine, createEngineInSlices, type EngineOptions } from "./engine.ts";
+export { CompileCache } from "./compile-cache.ts";
 export { isWatchdogTimeout, watched } from "./runtime/watchdog.ts";
 export { runSync } from "./driver.ts";
 export { callFunction, hostObject, HostObject, type HostMethod } from "./runtime/host.ts";

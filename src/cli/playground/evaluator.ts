@@ -21,7 +21,7 @@ import {
   type RenderProgram,
   traceOrigins,
 } from "../../render/index.ts";
-import type { LineOrigin } from "../../templating/index.ts";
+import { CompileCache, type LineOrigin } from "../../templating/index.ts";
 import { listTests, runSuite, shortenAlerts, type TestResult } from "../../validation/index.ts";
 import { diffText } from "../diff/report.ts";
 import { compile } from "../input/compile.ts";
@@ -106,8 +106,8 @@ export class Evaluator {
   readonly #version: string;
   readonly #spawner = createSpawner();
   readonly #checker: Checker | undefined;
-  /** By the templates and their positions, so that an edit of a resource compiles nothing. */
-  readonly #programs = new LRUCache<string, RenderProgram>({ max: 4 });
+  /** By the watched resources and their schemas. */
+  readonly #caches = new LRUCache<string, CompileCache>({ max: 4 });
   readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
   /** A checker runs one check at a time. */
   #lastCheck: Promise<unknown> = Promise.resolve();
@@ -176,13 +176,10 @@ export class Evaluator {
     const loaded = this.#load(files);
     const { stores, notes, warnings } = loadStores(loaded);
     const definitions = loaded.resources.filter(({ object }) => object.kind === "CustomResourceDefinition");
-    const key = keyOf([
-      loaded.spec,
-      loaded.sources.map(({ origin }) => origin),
-      definitions.map(({ object }) => object),
-    ]);
-    const program = this.#programs.get(key) ?? (await compile(loaded));
-    this.#programs.set(key, program);
+    const schemaKey = keyOf([loaded.spec.watchedResources, definitions.map(({ object }) => object)]);
+    const cache = this.#caches.get(schemaKey) ?? new CompileCache();
+    this.#caches.set(schemaKey, cache);
+    const program = await compile(loaded, { cache });
     const snapshot = stores.snapshot();
     const allNotes = [...notes];
     const context: RenderContext = {

@@ -1,5 +1,5 @@
 /** The input of the compiler. */
-import type { Schemas, TemplateSource } from "../../templating/index.ts";
+import type { CompileCache, Schemas, TemplateSource } from "../../templating/index.ts";
 import type { Folders } from "../globals/path-resolver.ts";
 import type { ProcessorSpec } from "../postprocess/pipeline.ts";
 
@@ -59,6 +59,7 @@ export interface CompileOptions {
   readonly schemas?: Schemas | undefined;
   /** Marks all output with its origin (see `Provenance`). Such output explains a render and must not be deployed. */
   readonly provenance?: boolean;
+  readonly cache?: CompileCache | undefined;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
 }
