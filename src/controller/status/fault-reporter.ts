@@ -9,7 +9,6 @@ import type { Warning } from "./event-queue.ts";
 import type { ApplyRecord } from "../deploy/pod-sessions.ts";
 import { joinedReasons } from "../deploy/reload-reasons.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
-import type { IsolatedFault } from "../../render/types.ts";
 import { ObjectWarnings } from "./object-warnings.ts";
 
 export interface FaultReporterDeps {
@@ -299,11 +298,6 @@ export class FaultReporter {
   noteCheck(passed: boolean): void {
     this.counters.checks += 1;
     if (!passed) this.counters.checksRefused += 1;
-  }
-
-  /** Reports the objects for which a snippet failed in the latest render. */
-  noteObjects(isolated: readonly IsolatedFault[], _events?: unknown): void {
-    this.objects.setFailures(isolated);
   }
 
   /** A validator's outage has its own warning, and its rejection counts only once no object is to blame. */

@@ -1,7 +1,7 @@
 /** Reports the warnings that renders raise on single objects as faults and Events. A render costs only the warnings it changed. */
 import type { EventSubject } from "../../kube/index.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
-import type { EffectTable, IsolatedFault, TemplateEvent } from "../../render/types.ts";
+import type { EffectTable, TemplateEvent } from "../../render/types.ts";
 import type { EventQueue } from "./event-queue.ts";
 
 const describe = ({ kind, namespace, name }: EventSubject): string => `${kind} ${namespace}/${name}`;
@@ -19,7 +19,7 @@ export class ObjectWarnings {
   }
 
   get size(): number {
-    return (this.#table?.size ?? 0) + this.#faults.count("objects");
+    return this.#table?.size ?? 0;
   }
 
   /** The `recordEvent` calls of the latest render. */
@@ -43,22 +43,5 @@ export class ObjectWarnings {
       );
       this.#queue.state(`object:${object}`, warnings);
     }
-  }
-
-  /** The objects for which a snippet failed in the latest render. */
-  setFailures(isolated: readonly IsolatedFault[]): void {
-    const reason = "TemplateFailed";
-    const failures = isolated.map(({ object: { apiVersion, kind, metadata }, problem }) => ({
-      object: { apiVersion, kind, namespace: metadata.namespace ?? "", name: metadata.name, uid: metadata.uid ?? "" },
-      problem,
-    }));
-    this.#faults.state(
-      "objects",
-      failures.map(({ object, problem }) => ({ object: describe(object), reason, message: problem.text })),
-    );
-    this.#queue.state(
-      "objects",
-      failures.map(({ object, problem }) => ({ object, reason, message: problem.message })),
-    );
   }
 }

@@ -10,7 +10,7 @@ function warning(name, reason = "CertificateExpiring") {
 
 test("a render restates only the objects whose warnings changed, however many others stand", () => {
   const stated = [];
-  const recorder = { state: (source, list) => stated.push(`${source} ${list.length}`), count: () => 0 };
+  const recorder = { state: (source, list) => stated.push(`${source} ${list.length}`) };
   const warnings = new ObjectWarnings(recorder, recorder);
   const standing = new TreeTable().update(Array.from({ length: 10_000 }, (_, index) => warning(`s${index}`)));
   warnings.setEvents(standing);
