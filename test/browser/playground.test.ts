@@ -30,7 +30,10 @@ const badge = (name, text) => shows(`#${name}-badge:not(.stale)`, text);
 
 async function picture(name) {
   const folder = process.env["HAPTIC_PICTURES"];
-  if (folder !== undefined) await page.screenshot({ path: join(folder, `${name}.png`) });
+  if (folder === undefined) return;
+  // Playwright scrolls sideways to the line that it clicks.
+  await page.locator("#viewer .cm-scroller").evaluate((scroller) => (scroller.scrollLeft = 0));
+  await page.screenshot({ path: join(folder, `${name}.png`) });
 }
 
 /** Replaces the line that contains `old`, keeping its indentation. */

@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: needs helm, kubernetes, haproxy
 // runner: limit 300 s
 // The bundled libraries with the Roles that the chart creates for controller.watchNamespaces, on a real kube-apiserver.

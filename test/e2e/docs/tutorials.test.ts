@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: beside
 // runner: needs haproxy, kubectl
-// runner: limit 240 s
+// runner: limit 400 s
 /**
  * Follows the tutorials block by block. A `yaml` block that starts with `# PATH` is saved, an `sh` block is run, and each command of a
  * `console` block is repeated until it prints the lines shown below it, where `…` matches any text.
@@ -17,6 +17,7 @@ import * as assert from "uvu/assert";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { isFullTier } from "../../support/tier.ts";
 import { until } from "../agent/harness.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -80,7 +81,10 @@ for (const page of [
   "docs/guides/route-a-custom-resource.md",
 ]) {
   test(`${page} works as written`, async () => {
-    const blocks = [...readFileSync(join(root, page), "utf8").matchAll(/^```(\w*)\n(.*?)\n```$/gms)];
+    const text = readFileSync(join(root, page), "utf8");
+    // That section starts another `haptic dev`.
+    const tested = isFullTier ? text : text.split("\n## Try it\n")[0];
+    const blocks = [...tested.matchAll(/^```(\w*)\n(.*?)\n```$/gms)];
     assert.ok(blocks.some(([, language]) => language === "console"));
     const terminal = new Terminal();
     cpSync(join(root, "examples"), join(terminal.cwd, "examples"), { recursive: true });

@@ -87,7 +87,6 @@ export class Viewer {
       changes: { from, to: before.length, insert: after.slice(from) },
       selection: { anchor: from },
       effects: EditorView.scrollIntoView(after.lastIndexOf("\n", from - 1) + 1, {
-        x: "end",
         y: isSameFile ? "center" : "nearest",
       }),
     });
