@@ -12,7 +12,7 @@ export interface AgentMetricSources {
   readonly isReloadPending: () => boolean;
   /** Servers and backends that wait for removal. */
   readonly pendingRemovals: () => { readonly server: number; readonly backend: number };
-  readonly ejectedServers: () => number;
+  readonly ejectedServers?: () => number;
   /** Milliseconds between two reloads, as it stands. */
   readonly reloadIntervalMs: () => number;
   /** Asks HAProxy's master; undefined = it does not answer. */
@@ -81,7 +81,7 @@ export class AgentMetrics {
     });
     gauge("haptic_agent_ready", "1 while applies are accepted", (to) => to.set(sources.isReady() ? 1 : 0));
     gauge("haptic_agent_ejected_servers", "Failing servers that are out of the rotation", (to) => {
-      to.set(sources.ejectedServers());
+      to.set(sources.ejectedServers?.() ?? 0);
     });
     gauge("haptic_agent_reload_pending", "1 while a reload is pending", (to) => {
       to.set(sources.isReloadPending() ? 1 : 0);
