@@ -11,15 +11,28 @@ const isHarmless = (rule: string): boolean => {
 
 const TLS_KEYWORD = /(?<=^|\s)(ssl|verify required|(ca-file|crl-file|verifyhost|sni) \S+)(?=\s|$)/g;
 
-function rulesOf({ profile = "", body = "" }: BackendRecord, plan: RenderPlan): string[] {
-  return `${plan.profiles.get(profile)?.text ?? ""}\n${body}`
+function rulesIn(text: string): string[] {
+  return text
     .split("\n")
     .map((line) => line.trim().replaceAll(/\s+/g, " "))
     .filter((line) => RULE.test(line) && !isHarmless(line));
 }
 
+const profileOf = ({ profile = "" }: BackendRecord, plan: RenderPlan): string => plan.profiles.get(profile)?.text ?? "";
+const modeOf = (profile: string): string => /^\s*mode (\S+)/m.exec(profile)?.[1] ?? "";
+
+/** The rules that all profiles of a mode have, by mode. */
+function sharedRules(plan: RenderPlan): Map<string, string[]> {
+  const shared = new Map<string, string[]>();
+  for (const { text } of plan.profiles.values()) {
+    const rules = rulesIn(text);
+    shared.set(modeOf(text), shared.get(modeOf(text))?.filter((rule) => rules.includes(rule)) ?? rules);
+  }
+  return shared;
+}
+
 function tlsKeywordsOf(record: BackendRecord, server: ServerRecord, plan: RenderPlan): string[] {
-  const defaults = plan.profiles.get(record.profile ?? "")?.text.match(/^\s*default-server\s.*/gm) ?? [];
+  const defaults = profileOf(record, plan).match(/^\s*default-server\s.*/gm) ?? [];
   const keywords = [...defaults, record.defaultServer, server.extra].join(" ").replaceAll(/\s+/g, " ");
   return keywords.match(TLS_KEYWORD) ?? [];
 }
@@ -31,14 +44,22 @@ const includesAll = (held: readonly string[], needed: readonly string[]): boolea
 export class Protections {
   readonly #running: RenderPlan;
   readonly #next: RenderPlan;
+  #shared: Map<string, string[]> | undefined;
 
   constructor(running: RenderPlan, next: RenderPlan) {
     this.#running = running;
     this.#next = next;
   }
 
+  /** A rule for all backends does not count: waiting for it would close every route. */
   hasRules(loaded: BackendRecord, planned: BackendRecord): boolean {
-    return includesAll(rulesOf(loaded, this.#running), rulesOf(planned, this.#next));
+    const profile = profileOf(planned, this.#next);
+    const held = rulesIn(`${profileOf(loaded, this.#running)}\n${loaded.body ?? ""}`);
+    const missing = rulesIn(`${profile}\n${planned.body ?? ""}`).filter((rule) => !held.includes(rule));
+    return (
+      missing.length === 0 ||
+      includesAll((this.#shared ??= sharedRules(this.#next)).get(modeOf(profile)) ?? [], missing)
+    );
   }
 
   hasTls(loaded: BackendRecord, server: ServerRecord, planned: BackendRecord, plannedServer: ServerRecord): boolean {

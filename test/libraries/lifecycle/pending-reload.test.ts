@@ -148,6 +148,11 @@ podSuite("a pending reload", { agent }, (test) => {
 const expressions = (...list: string[]) =>
   service("expressions", undefined, { annotations: { list: list.join("\n") } });
 const snippets = {
+  "backend-profile-500-own": `
+{% if resources.services.GetSingle("default", "everywhere") %}
+http-response set-header X-Frame-Options DENY
+{% end %}
+`,
   "map-path-regex-100-own": `
 {% for _, name := range []string{"a", "z"} %}
 {% if expression := resources.services.GetSingle("default", name) | dig_string("", "metadata", "annotations", "regex"); expression != "" %}
@@ -166,10 +171,21 @@ const snippets = {
 
 podSuite("pending frontend rules", { agent, snippets }, (test) => {
   test("a new route stays closed while the reload may bring its guard", async (pod) => {
-    await pod.deploy(serving("web", [one]), annotated("guarded", "web", allow("127.0.0.0/8")));
+    await pod.deploy(
+      serving("web", [one]),
+      annotated("open", "web", {}),
+      annotated("guarded", "web", allow("127.0.0.0/8")),
+    );
     await defer(pod, serving("private", [one]));
     await defer(pod, annotated("private", "web", {}), annotated("guarded", "web", allow("10.0.0.0/8")));
     assert.equal([await pod.outcome("private.test"), await pod.outcome("guarded.test")], [503, 403]);
+  });
+
+  test("a new rule for all backends closes no route", async (pod) => {
+    await defer(pod, service("everywhere"));
+    await defer(pod, serving("web", [two]));
+    assert.is(await pod.outcome("open.test"), "app-2");
+    await defer(pod, serving("web", [one]));
   });
 
   test("access rules still change after an operation has failed", async (pod) => {
