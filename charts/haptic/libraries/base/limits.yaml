@@ -29,11 +29,24 @@ templateSnippets:
           tune.bufsize {{ toint(extraContext.buffers.size) }}
           tune.maxrewrite {{ toint(extraContext.buffers.reserve) }}
           tune.http.maxhdr {{ toint(extraContext.buffers.headers) }}
+          # Each thread keeps 32 free buffers, as it does at the default size.
+          tune.memory.hot-size {{ 32 * toint(extraContext.buffers.size) }}
           # Counters 0 to 2 stay free for users' own snippets.
           tune.stick-counters 7
           .if version_atleast(3.2)
           # A plain request should pass all rules without being rescheduled.
           tune.max-rules-at-once 200
+          .endif
+          .if version_atleast(3.4)
+          tune.bufsize.small 4096
+          .endif
+
+  # HAProxy copies the whole buffer of each request that it may retry.
+  defaults-settings-410-small-buffers:
+    template: |
+      {# Larger requests still get a regular buffer. #}
+          .if version_atleast(3.4)
+          option use-small-buffers l7-retries
           .endif
 
   # All client frontends share maxconn. Connections from an internal hop have no source address yet.
