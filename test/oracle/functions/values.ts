@@ -118,7 +118,7 @@ export const valueFunctions: Readonly<Record<string, Row>> = {
       return Table.of(m.keys.map((key) => [keyText(key), scalar(m.find(key)!.value)]));
     },
   ],
-  toSlice: ["any -> []any", (_, v: Value) => (v instanceof Slice ? v : listOf([]))],
+  toSlice: ["any -> []any", (_, v: Value) => (v instanceof Slice ? v : v === null ? listOf([]) : null)],
   toStringSlice: ["any -> []string", (_, v: Value) => listOf(itemsOf(v).map(scalar))],
   semver_gte: [
     "any, any -> bool",
