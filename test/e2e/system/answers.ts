@@ -1,4 +1,5 @@
 /** Requests to every pod, written as `HOST/PATH`, `HOST/PATH KEY` or `tls HOST`. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { send } from "../../libraries/harness/index.ts";
 import { eventually, type System } from "./system.ts";
 
@@ -43,8 +44,9 @@ export async function whileAnswering<T>(system: System, expected: Expected, work
         if (!isAllowed(answer, allowed) && system.pods.includes(pod))
           violation ??= `${request} got ${answer}, expected ${[allowed].flat().join(" or ")} at all times`;
       }
+      if (!isDone) await sleep(25);
     }
-    await new Promise((wake) => setTimeout(wake, 150));
+    await sleep(1);
     if (!isDone) await watch();
   };
   const watching = watch();
