@@ -43,6 +43,8 @@ export async function attribute(
   const plan = transaction.outcome.result?.plan;
   if (plan === undefined) return [];
   const found = new Map<string, Rejection>();
+  // Each costs a pass over the output, and a bad root template can cause thousands of alerts.
+  const seenWords = new Set<string>();
   const seenFiles = new Set<PlanFile>();
   for (const alert of splitDiagnostics(message)) {
     const note = (input: Input | undefined, origins: readonly Attribution[]): void => {
@@ -54,7 +56,12 @@ export async function attribute(
     if (pem === undefined) {
       const origins = locateLines(locations, transaction);
       if (sourcesOf(origins).length > 0) note(findAuthor(alert, locations, origins, scope), origins);
-      else for (const each of findQuoted(alert, transaction, scope)) note(each.author, each.origins);
+      else
+        for (const word of quotedWords(alert)) {
+          if (seenWords.has(word) || seenWords.size === FEW) continue;
+          seenWords.add(word);
+          for (const each of findQuoted(word, alert, transaction, scope)) note(each.author, each.origins);
+        }
     } else if (!seenFiles.has(pem)) {
       seenFiles.add(pem);
       const origins = transaction.locate(pem.path);
@@ -73,22 +80,20 @@ const inputOf = (key: ObjectKey, { catalog, changes, snapshot }: AttributionScop
 
 /** HAProxy reports some errors of a crt-list entry at the `bind` line. The value that it quotes leads to the entry. */
 function findQuoted(
+  word: string,
   alert: string,
   transaction: RenderTransaction,
   scope: AttributionScope,
 ): { readonly author: Input; readonly origins: readonly Attribution[] }[] {
-  return quotedWords(alert).flatMap((word) => {
-    const lines = findWord(transaction.outcome.result!.plan, word).map((location) => ({
-      location,
-      origins: locateLines([location], transaction),
-    }));
+  const found = [];
+  for (const location of findWord(transaction.outcome.result!.plan, word)) {
+    const origins = locateLines([location], transaction);
     // A word that a root template writes, such as the name of a frontend, says nothing about an object.
-    if (lines.some(({ origins }) => sourcesOf(origins).length === 0)) return [];
-    return lines.flatMap(({ location, origins }) => {
-      const author = findAuthor(alert, [location], origins, scope);
-      return author !== undefined && containsWord(author.object, word) ? { author, origins } : [];
-    });
-  });
+    if (sourcesOf(origins).length === 0) return [];
+    const author = findAuthor(alert, [location], origins, scope);
+    if (author !== undefined && containsWord(author.object, word)) found.push({ author, origins });
+  }
+  return found;
 }
 
 /**
