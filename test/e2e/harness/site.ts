@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import type { Cluster } from "./cluster.ts";
 import { hostObjects, served } from "./hosts.ts";
 import type { LoadReport } from "./load.ts";
-import { ROUTE_KINDS, type RouteKind } from "./routes.ts";
+import { ROUTE_KINDS, type RouteKind, routeObject } from "./routes.ts";
 
 /** The host under load and its Service. */
 export const HOST = "app.example";
@@ -42,6 +42,18 @@ export class Site {
     const host = `host-${this.#hosts}.example`;
     const kinds = [this.#kinds[(this.#hosts - 1) % this.#kinds.length]!];
     await this.#cluster.apply(...(await hostObjects(this.#cluster, `host-${this.#hosts}`, host, { tls: true, kinds })));
+    return host;
+  }
+
+  /** A new host that needs no reload. Before HAProxy 3.4, it has to share the other host's backend. */
+  async newHostAtRuntime(): Promise<string> {
+    if (this.#cluster.addsBackendsAtRuntime) return this.newHost();
+    const name = `host-${++this.#hosts}`;
+    const host = `${name}.example`;
+    const objects = await hostObjects(this.#cluster, name, host, { tls: true, at: [] });
+    const secret = objects.find(({ kind }) => kind === "Secret");
+    const route = routeObject(this.#cluster.routesOf(host)[0]!, OTHER, `${name}-tls`);
+    await this.#cluster.apply(secret, { ...route, metadata: { name, namespace: "default" } });
     return host;
   }
 

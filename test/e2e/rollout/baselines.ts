@@ -69,7 +69,7 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
   let host = "";
   await late.withoutAgent(async () => {
     await stage.loaded(await stage.edit(), [PROMPT]);
-    host = await site.newHost();
+    host = await site.newHostAtRuntime();
     await served(cluster, host, { tls: true, pods: [PROMPT] });
     await podSettled(PROMPT);
     assert.equal(await reloads(), [3, 0]);

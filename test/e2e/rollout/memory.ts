@@ -28,6 +28,8 @@ export interface MemoryPlan {
 const WS_HOST = "ws.example";
 const HTTP_PORT = 8080;
 const SAMPLE_MS = 250;
+/** However long the machine takes to test an edit, more of them come than old workers may stay. */
+const LEAST_EDITS = 7;
 const MIB = 1 << 20;
 /** Ingresses, their render and the set's first reload. */
 const FIRST_MS = 240_000;
@@ -72,10 +74,10 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
         }
       })();
       const end = performance.now() + plan.seconds * 1_000;
-      while (performance.now() < end) {
+      while (performance.now() < end || edits < LEAST_EDITS) {
         mark = await stage.edit();
         edits += 1;
-        await sleep(Math.min(plan.editMs, Math.max(0, end - performance.now())));
+        await Promise.all([stage.accepted(), sleep(plan.editMs)]);
       }
       running = false;
       await sampling;

@@ -1,4 +1,4 @@
-// runner: limit 420 s
+// runner: limit 600 s
 /** A bounded part of `npm run rollout`: fewer pods, requests, reloads and backends, for CI. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

@@ -25,7 +25,7 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
       const [added] = await cluster.newEndpoints(NAME, 1);
       await cluster.setEndpoints(NAME, [...cluster.endpointsOf(NAME), added!]);
       const by = await site.moveOther();
-      const host = await site.newHost();
+      const host = await site.newHostAtRuntime();
       await stage.loaded(mark, [QUICK]);
       await served(cluster, host, { tls: true, limitMs: SERVED_MS, pods: [QUICK] });
       await served(cluster, OTHER_HOST, { by, limitMs: SERVED_MS, pods: [QUICK] });

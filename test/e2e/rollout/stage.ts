@@ -84,6 +84,15 @@ export class Stage {
     return mark;
   }
 
+  /** Waits until the controller has tested the last edit. A further edit would supersede it before it is deployed. */
+  async accepted(): Promise<void> {
+    const isObserved = async (): Promise<boolean> => {
+      const { metadata, status } = await this.cluster.client.get(CONFIG.target, CONFIG.name);
+      return status.observedGeneration === metadata.generation;
+    };
+    await until("the edit is accepted", isObserved, LOADED_MS, 100);
+  }
+
   /** Waits until the worker that answers has loaded what bears this mark. */
   async loaded(mark: string, pods: readonly number[] = [...this.cluster.pods.keys()]): Promise<void> {
     await Promise.all(
