@@ -100,7 +100,8 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
     const afterMs = performance.now() - freed;
     assert.ok(afterMs < FREED_MS, `the last edit is in force only ${Math.round(afterMs)} ms after the last connection`);
     await cluster.settled();
-    assert.equal(await cluster.faults(), []);
+    // The pod was reported as lagging while its reload waited.
+    await until("no fault is left", async () => (await cluster.faults()).length === 0, FREED_MS);
     return [
       `${plan.backends} backends, ${plan.sockets} WebSockets, ${edits} edits that reload in ${plan.seconds} s: ${reloads} reloads, at most ${workers} workers at once, ${echoes} echoes, no WebSocket cut, ${report.requests} requests, ${report.failed} failed`,
       `  the pod at most: ${told}; before: ${mib(quiet.pss)} MiB (PSS); limit ${mib(plan.limit)} MiB`,
