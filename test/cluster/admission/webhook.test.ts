@@ -201,9 +201,11 @@ test("a dead validator fails closed, is reported and quarantines nothing; change
   await expectCode(201, "create", ingress("unaffected"));
   let rendered = 0;
   b.bus.subscribe("test", ["PLAN.RENDERED"], () => (rendered += 1));
+  let cause;
+  b.bus.subscribe("failures", ["RENDER.FAILED"], (event) => (cause = event.cause));
   await expectCode(201, "create", ingress("held", { className: "b", ...UNCHECKED }));
-  await until("it is reported", () => hasFault(b, "ValidatorUnavailable") && hasFault(b, "RenderFailed"));
-  assert.equal([rendered, quarantined(b), await health()], [0, [], 503]);
+  await until("it is reported", () => hasFault(b, "ValidatorUnavailable") && cause === "validatorUnavailable");
+  assert.equal([rendered, quarantined(b), await health(), hasFault(b, "RenderFailed")], [0, [], 503, false]);
   await startSidecar();
   await until("the held change is rendered", () => rendered > 0 && !hasFault(b, "ValidatorUnavailable"));
   assert.equal([quarantined(b), await health()], [[], 200]);
