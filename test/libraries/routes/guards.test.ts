@@ -5,6 +5,7 @@ import { createServer } from "node:net";
 import { gzipSync } from "node:zlib";
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
+import { closedFormOf } from "../../../src/stores/index.ts";
 import { native, opaque, repeat } from "../annotations/fixtures.ts";
 import { backendRef, gateway, listener, podPort, route, routeProblems, rule } from "../gateway/objects.ts";
 import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
@@ -220,6 +221,7 @@ trafficSuite(
   },
 );
 
+const REJECTED_DEFAULTS = { "host-defaults": true, "backend-tls": true, "backend-ciphers": "NOSUCH" };
 const hostDefaults = { "allowlist-source-range": "127.0.2.1", "response-set-header": "X-Layer: host" };
 trafficSuite(
   "layers",
@@ -234,6 +236,10 @@ trafficSuite(
       site("own", { "allowlist-source-range": "127.0.3.1" }, "shop.test/own"),
       ingress("defaults", { "shop.test/": "web" }, {}, native({ ...hostDefaults, "host-defaults": true })),
       ingress("sibling", { "shop.test/sibling": "web", "elsewhere.test/": "web" }),
+      ingress("second", { "shop.test/second": "web" }, {}, native({ "host-defaults": true })),
+      closedFormOf(ingress("rejected", { "rejected.test/admin": "web" }, {}, native(REJECTED_DEFAULTS))),
+      ingress("unreadable", { "unreadable.test/admin": "web" }, {}, native({ "host-defaults": "yes" })),
+      ingress("heirs", { "rejected.test/": "web", "unreadable.test/": "web" }),
       ingress("other/foreign", { "shop.test/foreign": "web" }),
       annotated(gateway("inner", [listener("http", "HTTP", 80)]), native(hostDefaults)),
       route("inner", [rule("/", "web")], { parentRefs: [{ name: "inner" }] }),
@@ -256,6 +262,13 @@ trafficSuite(
       assert.is((await get("shop/own")).headers["x-layer"], "host");
       for (const target of ["elsewhere", "shop/foreign"])
         assert.is(await admitted((from) => get(target, from)), "127.0.1.1");
+    });
+
+    test("host defaults that cannot be used close the host, and a second set is reported", async (context) => {
+      const expected = { rejected: 503, "rejected/admin": 503, unreadable: 503 };
+      assert.equal(await outcomes(clientOf(context, "Ingress"), expected, { from: CLIENTS[0] }), expected);
+      assert.equal(reasons(context.rendered, "Ingress default/second"), ["HostDefaultsConflict"]);
+      assert.equal(reasons(context.rendered, "Ingress default/defaults"), []);
     });
 
     test("a Gateway's annotations are the defaults of its routes", async ({ proxy, rendered }) => {
@@ -310,6 +323,18 @@ plain("access rules under the old prefix are reported while no library reads it"
     .put(service("web"), ingress("a", { "/": "web" }, {}, { "ingress.kubernetes.io/auth-type": "basic" }))
     .render();
   assert.equal(reasons(rendered, "Ingress default/a"), ["AnnotationLibraryDisabled"]);
+});
+
+plain("a misspelled prefix, or a dialect's misspelled setting, is denied", async () => {
+  const annotations = { office: { setting: "allowlist-source-rnage", values: { true: ["10.0.0.0/8"] } } };
+  const company = { detect: { annotationPrefixes: ["example.com/"] }, annotations };
+  const live = new Libraries({ extraContext: { migrationCoverage: { company } } }).put(service("web"));
+  for (const key of ["example.com/office", "haptic.org/allowlist-source-range"]) {
+    const admitted = live
+      .put(ingress("a", { "/": "web" }, {}, { [key]: "true" }))
+      .render({ alias: "ingresses", id: "default/a" });
+    assert.match(await admitted.then(() => "admitted", String), "Check its spelling against");
+  }
 });
 
 plain.run();

@@ -52,6 +52,8 @@ const objects = [
 
   closedFormOf(regex("rejected", "shop.test/rejected/[0-9]+", { "host-alias": "rejected.test", ...CLOSED })),
   regex("broken", "shop.test/(broken", {}),
+  regex("misspelled", "shop.test/misspelled/.*", { ...CLOSED, "path-type": "regexp" }),
+  ingress("literal", { "shop.test/literal/.*": "web" }, {}, native({ ...CLOSED, "path-type": "regex" })),
   site("half-open", {}, "half.test/"),
   regex("half-guarded", "half.test/(admin", CLOSED),
 
@@ -136,6 +138,8 @@ trafficSuite(
         "rejected/rejected/7": 503,
         "shop/rejected": "web",
         "half/admin": 503,
+        "shop/misspelled/x": 503,
+        "shop/literal/x": 503,
       }));
 
     test("the fields of an HTTPRoute's filters take effect", async (context) => {

@@ -12,7 +12,7 @@ templateSnippets:
       runsWhenRejected: true
     template: |
       {%%-
-        shares := `(^|/)(canary|auth-tls-secret|host-defaults)$`
+        shares := `(^|/)(canary|auth-tls-secret|host-defaults?)$`
         if keys(item.metadata.annotations) | filter(key => regex_search(key, shares)) {
           _ = render "annotation-inputs"
         }
@@ -30,8 +30,13 @@ templateSnippets:
         }
         a := ReadAnnotations(item, false)
         s, rank := a.settings, AgeRank(item)
-        if s["host-defaults"] {
-          values := to_str_map(item.metadata.annotations)
+        isUnreadable := a.closed and isNil(s["host-defaults"])
+        values := to_str_map(item.metadata.annotations)
+        if s["host-defaults"] or isUnreadable and keys(values) | filter(key => key contains "/host-default") {
+          // Values that were rejected would get the other Ingresses rejected too.
+          if isUnreadable or renderSubject.rejected {
+            values = map[string]string{"haproxy-haptic.org/fixed-response": "true"}
+          }
           layer := Layer{"Ingress " + item.metadata.name, item.metadata.namespace, values}
           for _, rule := range item.spec.rules {
             PublishHostLayer(tostring(rule.host), layer, rank)
@@ -70,6 +75,11 @@ templateSnippets:
         layer := Layer{}
         if usesHost {
           layer = HostLayer(ingress.metadata.namespace, host)
+        }
+        isHolder := usesHost and options.ownAnnotations.settings["host-defaults"]
+        if isHolder and layer.Source != "Ingress " + ingress.metadata.name {
+          problem := "The older " + layer.Source + " provides the defaults for " + toJSON(host) + "."
+          recordEvent(ingress, "HostDefaultsConflict", problem + " Move these annotations there.")
         }
         if a := ReadLayers("ingress", ingress, layer); a.settings or a.closed {
           options["annotations"] = a

@@ -33,7 +33,8 @@ templateSnippets:
             for _, known := range toStringSlice(dialect.detect.annotationPrefixes) {
               distance := editDistance(prefix, known)
               lacksSlash := prefix == "" and hasPrefix(key, trimSuffix(known, "/"))
-              if lacksSlash or distance <= 3 and distance * 6 <= len(known) {
+              isShortened := prefix == "haptic.org/" and known == "haproxy-haptic.org/"
+              if lacksSlash or isShortened or distance <= 3 and distance * 6 <= len(known) {
                 entry := map[string]any{"key": key, "library": library, "status": "unknown", "security": true}
                 return merge(entry, map[string]any{"suggestion": known})
               }
@@ -49,6 +50,12 @@ templateSnippets:
           }
           setting := entry | dig_string(name, "setting")
           inherited := extraContext.annotationSettings[setting]
+          if entry.setting and isNil(inherited) and not entry["type"] {
+            // A dialect that misspells a security setting would leave its routes open.
+            if meant := unknownName(extraContext.annotationSettings, setting); meant.suggestion and meant.security {
+              entry = merge(entry, meant)
+            }
+          }
           return inherited | merge(entry) | merge(map[string]any{
             "key": key, "library": library, "setting": setting, "defaults": merge(inherited.defaults, entry.defaults),
           })

@@ -25,7 +25,7 @@ templatingSettings:
         security: true
         defaults: {rate-limit-period: 1000}
         doc: Requests per period and client.
-      rate-limit-period: {type: duration, security: true, doc: The default is 1s.}
+      rate-limit-period: {type: duration, security: true, doc: The default is 1s. A bare number is milliseconds.}
       rate-limit-burst-multiplier: {type: weight, doc: Multiplies both the limit and its period.}
       rate-limit-connections: {type: number, security: true, doc: Concurrent requests per client.}
       rate-limit-key:

@@ -16,11 +16,18 @@ templateSnippets:
             route["pattern"] = "(?i)" + sanitize_regex(route.path)
           }
         }
+        isGuarded := keys(s) | filter(name => s[name] and a.sources[name].security)
+        problem := "it is not a supported regular expression"
         if not route.pattern {
-          return
+          hasPathType := keys(ingress.metadata.annotations) | filter(key => hasSuffix(key, "/path-type"))
+          wantsPattern := hasPathType and fallback(s["path-type"], "regex") == "regex"
+          if not (isGuarded and wantsPattern and indexAny(route.path, "*|^[") >= 0) {
+            return
+          }
+          problem = "it would be matched literally. Use path-type: regex and pathType: ImplementationSpecific"
         }
         route["length"] = len(route.path)
-        if IsRegex(route.pattern) and route.pattern not contains " " {
+        if route.pattern and IsRegex(route.pattern) and route.pattern not contains " " {
           route["match"], route["path"], route["pattern"] = "regex", route.pattern, ToPCRE(route.pattern)
           return
         }
@@ -28,10 +35,10 @@ templateSnippets:
         // The literal start is closed, so that its requests do not fall through to a less protected route. Only a
         // guarded route takes them from a rule that has the same path.
         origin := map[string]any{"key": "The path " + toJSON(route.path), "security": true}
-        Report(merge(a, nil), origin, "InvalidPath", "it is not a supported regular expression", false)
+        Report(merge(a, nil), origin, "InvalidPath", problem, false)
         start := LiteralStart(trimPrefix(route.path, "^"))
         route["path"], route["match"], route["pattern"], route["closed"] = start, "default", nil, true
-        if keys(s) | filter(name => s[name] and a.sources[name].security) {
+        if isGuarded {
           route["path"], route["match"] = "(?i)" + sanitize_regex(start), "regex"
         }
       -%%}
