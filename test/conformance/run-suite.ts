@@ -24,8 +24,8 @@ interface Options {
 /** No features are named: the suite tests those in the status of the GatewayClass. */
 const FLAGS = [
   "-test.v",
-  // The tests that the suite marks as parallel mostly wait. Go's default is one for each core.
-  "-test.parallel=16",
+  // The tests that the suite marks as parallel mostly wait. With 16 at once, admission timed out on two busy cores.
+  "-test.parallel=4",
   "-gateway-class=haptic",
   "-conformance-profiles=GATEWAY-HTTP,GATEWAY-GRPC,GATEWAY-TLS,GATEWAY-TCP",
   "-cleanup-base-resources=false",
