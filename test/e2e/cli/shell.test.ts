@@ -25,7 +25,7 @@ const bash = (script) =>
 
 test("the merged configuration renders from a pipe, and a closed pipe ends the command quietly", () => {
   const { status, stdout, stderr } = bash("haptic validate -f c.yaml --dump-merged | haptic render -f - | head -1");
-  assert.equal([status, stdout, stderr], [0, "==> general/big <==\n", ""]);
+  assert.equal([status, stdout, stderr], [0, "==> haproxy.cfg <==\n", ""]);
 });
 
 test("a full disk gives one line", () => {
