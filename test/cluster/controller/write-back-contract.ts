@@ -256,6 +256,8 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
   });
 
   test("an idle controller writes only its Lease, also when the server normalizes an object", async () => {
+    const applied = () => replica.variables["writeBack"]().resourceApplier.applied;
+    const appliedBefore = applied();
     await configure({
       cache: cache("v2"),
       secret: manifest("v1", "Secret", { name: "copy", namespace: "kube-system" }, { stringData: { a: "b" } }),
@@ -273,7 +275,7 @@ export function writeBackContract(test: Test, start: () => Promise<Cluster>): vo
       Object.keys(writes).filter((resource) => writes[resource] !== before[resource]),
       ["leases"],
     );
-    assert.is(writes["secrets"], 1);
+    assert.is(applied() - appliedBefore, 1);
   });
 
   test("objects and status that became stale while no controller ran are cleaned up", async () => {
