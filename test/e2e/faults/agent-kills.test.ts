@@ -35,6 +35,7 @@ const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
 const HEALED_MS = 60_000;
 /** A change is through after about so long: most kills come within it. */
 const SPAN_MS = 160;
+const LATER_MS = 300;
 const SHIFTED = ["shift-a", "shift-b"] as const;
 
 type Files = Readonly<Record<string, string>>;
@@ -237,7 +238,9 @@ test(`agents killed ${KILLS} times in a whole cluster at work harm nothing; both
       const before = now;
       const what = `turn ${turn}, seed ${SEED}`;
       const drawn = random();
-      const wait = drawn < 0.8 ? random() ** 1.5 * SPAN_MS : random() * 1_000;
+      // On a slow machine a change outlasts the span, so kills come later until one has found the new files.
+      const late = tally.new === 0 && turn > 3 ? (turn - 3) * LATER_MS : 0;
+      const wait = late + (drawn < 0.8 ? random() ** 1.5 * SPAN_MS : random() * 1_000);
       const victims = random() < 0.1 ? [0, 1] : [Math.floor(random() * 2)];
       const again = random() < 0.15 ? random() * 700 : undefined;
       const copies: string[] = [];

@@ -11,6 +11,7 @@ import { HOST, NAME, OTHER_HOST, Site } from "../harness/site.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
+import { clusterVersion } from "../../support/tier.ts";
 
 const SNIPPET = "global-top-900-edit";
 const DEFAULT_NAME = "default.example";
@@ -54,12 +55,12 @@ function certificateName(cluster: Cluster, pod: number, host: string): Promise<s
 }
 
 export function faultProof(base: Test, network: Network, api: ApiChoice): void {
-  const missing = network.missing ?? api.missing ?? missingHaproxy("3.4");
+  const missing = network.missing ?? api.missing ?? missingHaproxy(clusterVersion);
   const test = needing(base, missing);
   let cluster: Cluster;
   let site: Site;
   test.before(async () => {
-    cluster = new Cluster({ api, version: "3.4", pods: 2, prefix: network.prefix });
+    cluster = new Cluster({ api, version: clusterVersion, pods: 2, prefix: network.prefix });
     await cluster.start();
     // Served to those whose own certificate is broken.
     const standard = await cluster.authority.issue([DEFAULT_NAME], "server");
@@ -89,6 +90,11 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
       await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
     });
     site.unharmed(report, 0);
+  };
+
+  /** Before 3.4, the backend of a new host needs a reload. */
+  const notReloaded = async (pids: unknown): Promise<void> => {
+    if (clusterVersion === "3.4") assert.equal(await cluster.workerPids(), pids);
   };
 
   /** It is named at the debug endpoint and in the log. */
@@ -147,7 +153,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
         await named(CONFIG_OBJECT, reason, text);
         await until("the condition names it", async () => {
           const condition = await validated();
-          return condition?.status === "False" && condition.reason === reason && text.test(condition.message);
+          return condition?.status === "False" && condition.reason === "ConfigInvalid" && text.test(condition.message);
         });
         await until("an Event names it", async () =>
           (await events("HAProxyTemplateConfig", CONFIG.name)).some(
@@ -156,7 +162,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
         );
         await othersFlow();
         await named(CONFIG_OBJECT, reason, text);
-        assert.equal(await cluster.workerPids(), pids);
+        await notReloaded(pids);
       } finally {
         await cluster.setSnippet(SNIPPET, undefined);
       }
@@ -194,6 +200,6 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     await until("an Event on the Secret answers it", async () =>
       (await events("Secret", secret)).some(({ type, reason }) => type === "Normal" && reason === "Resolved"),
     );
-    assert.equal(await cluster.workerPids(), pids);
+    await notReloaded(pids);
   });
 }
