@@ -71,10 +71,10 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   const lanes: LoadGenerator[] = [];
   try {
     await Promise.all(session.pods.map(({ spec }) => firstAnswer(spec, scenario.host)));
-    // The first set comes by a reload; it counts as applied only when every pod has acknowledged it.
+    // Each pod loads its first configuration by a reload, and may serve it before the controller has counted that.
     const before = await within("the first deployment", async () => {
       const { deployments, reloads: count } = await countersOf(session);
-      return deployments > 0 ? count : undefined;
+      return deployments > 0 && count >= session.pods.length ? count : undefined;
     });
     // Watches are ordered: once the scale-up is served, the controller also knows this earlier EndpointSlice.
     await createWorkload(session);
