@@ -2,7 +2,8 @@
  * Takes failing servers out of the worker's rotation. It reads only the backends that HAProxy has marked, and those
  * with an ejected server. It changes a server's operational state, which no plan sets and no read-back compares.
  */
-import { readServerStats, type RuntimeSession, sameWorker, type WorkerIdentity } from "../../haproxy/index.ts";
+import { readServerStats, sameWorker } from "../../haproxy/index.ts";
+import type { RuntimeSession, ServerStats, WorkerIdentity } from "../../haproxy/index.ts";
 import type { Note } from "../telemetry/events.ts";
 import { type Action, BackendHealth } from "./backend-health.ts";
 import { probe } from "./probe.ts";
@@ -99,7 +100,7 @@ export class Ejector {
     if (!session.closed) await session.batch(commands);
   }
 
-  #observe(name: string, stats: Parameters<BackendHealth["observe"]>[0], worker: WorkerIdentity): void {
+  #observe(name: string, stats: readonly ServerStats[], worker: WorkerIdentity): void {
     const readAt = this.#deps.monotonic();
     const watched = this.#watched.get(name) ?? { health: new BackendHealth(), worker, readAt, probes: new Map() };
     watched.health.observe(stats, readAt, !sameWorker(watched.worker, worker));
