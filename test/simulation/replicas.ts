@@ -7,7 +7,7 @@ import { KubeError } from "../../src/errors.ts";
 import type { KubeClient, PatchOptions, ResourceTarget, WatchSignal } from "../../src/kube/types.ts";
 import type { KubeObject } from "../../src/stores/types.ts";
 import type { FakeAgent, World } from "./world.ts";
-import { settle } from "./world.ts";
+import { settle } from "./settle.ts";
 
 /** An apply that an agent took. */
 export interface Accepted {

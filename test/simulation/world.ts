@@ -11,6 +11,7 @@ import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile 
 import type { RenderPlan } from "../../src/plan/types.ts";
 import type { RenderContext, RenderOutcome } from "../../src/render/types.ts";
 import type { KubeObject } from "../../src/stores/types.ts";
+import { settle } from "./settle.ts";
 
 export const NAMESPACE = "haptic";
 const EMPTY_TABLE = { size: 0, get: () => undefined, values: () => [], changesSince: () => [] };
@@ -32,10 +33,6 @@ export function seeded(seed: number): () => number {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   };
 }
-
-export const settle = async (): Promise<void> => {
-  for (let turn = 0; turn < 12; turn += 1) await new Promise((resolve) => setImmediate(resolve));
-};
 
 /** Objects by resource and name, as an API server holds them. */
 export class FakeApi implements KubeClient {
