@@ -1,4 +1,5 @@
 /** What changed text of haproxy.cfg and changed profiles ask of a running HAProxy: a reload. */
+import { sha256 } from "./digest.ts";
 import { treeDifferences } from "./keyed-tree.ts";
 import type { Ledger } from "./ledger.ts";
 import { fewObjects, type Makers } from "./makers.ts";
@@ -6,7 +7,16 @@ import { backendDigest, profileDigest, structureDigest } from "./plan.ts";
 import type { ReasonDetails } from "./reasons.ts";
 import type { ReloadRuleName } from "./reload-rules.ts";
 import { changedLines } from "./section-lines.ts";
-import { POST_PROCESSING, SECTION_ORDER, sectionKeyword, sectionOf, sourceOf, structureKey } from "./structure.ts";
+import {
+  isDeferredRemoval,
+  POST_PROCESSING,
+  removableKey,
+  SECTION_ORDER,
+  sectionKeyword,
+  sectionOf,
+  sourceOf,
+  structureKey,
+} from "./structure.ts";
 import type { RenderPlan } from "./types.ts";
 
 /** Sections that can read from maps what would else be text of theirs. */
@@ -16,6 +26,7 @@ const ROUTING = new Set(["frontend", "listen", "backend"]);
 export function changedText(next: RenderPlan, baseline: RenderPlan, makers: Makers, ledger: Ledger): void {
   const sections = new Map<string, SectionChange>();
   for (const { key, before, after } of treeDifferences(baseline.structure, next.structure, structureDigest)) {
+    if (isDeferredRemoval({ key, after })) continue;
     const section = sectionOf(key);
     let told = sections.get(section);
     if (told === undefined) sections.set(section, (told = { keys: [], comes: true, goes: true }));
@@ -49,7 +60,8 @@ function ruleOf(section: string, isNew: boolean, isGone: boolean): ReloadRuleNam
 }
 
 const hasSection = (section: string, { structure }: RenderPlan): boolean =>
-  structure.get(structureKey(section, "text 0")) !== undefined;
+  structure.get(structureKey(section, "text 0")) !== undefined ||
+  structure.get(removableKey(section, sha256(section))) !== undefined;
 
 function detailsOf(
   section: string,

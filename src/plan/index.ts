@@ -56,6 +56,7 @@ export { isPayloadSafe } from "./maps.ts";
 export { isSettingsMap, settingsMapName } from "./settings.ts";
 export {
   mountDiscriminator,
+  removableKey,
   POST_PROCESSING,
   PREAMBLE,
   SECTION_ORDER,

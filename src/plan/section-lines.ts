@@ -2,7 +2,7 @@
 import { joinBlocks } from "./chunks.ts";
 import { meaningfulLines } from "./plan.ts";
 import { changeOf } from "./reasons.ts";
-import { sectionKeyword } from "./structure.ts";
+import { sectionKeyword, withoutMarker } from "./structure.ts";
 import type { RenderPlan } from "./types.ts";
 
 export interface ChangedLines {
@@ -98,7 +98,7 @@ function sectionLines(section: string, plan: RenderPlan): readonly string[] | un
     if (at > 0 && bytes[at - 1] !== 0x0a) continue;
     const text = bytes.toString("utf8", at, Math.min(bytes.length, at + LONGEST_SECTION + 1));
     const [first = "", ...rest] = text.split("\n");
-    if (first.trim().replace(/\s+/g, " ") !== section) continue;
+    if (withoutMarker(first.trim()).replace(/\s+/g, " ") !== section) continue;
     const end = rest.findIndex((line) => sectionKeyword(line) !== undefined);
     if (end < 0 && text.length > LONGEST_SECTION) return undefined;
     const body = rest.slice(0, end < 0 ? rest.length : end).join("\n");

@@ -45,10 +45,18 @@ export const PREAMBLE = "head of haproxy.cfg";
 export const SECTION_ORDER = "the order of sections";
 export const POST_PROCESSING = "postProcessing of haproxy.cfg";
 
+/** Ends a line that does no harm in a running worker after it has left haproxy.cfg. Its position is not tracked. */
+const REMOVABLE_MARKER = " # haptic:removable";
+
+export const withoutMarker = (line: string): string =>
+  line.endsWith(REMOVABLE_MARKER) ? line.slice(0, -REMOVABLE_MARKER.length).trimEnd() : line;
+
 /** A piece of text under one header. */
 export interface StructurePiece {
   readonly header: string;
   readonly digest: Digest;
+  /** A single marked line, which can be removed without a reload. */
+  readonly isRemovable?: true;
 }
 
 /**
@@ -70,12 +78,15 @@ export function structurePieces(
   for (const raw of text.split("\n")) {
     const line = raw.trim();
     if (line === "" || (line.startsWith("#") && !continued)) continue;
+    const directive = continued ? line : withoutMarker(line);
     continued = line.endsWith("\\");
-    if (sectionKeyword(raw) !== undefined) {
+    const isHeader = sectionKeyword(raw) !== undefined;
+    if (isHeader) {
       flush();
-      current = line.replace(/\s+/g, " ");
+      current = directive.replace(/\s+/g, " ");
     }
-    body += `${raw.trimEnd()}\n`;
+    if (directive === line) body += `${raw.trimEnd()}\n`;
+    else pieces.push({ header: current, digest: sha256(isHeader ? current : directive), isRemovable: true });
   }
   flush();
   return { pieces, header: current };
@@ -84,6 +95,14 @@ export function structurePieces(
 /** Key of a piece in the structure tree: its section, then what tells pieces of one section apart. */
 export function structureKey(header: string, discriminator: string): string {
   return header + SEPARATOR + discriminator;
+}
+
+/** Key of a removable line in the structure tree. */
+export const removableKey = (header: string, digest: Digest): string => structureKey(header, `removable ${digest}`);
+
+/** Whether a difference of the structure tree is a removable line that left. The worker keeps it until its next reload. */
+export function isDeferredRemoval({ key, after }: Readonly<{ key: string; after: Digest | undefined }>): boolean {
+  return after === undefined && key.startsWith(removableKey(sectionOf(key), ""));
 }
 
 /** Discriminator of what a mounted snippet writes for one object (`namespace\0name`), for the nth mount of haproxy.cfg. */

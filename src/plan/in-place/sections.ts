@@ -1,7 +1,7 @@
 /** The sections of haproxy.cfg that are not declared backends or profiles. */
 import { treeDifferences } from "../keyed-tree.ts";
 import { structureDigest } from "../plan.ts";
-import { POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
+import { isDeferredRemoval, POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";
 
 /** Sections whose text can guard a route. */
@@ -21,7 +21,8 @@ export function sectionNames({ structure }: RenderPlan): ReadonlySet<string> {
 
 /** New sections do not count: traffic reaches them only through a changed section or a map entry. */
 export function hasChangedRules(next: RenderPlan, running: RenderPlan): boolean {
-  for (const { key } of treeDifferences(running.structure, next.structure, structureDigest)) {
+  for (const { key, after } of treeDifferences(running.structure, next.structure, structureDigest)) {
+    if (isDeferredRemoval({ key, after })) continue;
     if (sectionOf(key) === POST_PROCESSING) return true;
     const name = nameOf(key);
     if (GUARDING.has(sectionKeyword(name) ?? "") && [running, next].every((plan) => sectionNames(plan).has(name)))

@@ -5,6 +5,7 @@
 import {
   mountDiscriminator,
   PREAMBLE,
+  removableKey,
   SECTION_ORDER,
   sha256,
   structureKey,
@@ -87,6 +88,10 @@ function readMain(segments: readonly Segment[]): { own: Map<string, Digest>; mou
       header,
     );
     for (const piece of cut.pieces) {
+      if (piece.isRemovable === true) {
+        own.set(removableKey(piece.header, piece.digest), piece.digest);
+        continue;
+      }
       const count = counts.get(piece.header) ?? 0;
       counts.set(piece.header, count + 1);
       own.set(structureKey(piece.header, `text ${count}`), piece.digest);

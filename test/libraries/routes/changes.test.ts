@@ -94,6 +94,12 @@ podSuite("route changes", { extraContext: { budgets: { rateLimitClients: 16 } } 
   test("only a namespace's first rate limit reloads", async (pod) => {
     const limits = [{ "rate-limit-rps": 3 }, { "rate-limit-connections": 2 }, { ...HOURLY, "rate-limit-period": "7d" }];
     for (const limit of limits) assert.is(await pod.deploy(site("second", limit)), "runtime");
+    assert.is(await pod.deploy(site("tenant/flood", {})), "runtime");
+    assert.is(await pod.deploy(site("second", {}), site("limited", {}), onGateway("limited", [])), "runtime");
+    assert.equal(await repeat(6, () => pod.get("limited.test")), Array(6).fill("web"));
+
+    assert.is(await pod.deploy(site("tenant/flood", HOURLY)), "reload");
+    assert.equal(await repeat(6, () => pod.get("flood.test")), [...Array(5).fill("tenant/web"), 429]);
   });
 });
 

@@ -31,9 +31,9 @@ templateSnippets:
           for longest in []int{10000, 600000, day, 12 * day} {
             name := sprintf("%s-%ds", limit.Namespace, longest / 1000)
             capacity := sprintf("size %d expire %d", 2 * clients, 2 * longest)
-            lines += sprintf("    table %s type string len 20 %s store gpc0\n", name, capacity)
+            lines += sprintf("    table %s type string len 20 %s store gpc0 # haptic:removable\n", name, capacity)
             table := "haptic-limits/" + name
-            selects := sprintf("if { req.fhdr(x-table) -m str %s }", table)
+            selects := sprintf("if { req.fhdr(x-table) -m str %s } # haptic:removable", table)
             Rule("counters", sprintf("http-request track-sc0 req.fhdr(x-key) table %s %s", table, selects))
             if selected == "" and limit.Period <= longest {
               selected = table
@@ -62,9 +62,9 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% if incremental_value_count("routes", "rate-limit-tables") > 0 %}
 
-      peers haptic-limits
-          bind {{ InternalSocket("peers") }}
-          server "${HAPROXY_LOCALPEER-local}"
+      peers haptic-limits # haptic:removable
+          bind {{ InternalSocket("peers") }} # haptic:removable
+          server "${HAPROXY_LOCALPEER-local}" # haptic:removable
       {{ incremental_ranked_fragments("routes", "rate-limit-tables") }}
       {% end %}
 
