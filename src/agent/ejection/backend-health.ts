@@ -64,7 +64,9 @@ export class BackendHealth {
       else this.#update(server, stats, now, isNewWorker);
     }
     // Endpoints may have left, or failed their health checks, since the ejections.
-    for (const server of this.#servers.values()) if (server.phase !== SERVING && this.#room < 0) this.#restore(server);
+    const excess = Math.max(0, -this.#room);
+    const ejected = [...this.#servers.values()].filter(({ phase }) => phase !== SERVING);
+    for (const server of ejected.slice(0, excess)) this.#restore(server);
   }
 
   /** The servers whose probe result `decide` needs. */
