@@ -78,7 +78,7 @@ test("certificates are kept until their names or lifetime change", async () => {
   assert.deepEqual([agent.subjectAltName, fallback.subjectAltName], ["DNS:new.example", "DNS:*.example.com"]);
   assert.ok(controller.verify(new X509Certificate(atob(secret("haptic-agent-tls")["ca.crt"])).publicKey));
   assert.equal(Math.round((webhook.validToDate - webhook.validFromDate) / 86_400_000), 30);
-  const trusted = atob(kubectl("get validatingwebhookconfiguration -o jsonpath={..caBundle}"));
+  const trusted = atob(kubectl("get validatingwebhookconfiguration -o jsonpath={..webhooks[0].clientConfig.caBundle}"));
   assert.equal(trusted, webhook.toString() + first[3]);
 });
 
@@ -105,7 +105,7 @@ test("after kubectl changes a field that Helm owns, an upgrade needs --force-con
   assert.equal(kubectl("get htplcfg haptic -o jsonpath={.spec.dataplane.port}"), "5555");
 });
 
-test("with all controllers down, writes fail but deletion, rollback and uninstall succeed", async () => {
+test("with all controllers down, writes fail but other classes, deletion, rollback and uninstall succeed", async () => {
   const controller = {
     config: {
       watchedResources: {
@@ -117,6 +117,16 @@ test("with all controllers down, writes fail but deletion, rollback and uninstal
   for (const port of [80, 81])
     await upgrade({ controller, commonLabels: { port: `${port}` }, extraObjects: [ingress({ name: "own" }, port)] });
   assert.throws(() => kubectl("create -f -", ingress({ name: "new" })), /failed calling webhook/);
+  const ofClass = (ingressClassName) => {
+    const object = ingress({ name: "classed" });
+    return { ...object, spec: { ...object.spec, ingressClassName } };
+  };
+  const annotated = (name) => ingress({ name: "annotated", annotations: { "kubernetes.io/ingress.class": name } });
+  for (const object of [ofClass, annotated]) {
+    assert.throws(() => kubectl("create -f -", object("haptic")), /failed calling webhook/);
+    kubectl("create -f -", object("nginx"));
+  }
+  kubectl("delete ingress classed annotated");
   kubectl("delete ingress guarded --wait=false");
   kubectl('patch ingress guarded --type=merge -p {"metadata":{"finalizers":null}}');
   run("helm", "rollback haptic");

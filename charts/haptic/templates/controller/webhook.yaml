@@ -38,12 +38,23 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
   {{- include "haptic.clusterMetadata" (list . (printf "%s-%s" $namespace $name) "webhook" (dict "annotations" $annotations)) | nindent 2 }}
+{{- /* A class with another name may still be ours, so its Ingresses are validated whenever a controller answers. */}}
+{{- $annotated := "object.metadata.?annotations[?'kubernetes.io/ingress.class'].orValue('')" }}
+{{- $otherClass := printf "request.resource.resource == 'ingresses' && !(object.?spec.?ingressClassName.orValue(%s) in ['', '%s'])" $annotated .Values.ingressClass.name }}
+{{- $hooks := list (dict "name" "validate" "policy" $values.failurePolicy "rules" .haptic.webhook) }}
+{{- $ingressRules := list }}
+{{- range .haptic.webhook }}{{ if has "ingresses" .resources }}{{ $ingressRules = append $ingressRules . }}{{ end }}{{ end }}
+{{- if and $ingressRules (eq $values.failurePolicy "Fail") }}
+  {{- $_ := set (first $hooks) "class" (printf "!(%s)" $otherClass) }}
+  {{- $hooks = append $hooks (dict "name" "other-classes" "policy" "Ignore" "rules" $ingressRules "class" $otherClass) }}
+{{- end }}
 webhooks:
-  - name: validate.haproxy-haptic.org
+  {{- range $hook := $hooks }}
+  - name: {{ $hook.name }}.haproxy-haptic.org
     admissionReviewVersions: [v1]
     sideEffects: None
     matchPolicy: Equivalent
-    failurePolicy: {{ $values.failurePolicy }}
+    failurePolicy: {{ $hook.policy }}
     timeoutSeconds: {{ $values.timeoutSeconds }}
     clientConfig:
       service: {namespace: {{ $namespace }}, name: {{ $name }}, path: /validate, port: 443}
@@ -51,7 +62,7 @@ webhooks:
       caBundle: {{ . }}
       {{- end }}
     rules:
-      {{- toYaml .haptic.webhook | nindent 6 }}
+      {{- toYaml $hook.rules | nindent 6 }}
     {{- range $key, $selector := pick $values "namespaceSelector" "objectSelector" }}
     {{- with $selector }}
     {{ $key }}: {{ toJson . }}
@@ -64,10 +75,15 @@ webhooks:
       - name: not-part-of-this-release
         expression: >-
           !(request.?namespace.orValue('') in ['', '{{ $namespace }}'] && (
-          object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') == '{{ .Release.Name }}' ||
-          object.metadata.?labels[?'app.kubernetes.io/instance'].orValue('') == '{{ .Release.Name }}' ||
+          object.metadata.?annotations[?'meta.helm.sh/release-name'].orValue('') == '{{ $.Release.Name }}' ||
+          object.metadata.?labels[?'app.kubernetes.io/instance'].orValue('') == '{{ $.Release.Name }}' ||
           request.?name.orValue('').startsWith('sh.helm.release.v1.')))
+      {{- with $hook.class }}
+      - name: by-ingress-class
+        expression: {{ quote . }}
+      {{- end }}
       {{- with $values.matchConditions }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
+  {{- end }}
 {{- end }}
