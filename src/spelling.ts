@@ -33,3 +33,10 @@ export function editDistance(a: string, b: string): number {
   }
   return previous[b.length] ?? 0;
 }
+
+/** Advice for an unknown name: the nearest valid one, or else all of them. `summary` replaces a long list. */
+export function describeChoices(name: string, names: readonly string[], summary?: string): string {
+  const meant = nearestName(name, names);
+  if (meant !== undefined) return `did you mean "${meant}"?`;
+  return `use ${summary !== undefined && names.length > 20 ? summary : `one of ${names.join(", ")}`}`;
+}

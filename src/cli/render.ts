@@ -1,5 +1,5 @@
 /** `haptic render`: a whole configuration, rendered from files without a cluster. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
 import { HaproxyNotFoundError, UsageError } from "../errors.ts";
@@ -24,6 +24,7 @@ import { load, type Loaded } from "./input/loading.ts";
 import { say } from "./output/print.ts";
 import { loadStores } from "./input/resources.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";
+import { createOutputDirectory } from "./output/directory.ts";
 import { defineCommand } from "./program/command.ts";
 
 const flagSpecs = {
@@ -96,7 +97,7 @@ async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promi
 function write(files: readonly Output[], directory: string, isComplete: boolean): void {
   for (const { path, blocks, secret } of files) {
     const target = join(directory, path);
-    mkdirSync(dirname(target), { recursive: true });
+    createOutputDirectory(dirname(target));
     writeFileSync(target, joinBlocks(blocks), secret ? { mode: 0o600 } : {});
   }
   if (isComplete)

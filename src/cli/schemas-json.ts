@@ -1,6 +1,7 @@
 /** `haptic schemas json`: writes JSON Schemas for the YAML language server. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
 import { buildJsonSchemas } from "./schemas/json-schemas.ts";
@@ -12,7 +13,7 @@ export const command = defineCommand({
   epilog: "Use one with a first line such as: # yaml-language-server: $schema=.haptic/haproxytemplateconfig.json",
   run({ "output-dir": directory }) {
     const schemas = Object.entries(buildJsonSchemas());
-    mkdirSync(directory, { recursive: true });
+    createOutputDirectory(directory);
     for (const [name, schema] of schemas) writeFileSync(join(directory, name), `${JSON.stringify(schema, null, 2)}\n`);
     say(`${schemas.map(([name]) => name).join(", ")} written to ${directory}`);
     return 0;

@@ -1,9 +1,10 @@
 /** `haptic schemas pull`: saves a cluster's OpenAPI documents for `--schema-dir`. */
-import { mkdirSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { candidateVersions } from "../config/index.ts";
 import { withCluster } from "./input/cluster.ts";
 import { load } from "./input/loading.ts";
+import { createOutputDirectory } from "./output/directory.ts";
 import { say } from "./output/print.ts";
 import { warnAboutStaleFiles } from "./output/stale-files.ts";
 import { defineCommand } from "./program/command.ts";
@@ -33,7 +34,7 @@ export const command = defineCommand({
       );
       const versions = [...served].filter((version) => watched?.includes(version) ?? true).sort();
       const directory = flags["output-dir"];
-      mkdirSync(directory, { recursive: true });
+      createOutputDirectory(directory);
       const written: string[] = [];
       // One at a time: each request has a short timeout, which parallel downloads would exceed on a slow link.
       for (const version of versions) {

@@ -1,4 +1,5 @@
 /** All checks of a configuration that need neither compiled templates nor a cluster. */
+import { checkArguments } from "./argument-checks.ts";
 import { type Assembled, assemble, hasIsolatedTests, type Held } from "./assemble.ts";
 import { checkOverrides } from "./overrides.ts";
 import { type ConfigProblem, objectName } from "./problems.ts";
@@ -6,6 +7,7 @@ import { checkSettingReads } from "./setting-reads.ts";
 import { checkStructure } from "./structure.ts";
 import { checkTemplateWarnings } from "./template-warnings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
+import { checkUnreadGroups } from "./unread-groups.ts";
 
 export interface CheckedConfig {
   readonly assembled: Assembled;
@@ -27,6 +29,8 @@ export function assembleAndCheck(
     ...checkOverrides(config, libraries),
     ...checkSettingReads(assembled, bundled),
     ...checkTemplateWarnings(assembled, bundled),
+    ...checkArguments(assembled, bundled),
+    ...checkUnreadGroups(assembled, bundled),
   ];
   return {
     assembled,

@@ -2,6 +2,7 @@
 export {
   type Assembled,
   assemble,
+  hasIsolatedTests,
   type Held,
   type IsolatedTests,
   type Origin,
@@ -38,5 +39,7 @@ export type * from "./types.ts";
 export { compileFileGlob } from "./file-glob.ts";
 export { debounceMs, watchedNamespaces, type WatchSpec, watchSpecs } from "./watches.ts";
 export { assembleAndCheck } from "./check.ts";
-export { readRenamedSettings } from "./renamed-settings.ts";
+export { readRenamedSettings, settingAt } from "./renamed-settings.ts";
+export { DECLARATIONS, findSettingRule, withRenamedSettings } from "./setting-rules.ts";
+export type { JsonMap } from "./merge.ts";
 export { findRenamedResources } from "./renamed-resources.ts";

@@ -2,46 +2,22 @@
 import { nearestName } from "../spelling.ts";
 import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
-import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
+import { deepMerge, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
+import { checkSettings, type Finding } from "./setting-checks.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateLibrary } from "./types.ts";
 
-type Finding = Pick<ConfigProblem, "field" | "message">;
 type Member = HAProxyTemplateConfig | HAProxyTemplateLibrary;
 
 const settingsOf = ({ spec }: Member): JsonMap => (spec.templatingSettings?.extraContext ?? {}) as JsonMap;
-const wordsOf = (text: string): Set<string> => new Set(text.match(/\w+/g));
+const mergeSettings = (members: readonly Member[]): JsonMap =>
+  members.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap, {});
 
 function templateText({ spec }: Member): string {
   const groups = [spec.templateSnippets, spec.maps, spec.files, spec.sslCertificates, spec.k8sResources];
   const entries = groups.flatMap((group) => Object.values<{ readonly template?: string }>(group ?? {}));
   return [spec.haproxyConfig, ...entries].map((entry) => entry?.template).join("\n");
-}
-
-function describeMismatch(value: Json, standard: Json | undefined): string | undefined {
-  if (typeof standard === "boolean" && typeof value === "string")
-    return 'should be true or false without quotes; the string "false" counts as true';
-  if (!isMap(standard) || value === null || isMap(value)) return undefined;
-  const keys = Object.keys(standard).slice(0, 8).join(", ");
-  return `should be a map${keys && ` with keys such as ${keys}`}`;
-}
-
-/** `extraContext` is open, so an unknown key counts only if it resembles a default and no own template mentions it. */
-function checkSettings(own: JsonMap, defaults: JsonMap, mentioned: Set<string>, path: string[] = []): Finding[] {
-  return Object.entries(own).flatMap(([key, value]) => {
-    const field = fieldPath("spec", "templatingSettings", "extraContext", ...path, key);
-    if (!Object.hasOwn(defaults, key)) {
-      const meant = mentioned.has(key) ? undefined : nearestName(key, Object.keys(defaults));
-      // A compound, such as clientFin beside client, is deliberate.
-      if (meant === undefined || (key.startsWith(meant) && key.length > meant.length + 1)) return [];
-      return { field, message: `no library defines this setting; did you mean "${meant}"?` };
-    }
-    const standard = defaults[key];
-    if (isMap(standard) && isMap(value)) return checkSettings(value, standard, mentioned, [...path, key]);
-    const message = describeMismatch(value, standard);
-    return message === undefined ? [] : { field, message };
-  });
 }
 
 /** A setting that the user's own templates read is theirs, whatever it is called elsewhere. */
@@ -86,20 +62,25 @@ export function checkOverrides(
       ) ?? [],
   );
   if (libraries.length === 0) return [];
-  const defaults = libraries.map(settingsOf).reduce((merged, next) => deepMerge(merged, next) as JsonMap);
+  const defaults = mergeSettings(libraries);
+  const bundledDefaults = mergeSettings(libraries.filter(hasIsolatedTests));
   const own = [config, ...libraries.filter((library) => !hasIsolatedTests(library))];
-  const renamed = readRenamedSettings(defaults).flatMap(([path]) => path.split("."));
   const ownText = own.map(templateText).join("\n");
   const toProblems = (member: Member, findings: readonly Finding[]): ConfigProblem[] =>
     findings.map(({ field, message }) => ({ kind: "ignored", object: objectName(member), field, message }));
   return [
     ...own.flatMap((member) => toProblems(member, checkRenamedSettings(settingsOf(member), defaults, ownText))),
-    ...toProblems(config, [
-      ...checkSettings(settingsOf(config), defaults, new Set([...wordsOf(templateText(config)), ...renamed])),
-      ...checkSnippets(
+    ...own.flatMap((member) => {
+      // A library's own defaults define its settings, so it is compared with the bundled ones only.
+      const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
+      return toProblems(member, checkSettings(settingsOf(member), context));
+    }),
+    ...toProblems(
+      config,
+      checkSnippets(
         Object.keys(config.spec.templateSnippets ?? {}),
         [config, ...libraries].map(templateText).join("\n"),
       ),
-    ]),
+    ),
   ];
 }

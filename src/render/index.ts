@@ -1,6 +1,6 @@
 /** The render service: templates and snapshots of stores in, files and a plan out. */
 export { compileProgram, createRenderService, type RenderServiceOptions } from "./service.ts";
-export type { RenderSpec } from "./compile/spec.ts";
+export type { RenderSpec, SettingOrigin } from "./compile/spec.ts";
 export { providedFamilies } from "./globals/reference.ts";
 export { resourceTypes } from "./compile/resource-types.ts";
 export type * from "./types.ts";

@@ -13,6 +13,7 @@ import type { RunScope } from "./graph/run.ts";
 import { type SliceOptions, Slices, StarvedError, systemMilliseconds } from "./graph/time-slicer.ts";
 import { ProfileCache } from "./registry/plan-registry.ts";
 import { RenderState } from "./render-state.ts";
+import { atSetting, withReplacementHint } from "./setting-problems.ts";
 import { instanceId } from "./state/nodes.ts";
 import type {
   RenderContext,
@@ -66,14 +67,14 @@ function exposeProgram(program: Program, options: RenderServiceOptions): Created
   const provenance = options.provenance === true ? new Provenance(program.templates.pieces) : undefined;
   const createService: RenderProgram["createService"] = (overrides) => {
     const extraContext = overrides?.extraContext ?? options.spec.templatingSettings?.extraContext ?? {};
-    return new Service(program, new Host(program, extraContext), options, provenance);
+    return new Service(program, extraContext, options, provenance);
   };
   let traced: Promise<RenderProgram> | undefined;
   const { profile: _, coverage: __, ...uninstrumented } = options;
   return {
     compileTraced: () =>
       (traced ??= compileProgram({ ...uninstrumented, spec: withoutProcessors(options.spec), provenance: true })),
-    problems: program.problems,
+    problems: program.problems.map((problem) => withReplacementHint(problem, options)),
     warnings: program.warnings,
     sources: options.sources,
     provenance,
@@ -92,8 +93,11 @@ function sliceOptions(options: RenderServiceOptions): SliceOptions {
   };
 }
 
+type Settings = Readonly<Record<string, unknown>>;
+
 class Service implements RenderService {
   readonly #program: Program;
+  readonly #settings: Settings;
   readonly #host: Host;
   readonly #options: RenderServiceOptions;
   readonly #slices: SliceOptions;
@@ -106,9 +110,10 @@ class Service implements RenderService {
   #profileRequested = 0;
   #profileStarted = 0;
 
-  constructor(program: Program, host: Host, options: RenderServiceOptions, provenance: Provenance | undefined) {
+  constructor(program: Program, settings: Settings, options: RenderServiceOptions, provenance: Provenance | undefined) {
     this.#program = program;
-    this.#host = host;
+    this.#settings = settings;
+    this.#host = new Host(program, settings);
     this.#options = options;
     this.#slices = sliceOptions(options);
     this.#provenance = provenance;
@@ -187,7 +192,9 @@ class Service implements RenderService {
         longestSliceMs: slices.longestMs,
       },
     });
-    return this.#transaction(state, outcome);
+    if (outcome.problems.length === 0) return this.#transaction(state, outcome);
+    const problems = outcome.problems.map((problem) => atSetting(problem, this.#options, this.#settings));
+    return this.#transaction(state, { ...outcome, problems });
   }
 
   #transaction(state: RenderState, outcome: RenderOutcome): RenderTransaction {

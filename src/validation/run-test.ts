@@ -37,7 +37,7 @@ async function checkDeployed(
   checks: CheckPool,
 ): Promise<Failure | undefined> {
   const rendered = await scenario.render("deployed");
-  if (!rendered.hasOutput) return { error: rendered.error };
+  if (!rendered.hasOutput) return { error: rendered.error, position: rendered.settingPosition };
   return test.assertions.some(({ type }) => type === "haproxy_valid") ? checkWithHaproxy(rendered, checks) : undefined;
 }
 
@@ -58,7 +58,8 @@ async function runAssertions(
     context: () => scenario.describe(),
   };
   const expectsError = test.assertions.some((assertion) => targetOf(assertion) === RENDERING_ERROR);
-  if (rendered.error !== "" && !expectsError) record(RENDERING, { error: rendered.error });
+  if (rendered.error !== "" && !expectsError)
+    record(RENDERING, { error: rendered.error, position: rendered.settingPosition });
   for (const [index, assertion] of test.assertions.entries()) {
     const check = {
       type: assertion.type,
@@ -88,7 +89,10 @@ export async function runTest(name: string, test: ValidationTest, environment: T
     const field = fieldPath("spec", "validationTests", name, ...path);
     const { file, fileLine = 1 } = failure?.origin ?? {};
     // The mistake is in the template, not in the test that found it.
-    const position = file === undefined ? failure && environment.locate?.(name, field) : { file, line: fileLine };
+    const position =
+      file === undefined
+        ? failure && (failure.position ?? environment.locate?.(name, field))
+        : { file, line: fileLine };
     assertions.push({
       ...check,
       passed: failure === undefined,

@@ -1,5 +1,5 @@
 /** The outputs of one render, by the target names that assertions use. */
-import { MAIN_TEMPLATE } from "../config/index.ts";
+import { MAIN_TEMPLATE, type SourcePosition } from "../config/index.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { canonicalJson, joinBlocks } from "../plan/index.ts";
 import type { FileKind, PlanFile } from "../plan/types.ts";
@@ -68,6 +68,8 @@ export class Rendered {
   readonly #secrets = new Map<string, Output>();
   /** All errors with their source locations; empty when there is none. */
   readonly error: string;
+  /** The value that caused the first error, if it is a setting. */
+  readonly settingPosition: SourcePosition | undefined;
 
   /** Renders again to find the origin of each line. */
   readonly trace: () => Promise<readonly ExplainedFile[]>;
@@ -81,6 +83,7 @@ export class Rendered {
     const errors = [...problems, ...isolated.map(({ problem }) => problem)];
     this.hasOutput = result !== undefined;
     this.error = [...new Set(errors.map(({ text }) => text))].join("\n");
+    this.settingPosition = errors[0]?.origin?.field.startsWith("spec.templatingSettings.") ? errors[0].file : undefined;
     this.files = [...(result?.plan.files.entries() ?? [])].map(([, file]) => file);
     for (const { kind, path, blocks, secret } of this.files) {
       const target = kind === "config" ? MAIN_TEMPLATE : PREFIXES[kind] + path.slice(path.indexOf("/") + 1);

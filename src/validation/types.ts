@@ -4,6 +4,8 @@ import type { LineOrigin } from "../templating/index.ts";
 
 export interface Failure {
   readonly error: string;
+  /** The value that caused the failure, if it is a setting. */
+  readonly position?: SourcePosition | undefined;
   /** Numbered lines of the output near the failure. Never from a file that may hold a key. */
   readonly excerpt?: string | undefined;
   /** The template line that wrote the first line that HAProxy rejected. */

@@ -5,10 +5,10 @@ import { ofTemplate } from "../output/problems.ts";
 
 /** Throws InputError. */
 export async function compile(
-  templates: Parameters<typeof compileConfiguration>[0],
+  templates: Parameters<typeof compileConfiguration>[0] & Pick<RenderServiceOptions, "locateSetting">,
   options: Partial<RenderServiceOptions> = {},
 ): Promise<RenderProgram> {
-  const program = await compileConfiguration(templates, options);
+  const program = await compileConfiguration(templates, { locateSetting: templates.locateSetting, ...options });
   if (program.problems.length > 0) throw new InputError(program.problems.map(ofTemplate));
   return program;
 }

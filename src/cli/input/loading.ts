@@ -21,11 +21,13 @@ import {
   withBundledLibraries,
 } from "../../config/index.ts";
 import { UsageError } from "../../errors.ts";
+import type { SettingOrigin } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { InputError } from "../output/errors.ts";
 import { assertValid, ofConfig, ofFile, type ReportedProblem } from "../output/problems.ts";
 import { decodeConfigObject, REQUIRED } from "./config-schema.ts";
 import { loadOfflineApi, type OfflineApi, type SchemaSources } from "./schemas.ts";
+import { locateSetting } from "./settings.ts";
 
 export interface LoadOptions extends SchemaSources {
   /** Values of `--library`. */
@@ -42,6 +44,7 @@ export interface Templates {
   readonly sources: readonly ConfigTemplate[];
   readonly strippedSnippets: Assembled["strippedSnippets"];
   readonly schemas: OfflineApi["schemas"];
+  readonly locateSetting?: (path: string) => SettingOrigin | undefined;
 }
 
 export interface Loaded extends Templates {
@@ -164,6 +167,7 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     strippedSnippets: assembled.strippedSnippets,
     schemas: api.schemas,
     sources: toTemplateSources(assembled, members),
+    locateSetting: (path) => locateSetting(members, assembled.spec, path),
     members,
     resources,
     namespace: options.namespace ?? configNamespace,

@@ -21,7 +21,11 @@ export function toProblem(
   const { text, hint, file, fileLine = 1, sourceLine, column = 1, chain = [] } = reported;
   const message = hint === undefined ? reported.message : `${reported.message} (${hint})`;
   const call = files.some(({ name }) => name === file) ? undefined : findCall(chain, files);
-  if (call !== undefined) return { severity, message, text, position: call };
+  if (call !== undefined) {
+    const source = files.find(({ name }) => name === call.file)!.text.split("\n")[call.line - 1] ?? "";
+    const summary = `${call.file}:${call.line}: ${message}\n  ${source.trim()}`;
+    return { severity, message, text: `${summary}\n  reported by ${reported.template}`, position: call };
+  }
   const position = file === undefined ? undefined : { file, line: fileLine };
   return { severity, message, text, position, excerpt: sourceLine && [...sourceLine].slice(column - 1).join("") };
 }

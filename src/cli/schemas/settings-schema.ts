@@ -1,22 +1,28 @@
 /** Derives a JSON Schema of `extraContext` from the bundled libraries' defaults and the comments above them. */
 import { readFileSync } from "node:fs";
 import {
+  DECLARATIONS,
   fieldPath,
+  findSettingRule,
+  type JsonMap,
   type HAProxyTemplateLibrary,
   type LoadedObject,
   mergeAll,
   readCatalog,
   readRenamedSettings,
   withBundledLibraries,
+  withRenamedSettings,
+  settingAt,
 } from "../../config/index.ts";
 import { isMap } from "../../manifest/index.ts";
+import { editDistance } from "../../spelling.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** Deeper levels are catalogs, not settings. */
 const MAX_DEPTH = 3;
-/** Libraries use these keys to describe themselves. */
-const DECLARATIONS = new Set(["renamedSettings", "renamedResources", "templateWarnings"]);
+/** A shorter name is too likely to resemble a setting of the user's own. */
+const MIN_TYPO_LENGTH = 7;
 
 function readCommentAbove(library: LoadedObject, path: readonly string[]): string {
   const locate = (keys: readonly string[]): ReturnType<LoadedObject["locate"]> =>
@@ -37,17 +43,64 @@ function readCommentAbove(library: LoadedObject, path: readonly string[]): strin
 function describeType(value: unknown): JsonSchema {
   if (typeof value === "boolean") return { type: "boolean" };
   if (Array.isArray(value)) return { type: "array" };
+  if (isMap(value)) return { type: "object" };
   // Templates print both alike.
-  return typeof value === "string" || typeof value === "number" ? { type: ["string", "number"] } : {};
+  if (typeof value === "number") return { type: ["integer", "string"], pattern: String.raw`^\d+$` };
+  return typeof value === "string" ? { type: ["string", "number"] } : {};
 }
 
-function describe(library: LoadedObject, value: unknown, path: readonly string[]): JsonSchema {
+/** Rejects the names that differ from a known one by one letter, or by a swap of two. */
+function rejectTypos(names: readonly string[]): JsonSchema {
+  const rules = names
+    .filter((name) => name.length >= MIN_TYPO_LENGTH && /^\w+$/.test(name))
+    .map((name) => {
+      const edits = Array.from(name, (letter, index) => {
+        const swapped = `${name[index + 1] ?? ""}${letter}${name.slice(index + 2)}`;
+        return `${name.slice(0, index)}(.?${name.slice(index + 1)}|.${name.slice(index)}|${swapped})`;
+      });
+      const valid = names.filter((other) => editDistance(name, other) <= 1);
+      const pattern = `^(?!(${valid.join("|")})$)(${edits.join("|")}|${name}.)$`;
+      return [pattern, { not: {}, errorMessage: `Did you mean "${name}"?` }] as const;
+    });
+  return rules.length === 0 ? {} : { patternProperties: Object.fromEntries(rules) };
+}
+
+/** The types, keys and values that `haptic validate --strict` accepts. */
+function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): JsonSchema {
+  const { fields, open, values, keyOf, orOwn } = findSettingRule(defaults, path);
+  const constrainChild = (key: string, child: unknown): JsonSchema => constrain(defaults, child, [...path, key]);
+  if (values !== undefined) return { enum: values };
+  // Users may add keys to that map, so only typos are certain to be wrong.
+  if (keyOf !== undefined && orOwn !== true) {
+    const names = Object.keys(settingAt(defaults, keyOf) ?? {});
+    const typos = Object.keys(rejectTypos(names)["patternProperties"] ?? {});
+    return { type: "string", examples: names, not: { pattern: typos.join("|") || "^$" } };
+  }
+  if (findSettingRule(defaults, [...path, "*"]).fields !== undefined)
+    return { type: "object", additionalProperties: constrainChild("*", {}) };
+  const known = fields ?? value;
+  if (!isMap(known)) return describeType(known);
+  const names = Object.keys(known);
+  const isOpen = path.length === 0 || open === true || names.length === 0;
+  const children = names.map((key) => [key, DECLARATIONS.has(key) ? {} : constrainChild(key, known[key])] as const);
+  return {
+    type: "object",
+    properties: Object.fromEntries(children),
+    ...(isOpen ? rejectTypos(names) : { additionalProperties: false }),
+  };
+}
+
+/** Descriptions and defaults. */
+function describe(library: LoadedObject, all: JsonMap, value: unknown, path: readonly string[]): JsonSchema {
   const description = path.length === 0 ? "" : readCommentAbove(library, path);
   const common = description === "" ? {} : { description };
-  if (!isMap(value)) return { ...common, ...describeType(value), default: value };
-  const children = path.length < MAX_DEPTH ? Object.entries(value).filter(([key]) => !DECLARATIONS.has(key)) : [];
-  const properties = children.map(([key, child]) => [key, describe(library, child, [...path, key])] as const);
-  return { ...common, type: "object", properties: Object.fromEntries(properties) };
+  if (!isMap(value)) return { ...common, default: value };
+  // A named property would be exempt from the rule for all entries.
+  if (path.length >= MAX_DEPTH || findSettingRule(all, [...path, "*"]).fields !== undefined) return common;
+  const properties = Object.entries(value)
+    .filter(([key]) => !DECLARATIONS.has(key))
+    .map(([key, child]) => [key, describe(library, all, child, [...path, key])] as const);
+  return { ...common, properties: Object.fromEntries(properties) };
 }
 
 export function buildSettingsSchema(): JsonSchema {
@@ -55,11 +108,16 @@ export function buildSettingsSchema(): JsonSchema {
   const defaults = libraries.map(
     ({ object }) => (object as HAProxyTemplateLibrary).spec.templatingSettings?.extraContext ?? {},
   );
-  const renamed = readRenamedSettings(mergeAll(defaults)).map(([path, { to, hint }]) =>
+  const all = mergeAll(defaults);
+  const renamed = readRenamedSettings(all).map(([path, { to, hint }]) =>
     path.split(".").reduceRight<JsonSchema>((inner, key) => ({ properties: { [key]: inner } }), {
       deprecationMessage: to === undefined ? `This setting has no effect; ${hint}.` : `Another name for ${to}.`,
       doNotSuggest: true,
     }),
   );
-  return mergeAll([...renamed, ...libraries.map((library, index) => describe(library, defaults[index], []))]);
+  return mergeAll([
+    constrain(all, withRenamedSettings(all), []),
+    ...renamed,
+    ...libraries.map((library, index) => describe(library, all, defaults[index], [])),
+  ]);
 }

@@ -47,6 +47,13 @@ export interface RenderSpec {
   readonly templatingSettings?: { readonly extraContext?: Readonly<Record<string, unknown>> };
 }
 
+export interface SettingOrigin {
+  readonly object: string;
+  readonly field: string;
+  readonly file: string;
+  readonly line: number;
+}
+
 export interface CompileOptions {
   readonly spec: RenderSpec;
   /** Snippets removed from `spec` because an optional resource is unavailable. */
@@ -60,6 +67,8 @@ export interface CompileOptions {
   /** Marks all output with its origin (see `Provenance`). Such output explains a render and must not be deployed. */
   readonly provenance?: boolean;
   readonly cache?: CompileCache | undefined;
+  /** Finds the user's value of a setting, by its dotted path below `extraContext`. */
+  readonly locateSetting?: ((path: string) => SettingOrigin | undefined) | undefined;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
 }

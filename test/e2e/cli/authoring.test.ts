@@ -80,6 +80,35 @@ test("warnings fail validate only with --strict", async () => {
   );
 });
 
+test("an error about a setting is at the user's value, under either of its names", async () => {
+  folder.write({ "value.yaml": overrides(FILTER, "# a", "{timeoutClient: soon}") });
+  const render = await haptic("render -f value.yaml --library default");
+  assert.match(
+    render.err,
+    /^\S*value.yaml:5: extraContext.timeouts.client is "soon".*\n.*extraContext.timeoutClient\n/,
+  );
+  assert.not.match(render.err, "libraries/");
+  const validate = await haptic("validate -f value.yaml --library default --test *ingress* -o json");
+  const failed = JSON.parse(validate.out).tests[0].assertions.find(({ passed }) => !passed);
+  assert.match(`${failed.position.file}:${failed.position.line}`, /value.yaml:5$/);
+});
+
+test("a function of Go HAPTIC that the libraries lack names its replacement", async () => {
+  const line =
+    '{% import "util-macros" for CalculateShardCount, HeaderModifierRules, ValidateCidrList, ValidateConfigValue %}';
+  folder.write({ "go.yaml": overrides(FILTER, line) });
+  const { code, err } = await haptic("render -f go.yaml --library default");
+  assert.is(code, 1);
+  assert.match(err, /go.yaml:10[^]*hint: .*has no shards.*util-route-filters.*IsCIDR.*Quote/);
+});
+
+test("--output-dir must not be a file", async () => {
+  folder.write({ taken: "" });
+  const { code, err } = await haptic("schemas json --output-dir taken");
+  assert.is(code, 2);
+  assert.match(err, "--output-dir: taken is a file");
+});
+
 test("render shows rendered objects, without the data of Secrets, and selects outputs", async () => {
   const k8sResources = {
     front: { template: "apiVersion: v1\nkind: Service\nmetadata: {name: front, namespace: default}\n" },

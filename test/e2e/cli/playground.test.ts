@@ -82,6 +82,23 @@ test("Events and rendered objects are shown, and invalid YAML has a position", a
   assert.equal(broken.rendered.problems[0].position, { file: "c.yaml", line: 2 });
 });
 
+test("a mistake that a library finds starts with the user's line", async () => {
+  const firstProblem = async (spec) => {
+    const text = `apiVersion: haproxy-haptic.org/v1alpha1\nkind: HAProxyTemplateConfig\nmetadata: {name: a}\nspec:\n${spec}`;
+    return (await evaluateFiles(playground.url, [{ name: "c.yaml", text }])).rendered.problems[0];
+  };
+  const value = await firstProblem("  templatingSettings:\n    extraContext: {timeouts: {client: soon}}\n");
+  assert.equal(value.position, { file: "c.yaml", line: 6 });
+  assert.match(value.text, /^c.yaml:6: extraContext.timeouts.client is "soon"/);
+  const call = await firstProblem(`  templateSnippets:
+    backends-900-a:
+      template: |
+        {% import "util-backend" for Backend %}
+        {{ Backend(map[string]any{"nmae": "a"}) }}
+`);
+  assert.match(call.text, /^c.yaml:9: Backend: unknown key "nmae".*\n {2}\{\{ Backend/);
+});
+
 test("functions, snippets, settings and resource fields are completed", async () => {
   const custom = workspaces.find(({ title }) => title === "Custom resource").files;
   for (const [before, label, length, files = workspaces[1].files] of [

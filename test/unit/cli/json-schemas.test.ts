@@ -32,6 +32,32 @@ test("unknown fields and mistyped settings are invalid, also in Helm values", ()
   assert.equal(errors("values.json", { controller: { config } }), []);
 });
 
+test("settings with a typo or a wrong type are invalid, and the user's own are valid", () => {
+  const entry = (fields) => ({ migrationCoverage: { acme: { annotations: { a: fields } } } });
+  for (const settings of [
+    { maxconn: "x" },
+    { maxcon: 1 },
+    { timeoutConect: "1s" },
+    { hsts: { enabeld: true } },
+    { tls: { minVerson: "TLSv1.3" } },
+    { tls: { minVersion: "1.3" } },
+    { ingressDefaultSSLRedirect: "false" },
+    entry({ seting: "a" }),
+    entry({ type: "duraton" }),
+  ])
+    assert.not.equal(errors("settings.json", settings), [], JSON.stringify(settings));
+  const valid = {
+    region: "eu",
+    maxconn: "100",
+    httpPort: 1,
+    httpsPort: 2,
+    tls: { minVersion: "TLSv1.3", hsts: { maxAge: 1 } },
+    timeouts: { clientFin: "1s" },
+    ...entry({ type: "token" }),
+  };
+  assert.equal(errors("settings.json", valid), []);
+});
+
 test("a setting has its default and the comment above it", () => {
   const { maxconn } = schemas["settings.json"].properties;
   assert.type(maxconn.default, "number");

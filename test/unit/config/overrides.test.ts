@@ -1,7 +1,9 @@
 import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { assembleAndCheck, EMPTY_CONFIG, withBundledLibraries } from "../../../src/config/index.ts";
+import { checkArguments } from "../../../src/config/argument-checks.ts";
+import { assembleAndCheck, EMPTY_CONFIG, readCatalog, withBundledLibraries } from "../../../src/config/index.ts";
+import { checkUnreadGroups } from "../../../src/config/unread-groups.ts";
 
 const bundled = withBundledLibraries(["default"], EMPTY_CONFIG);
 const libraries = bundled.libraries.map(({ object }) => object);
@@ -116,6 +118,121 @@ test("Go HAPTIC's settings are also translated and reported in the user's own li
     found.map(({ object, field }) => `${object} ${field}`),
     ["HAProxyTemplateLibrary default/own spec.templatingSettings.extraContext.retryOn"],
   );
+});
+
+const dialect = (entry, rest = {}) => warnings({ migrationCoverage: { acme: { annotations: { a: entry }, ...rest } } });
+const suggestions = (found) => found.map((text) => text.replace(/: .*did you mean "(.*)"\?/, " -> $1"));
+
+test("settings under Go HAPTIC's names are checked too", () => {
+  assert.equal(
+    suggestions(
+      warnings({
+        tls: { minVerson: "TLSv1.3", hsts: { enabeld: true } },
+        timeoutConect: "5s",
+        diagnostics: { routingHeader: { enabled: true } },
+        forwardedHeaders: { trustedProxy: [] },
+        minTLSVersion: "TLS1.3",
+      }),
+    ),
+    [
+      "tls.minVerson -> minVersion",
+      "tls.hsts.enabeld -> enabled",
+      "timeoutConect -> timeoutConnect",
+      "diagnostics.routingHeader -> routingHeaders",
+      "forwardedHeaders.trustedProxy -> trustedProxies",
+      "minTLSVersion -> TLSv1.3",
+    ],
+  );
+  for (const [settings, expected] of [
+    [{ ingressDefaultSSLRedirect: "false" }, "without quotes"],
+    [{ ingressPermissions: { allowRawHAProxyConfig: "false" } }, "without quotes"],
+    [{ tls: { sessionTickets: true } }, "should be a map"],
+    [{ tls: { lowest: "TLSv1.3" } }, "use one of minVersion"],
+    [{ tune: { bufsize: "big" } }, "whole number"],
+    [{ statusAddresses: "192.0.2.1" }, "should be a list"],
+    [{ hsts: { enabled: 0 } }, "true or false"],
+  ])
+    assert.match(warnings(settings).join(), expected);
+  const open = { gateway: { service: { spec: { externalTrafficPolicy: "Local" } } }, hsts: { maxAge: "60" } };
+  assert.equal(warnings(open), []);
+  assert.equal(warnings({ tls: { own: 1 } }, { "global-top-500-a": { template: "{{ extraContext.tls.own }}" } }), []);
+});
+
+test("the fields and values of an annotation's entry are checked", () => {
+  const at = "migrationCoverage.acme";
+  assert.equal(
+    suggestions([
+      ...dialect({ seting: "allowlist-source-range" }),
+      ...dialect({ type: "duraton" }),
+      ...dialect({ setting: "allowlist-source-rnage", values: { true: [] } }),
+      ...dialect({ status: "unsuported" }),
+      ...dialect({ type: "token" }, { detect: { annotationPrefix: ["acme.io/"] } }),
+    ]),
+    [
+      `${at}.annotations.a.seting -> setting`,
+      `${at}.annotations.a.type -> duration`,
+      `${at}.annotations.a.setting -> allowlist-source-range`,
+      `${at}.annotations.a.status -> unsupported`,
+      `${at}.detect.annotationPrefix -> annotationPrefixes`,
+    ],
+  );
+  assert.match(dialect({ type: "token", security: "false" })[0], "without quotes");
+  assert.match(dialect({}, { detect: { annotationPrefixes: "acme.io/" } })[0], "should be a list");
+  const annotations = { tier: { type: "colour", needs: "zone" }, zone: { values: ["a"] } };
+  const annotationTypes = { colour: { pattern: "red|blue", expected: "a colour" } };
+  assert.equal(warnings({ annotationTypes, migrationCoverage: { acme: { annotations } } }), []);
+});
+
+test("misspelled options, maps and groups get a warning", () => {
+  const check = (name, code, incremental) =>
+    suggestions(warnings({}, { [name]: { template: `{%%\n${code}\n%%}`, incremental } })).map((text) =>
+      text.slice(name.length + 1),
+    );
+  const route = (code, group = "routes") =>
+    check("routes-900-a", code, { source: "services", group, effects: ["publishValue"] });
+  const use = (options) => `UseService(f(a, ","), "b", "c", ${options})`;
+  assert.equal(route(use('map[string]any{"mode": "tcp", "balanse": "first"}')), ["template -> balance"]);
+  assert.equal(route(`o := map[string]any{"flag": x}\no["bdy"] = y\n${use("o")}`), [
+    "template -> flags",
+    "template -> body",
+  ]);
+  assert.equal(route(use('map[string]any{"settings": map[string]any{"timeout server": "1s"}}')), []);
+  assert.equal(route('MapEntry("hosts.map", a, b, c)'), ["template -> host.map"]);
+  assert.equal(route('MapEntry("host.map", a, b, c) // MapEntry("hosts.map", a, b, c)'), []);
+  assert.equal(route("", "route"), ["incremental.group -> routes"]);
+  assert.equal(route("", ""), ["incremental.group -> routes"]);
+  assert.equal(check("annotation-backend-700-a", 'add("bdy", a)\nserverOpts["balanse"] = b\nadd("flags", c)').sort(), [
+    "template -> balance",
+    "template -> body",
+  ]);
+  const incremental = { source: "services", group: "own", effects: ["publishValue"] };
+  const ownMap = {
+    "routes-900-a": { template: '{% MapEntry("own.map", a, b, c) %}', incremental },
+    "features-900-a": { template: '{{ incremental_ranked_text_fragment("own", "own.map") }}' },
+  };
+  assert.equal(warnings({}, ownMap), []);
+});
+
+test("the bundled libraries follow their own rules", () => {
+  const all = withBundledLibraries(readCatalog().map(({ name }) => name));
+  const objects = all.libraries.map(({ object }) => object);
+  const { assembled } = assembleAndCheck(all.config, objects);
+  const { extraContext } = assembled.spec.templatingSettings;
+  const spec = { ...all.config.spec, templatingSettings: { extraContext } };
+  // Templates that are not the user's own use these settings.
+  const isReal = ({ message }) => !/^"(cors-|waf-|proxy-ssl-secret)/.test(message);
+  assert.equal(assembleAndCheck({ ...all.config, spec }, objects).warnings.filter(isReal), []);
+  assert.equal([...checkArguments(assembled, new Set()), ...checkUnreadGroups(assembled, new Set())], []);
+});
+
+test("the manual lists every annotation type and backend option", () => {
+  const { extraContext } = assembleAndCheck(bundled.config, libraries).assembled.spec.templatingSettings;
+  const missing = (page, names) => {
+    const text = readFileSync(new URL(`../../../docs/${page}.md`, import.meta.url), "utf8");
+    return names.filter((name) => !text.includes(`\`${name}\``));
+  };
+  assert.equal(missing("guides/add-an-annotation", Object.keys(extraContext.annotationTypes)), []);
+  assert.equal(missing("reference/libraries", extraContext.argumentRules["use-service"].keys), []);
 });
 
 test.run();

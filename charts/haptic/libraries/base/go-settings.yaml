@@ -1,7 +1,13 @@
-# The settings of Go HAPTIC that have another name here, or no equivalent.
+# The settings and functions of Go HAPTIC that have another name here, or no equivalent.
 # docs/reference/configuration.md has the format.
 templatingSettings:
   extraContext:
+    replacedFunctions:
+      CalculateShardCount: rendering is incremental and has no shards; loop over all objects, or declare incremental
+      HeaderModifierRules: give the route header steps with Filter from util-route-filters, or write set-header rules
+      ValidateCidrList: split the list and test each item with IsCIDR from util-names
+      ValidateConfigValue: escape the value with Quote or QuoteFormat from util-escape
+
     renamedSettings:
       forwardedHeaders.trustedProxies: {to: trustedProxies}
       diagnostics.routingHeaders.enabled: {to: routingHeaders.enabled}

@@ -37,6 +37,11 @@ templatingSettings:
     trustedProxies: []
     # Without sources, every connection must start with a PROXY header.
     proxyProtocol: {enabled: false, sources: []}
+    settingRules:
+      ports: {open: true}
+      timeouts: {open: true}
+    argumentRules:
+      map-entry: {call: MapEntry, published: true}
 
 templateSnippets:
   features-010-check-settings:

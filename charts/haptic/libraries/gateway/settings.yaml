@@ -21,6 +21,8 @@ templatingSettings:
         enabled: true
         annotations: {}
         spec: {type: LoadBalancer}
+    settingRules:
+      gateway.service.spec: {open: true}
 
 watchedResources:
   gatewayClasses:

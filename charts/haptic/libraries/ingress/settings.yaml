@@ -27,3 +27,5 @@ templatingSettings:
     statusAddresses: []
     # Reported while no Service has an address.
     fallbackAddresses: []
+    settingRules:
+      classlessIngresses: {values: [auto, serve, ignore]}

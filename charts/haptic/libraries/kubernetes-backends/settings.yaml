@@ -18,3 +18,12 @@ templatingSettings:
     externalName: {enabled: true, allowLoopback: false}
     # ADDRESS:PORT of the DNS servers for those names. The default is the pod's /etc/resolv.conf.
     nameservers: []
+    argumentRules:
+      use-service:
+        call: UseService
+        argument: 3
+        keys: &options
+          [mode, protocol, defaultProtocol, websocketProtocol, flags, maxconn, serverCookies, balance, hashType,
+           profile, body, settings, owner, guid, shape]
+      backend-directives: {prefix: backend-directives-, variable: serverOpts, keys: *options}
+      annotation-backend: {prefix: annotation-backend-, variable: serverOpts, keys: *options}

@@ -21,6 +21,9 @@ templatingSettings:
         app=var(txn.waf_policy) src-ip=src src-port=src_port dst-ip=dst dst-port=dst_port method=method path=path
         query=query version=req.ver headers=req.hdrs body=req.body,bytes(0,txn.waf_body_limit)
       denyIf: "{ var(txn.spoa.action) -m str deny drop redirect }"
+    settingRules:
+      spoaHub.policies: {open: true}
+      spoaHub.policies.*: {fields: {failOpen: false, inspectBody: true}}
 
 templateSnippets:
   features-950-spoa-hub:

@@ -22,3 +22,6 @@ templatingSettings:
     sslRedirect: {enabled: false, code: 308}
     hsts: {enabled: false, maxAge: 31536000, includeSubdomains: false, preload: false}
     http3: {enabled: false}
+    settingRules:
+      minTLSVersion: &versions {values: [SSLv3, TLSv1.0, TLSv1.1, TLSv1.2, TLSv1.3]}
+      tls.minVersion: *versions

@@ -1,0 +1,87 @@
+/** Warns about settings that a library does not read as written: misspelled names, wrong types and unknown values. */
+import { describeChoices, nearestName } from "../spelling.ts";
+import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
+import { type ConfigProblem, fieldPath } from "./problems.ts";
+import { settingAt } from "./renamed-settings.ts";
+import { DECLARATIONS, findSettingRule, type SettingRule, withRenamedSettings } from "./setting-rules.ts";
+
+export type Finding = Pick<ConfigProblem, "field" | "message">;
+
+export interface SettingsContext {
+  /** Of all libraries that the object builds on. */
+  readonly defaults: JsonMap;
+  /** Of the libraries with isolated tests. These list all their settings, so they are checked more strictly. */
+  readonly bundledDefaults: JsonMap;
+  /** The user's own templates. */
+  readonly ownText: string;
+}
+
+function describeMismatch(value: Json, standard: Json | undefined, isStrict: boolean): string | undefined {
+  if (value === null) return undefined;
+  if (typeof standard === "boolean" && typeof value === "string")
+    return 'should be true or false without quotes; the string "false" counts as true';
+  if (isMap(standard)) {
+    const keys = Object.keys(standard).slice(0, 8).join(", ");
+    return isMap(value) ? undefined : `should be a map${keys && ` with keys such as ${keys}`}`;
+  }
+  if (!isStrict) return undefined;
+  if (Array.isArray(standard)) return Array.isArray(value) ? undefined : "should be a list, such as [a, b]";
+  if (typeof standard === "boolean") return typeof value === "boolean" ? undefined : "should be true or false";
+  if (typeof standard === "number")
+    return /^"?\d+"?$/.test(JSON.stringify(value)) ? undefined : `should be a whole number, such as ${standard}`;
+  return typeof standard === "string" && typeof value === "object" ? "should be text" : undefined;
+}
+
+const childOf = (map: Json | undefined, key: string): Json | undefined =>
+  isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined;
+
+const hasKey = (value: Json, key: string): boolean =>
+  isMap(value) && (Object.hasOwn(value, key) || Object.values(value).some((child) => hasKey(child, key)));
+
+export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText }: SettingsContext): Finding[] {
+  const mentioned = new Set([...(ownText.match(/\w+/g) ?? []), ...(ownText.match(/[-\w]+/g) ?? [])]);
+
+  function describeUnknownValue(value: Json, { values, keyOf, orOwn }: SettingRule): string | undefined {
+    const map = keyOf === undefined ? undefined : settingAt(deepMerge(defaults, own), keyOf);
+    const choices = isMap(map) ? Object.keys(map) : values;
+    if (choices === undefined || value === null || choices.includes(value)) return undefined;
+    const text = typeof value === "string" ? value : JSON.stringify(value);
+    if (orOwn === true && (mentioned.has(text) || hasKey(own, text))) return undefined;
+    return `"${text}" is unknown; ${describeChoices(text, choices as string[], keyOf && `a key of ${keyOf}`)}`;
+  }
+
+  /** In an open map, an unknown key counts only if it resembles a known one. */
+  function describeUnknownKey(key: string, known: readonly string[], isOpen: boolean): string | undefined {
+    if (!isOpen) return `no library defines this setting; ${describeChoices(key, known)}`;
+    const meant = nearestName(key, known);
+    // A compound, such as clientFin beside client, is deliberate.
+    if (meant === undefined || (key.startsWith(meant) && key.length > meant.length + 1)) return undefined;
+    return `no library defines this setting; did you mean "${meant}"?`;
+  }
+
+  function checkMap(map: JsonMap, known: Json | undefined, bundled: Json | undefined, path: string[]): Finding[] {
+    const { fields, open } = findSettingRule(defaults, path);
+    const keys = Object.keys(fields ?? (isMap(known) ? known : {}));
+    const isListed = path.length > 0 && isMap(bundled) && Object.keys(bundled).length > 0;
+    const isOpen = fields === undefined && (open === true || !isListed);
+    return Object.entries(map).flatMap(([key, value]) => {
+      const inner = [...path, key];
+      // The user's own templates may read a name that only Go HAPTIC defines.
+      const isOwn = mentioned.has(key) && !Object.hasOwn(defaults, key);
+      if (path.length === 0 && (DECLARATIONS.has(key) || (isOwn && !isMap(value)))) return [];
+      const [standard, strict] = [childOf(fields ?? known, key), childOf(fields ?? bundled, key)];
+      // The keys of a declared open map, such as the names of annotations, are the user's choice.
+      const isFree = open === true && findSettingRule(defaults, inner).fields !== undefined;
+      const isUnknown = standard === undefined && !isFree && !(fields === undefined && mentioned.has(key));
+      const message =
+        (isUnknown ? describeUnknownKey(key, keys, isOpen) : undefined) ??
+        describeMismatch(value, standard, strict !== undefined) ??
+        describeUnknownValue(value, findSettingRule(defaults, inner));
+      if (message !== undefined)
+        return { field: fieldPath("spec", "templatingSettings", "extraContext", ...inner), message };
+      return isMap(value) ? checkMap(value, standard, path.length === 0 && isOwn ? undefined : strict, inner) : [];
+    });
+  }
+
+  return checkMap(own, withRenamedSettings(defaults), withRenamedSettings(bundledDefaults), []);
+}

@@ -1,0 +1,32 @@
+/** Warns about incremental snippets that publish values to a group which nothing reads. */
+import { nearestName } from "../spelling.ts";
+import type { Assembled } from "./assemble.ts";
+import { type ConfigProblem, fieldPath } from "./problems.ts";
+import { toTemplateSources } from "./sources.ts";
+
+const READ = /(?<=\bincremental_\w+\(\s*["`])[^"`]+/g;
+
+/** Checks the snippets of all objects except `skipped`. */
+export function checkUnreadGroups(assembled: Assembled, skipped: ReadonlySet<string>): ConfigProblem[] {
+  const snippets = assembled.spec.templateSnippets ?? {};
+  const sources = toTemplateSources(assembled);
+  const own = sources.filter(({ origin }) => !skipped.has(origin.object));
+  const publishers = own.filter(({ name }) => snippets[name]?.incremental?.effects?.includes("publishValue"));
+  if (publishers.length === 0) return [];
+  const read = new Set([
+    ...sources.flatMap(({ text }) => text.match(READ) ?? []),
+    ...Object.values(snippets).flatMap(({ incremental }) => [
+      ...(incremental?.consumes ?? []),
+      ...(incremental?.optionalConsumes ?? []),
+    ]),
+  ]);
+  return publishers.flatMap(({ name, origin: { object } }): ConfigProblem[] => {
+    const group = snippets[name]!.incremental!.group || name;
+    // The name can also reach a reader through a variable.
+    if (read.has(group) || own.some(({ text }) => text.includes(`"${group}"`))) return [];
+    const meant = nearestName(group, read) ?? [...read].find((other) => name.startsWith(`${other}-`));
+    const advice = meant === undefined ? "read it with incremental_values, or correct it" : `did you mean "${meant}"?`;
+    const field = fieldPath("spec", "templateSnippets", name, "incremental", "group");
+    return [{ kind: "ignored", object, field, message: `nothing reads the values of group "${group}"; ${advice}` }];
+  });
+}
