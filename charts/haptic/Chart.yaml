@@ -7,3 +7,5 @@ appVersion: 0.1.0
 # The agent is a native sidecar: a container of initContainers that keeps running.
 kubeVersion: ">=1.29.0-0"
 keywords: [haproxy, ingress, gateway, controller]
+dependencies:
+  - {name: libraries, version: 1.0.0}

@@ -1,4 +1,4 @@
-/** Loads the template libraries of charts/haptic/libraries without Helm. */
+/** Loads the template libraries of charts/haptic/charts/libraries without Helm. */
 import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
@@ -11,7 +11,7 @@ import { deepMerge, type JsonMap } from "./merge.ts";
 import { assertUsable, type SourcePosition } from "./problems.ts";
 import type { HAProxyTemplateConfig } from "./types.ts";
 
-const FOLDER = "charts/haptic/libraries";
+const FOLDER = "charts/haptic/charts/libraries";
 /** The `--library` value that adds nothing to the default set. */
 const DEFAULT_SET = "default";
 

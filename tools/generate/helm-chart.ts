@@ -37,7 +37,7 @@ const page = `# Helm values
 
 Generated from [\`values.yaml\`](../../charts/haptic/values.yaml) by \`npm run chart\`. NAME stands for the release's full name.
 The chart rejects unknown values and combinations that cannot work. The keys of \`controller.templateLibraries\` and their defaults
-are in [\`libraries.yaml\`](../../charts/haptic/libraries/libraries.yaml).
+are in [\`libraries.yaml\`](../../charts/haptic/charts/libraries/libraries.yaml).
 
 ${tables.join("\n")}`;
 

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 const MAX_COLUMNS = 120;
 const root = resolve(import.meta.dirname, "../..");
 const read = (file: string): string => readFileSync(join(root, file), "utf8");
-const files = globSync("charts/haptic/libraries/**/*.{yaml,lua}", { cwd: root }).toSorted();
+const files = globSync("charts/haptic/charts/libraries/**/*.{yaml,lua}", { cwd: root }).toSorted();
 
 /** Test fixtures hold certificates, which cannot be wrapped. */
 const wideLines: string[] = files

@@ -66,7 +66,7 @@
 {{- end -}}
 
 {{/*
-An oversized object would fail an upgrade halfway. Helm stores the chart's files, the manifest and the hooks in one Secret,
+An oversized object would fail an upgrade halfway. Helm stores the chart's files (not its subchart's), the manifest and the hooks in one Secret,
 gzipped and in base64. Templates cannot compress, so that size is estimated from ratios measured on the bundled libraries.
 */}}
 {{- define "haptic.checkSizes" -}}

@@ -1,6 +1,6 @@
-{{/* Adds the enabled entries of libraries/libraries.yaml to .haptic. The controller merges them. */}}
+{{/* Adds the enabled entries of charts/libraries/libraries.yaml to .haptic. The controller merges them. */}}
 {{- define "haptic.addLibraries" -}}
-{{- $catalog := (.Files.Get "libraries/libraries.yaml" | fromYaml).libraries -}}
+{{- $catalog := (.Subcharts.libraries.Files.Get "libraries.yaml" | fromYaml).libraries -}}
 {{- $switches := default dict .Values.controller.templateLibraries -}}
 {{- $known := list -}}
 {{- $requiredBy := dict -}}
@@ -30,11 +30,12 @@
 {{- $library := index . 1 -}}
 {{- $state := $root.haptic -}}
 {{- $spec := dict -}}
-{{- range $path, $_ := $root.Files.Glob (printf "libraries/%s/**" $library.name) -}}
+{{- $files := $root.Subcharts.libraries.Files -}}
+{{- range $path, $_ := $files.Glob (printf "%s/**" $library.name) -}}
   {{- if hasSuffix ".lua" $path -}}
-    {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" ($root.Files.Get $path)))) -}}
+    {{- $_ := mustMergeOverwrite $spec (dict "templateSnippets" (dict (base $path) (dict "template" ($files.Get $path)))) -}}
   {{- else if hasSuffix ".yaml" $path -}}
-    {{- $fragment := $root.Files.Get $path | fromYaml -}}
+    {{- $fragment := $files.Get $path | fromYaml -}}
     {{- with $fragment.Error }}{{ fail (printf "%s: %s" $path .) }}{{ end -}}
     {{- range keys $fragment }}{{ if hasPrefix "_" . }}{{ $_ := unset $fragment . }}{{ end }}{{ end -}}
     {{- $_ := mustMergeOverwrite $spec $fragment -}}

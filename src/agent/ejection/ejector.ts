@@ -8,7 +8,7 @@ import type { Note } from "../telemetry/events.ts";
 import { type Action, BackendHealth } from "./backend-health.ts";
 import { probe } from "./probe.ts";
 
-/** See charts/haptic/libraries/base/ejection.yaml. */
+/** See charts/haptic/charts/libraries/base/ejection.yaml. */
 const MAP = "virt@haptic-ejection";
 const TCP_FAILURE = "proc.haptic.failure";
 const NAME = /^[\w.:-]+$/;

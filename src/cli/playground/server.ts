@@ -82,7 +82,7 @@ function toFiles(value: unknown): readonly SourceFile[] {
 function readLibraryFile(path: string): string {
   const file = resolve(path);
   if (
-    !file.startsWith(`${packagePath("charts/haptic/libraries")}/`) ||
+    !file.startsWith(`${packagePath("charts/haptic/charts/libraries")}/`) ||
     !/\.(yaml|lua)$/.test(file) ||
     !existsSync(file)
   )

@@ -6,7 +6,7 @@ import type { ExplainedLine } from "../../templating/index.ts";
 
 /** Files of the bundled libraries are shown from the library's folder on. */
 export function shortenPath(file: string): string {
-  const inside = relative(packagePath("charts/haptic"), file);
+  const inside = relative(packagePath("charts/haptic/charts"), file);
   return isAbsolute(file) && inside.startsWith("libraries/") ? inside : file;
 }
 

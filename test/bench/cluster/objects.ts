@@ -129,7 +129,7 @@ export const pod = {
 
 /** The bundled libraries with their tests, which the load gate runs, and the objects they need. */
 export function installation() {
-  const catalog = parse(readFileSync(packagePath("charts/haptic/libraries/libraries.yaml"), "utf8")).libraries;
+  const catalog = parse(readFileSync(packagePath("charts/haptic/charts/libraries/libraries.yaml"), "utf8")).libraries;
   const names = options.library.includes("all") ? catalog.map(({ name }) => name) : options.library;
   const spec = { templatingSettings: { extraContext: { gateway: { service: { enabled: false } } } } };
   const { config, libraries } = withBundledLibraries(

@@ -7,7 +7,7 @@ import { parse } from "yaml";
 import { programPath } from "../../parts/index.ts";
 
 export const chart = resolve(import.meta.dirname, "../../../charts/haptic");
-export const { libraries: catalog } = parse(readFileSync(`${chart}/libraries/libraries.yaml`, "utf8"));
+export const { libraries: catalog } = parse(readFileSync(`${chart}/charts/libraries/libraries.yaml`, "utf8"));
 export const allLibraries = Object.fromEntries(catalog.map(({ valuesKey }) => [valuesKey, { enabled: true }]));
 
 export async function helm(args, values) {

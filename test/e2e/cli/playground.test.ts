@@ -47,9 +47,9 @@ test("only the user's own page is served", async () => {
     [400, "evaluate", post({}, "{")],
     [400, "evaluate", post({}, '{"files": [1]}')],
     [413, "evaluate", post({}, " ".repeat(17 * 1024 * 1024))],
-    [200, `library?file=${root}/charts/haptic/libraries/libraries.yaml`],
+    [200, `library?file=${root}/charts/haptic/charts/libraries/libraries.yaml`],
     [404, `library?file=${folder.path}/private.yaml`],
-    [404, `library?file=${root}/charts/haptic/libraries/../values.yaml`],
+    [404, `library?file=${root}/charts/haptic/charts/libraries/../values.yaml`],
   ])
     assert.is(await statusOf(path, options), status, `${path} ${JSON.stringify(options?.headers)}`);
 });

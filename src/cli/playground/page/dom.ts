@@ -13,4 +13,4 @@ export function createRow(text: string, className = "", onClick?: () => void): H
 }
 
 /** A library's file is shown from its library's folder on. */
-export const shortName = (file: string): string => file.replace(/^.*\/charts\/haptic\/libraries\//, "");
+export const shortName = (file: string): string => file.replace(/^.*\/charts\/haptic\/charts\/libraries\//, "");
