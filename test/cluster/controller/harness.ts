@@ -29,6 +29,9 @@ const KINDS = {
 };
 type Kind = keyof typeof KINDS;
 
+// HAProxy runs in its pod's directory, where the bundled libraries also bind their internal sockets.
+process.env["HAPTIC_WORKER_SOCKET"] = "/proc/self/cwd/haproxy-worker.sock";
+
 export const targetOf = (kind: Kind, namespace = "default") => ({
   ...KINDS[kind],
   ...(!/^(Cluster|Custom)/.test(kind) && { namespace }),
