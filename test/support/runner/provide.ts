@@ -1,6 +1,7 @@
 /** Installs the real parts that the selected test files need. A test whose part is unavailable skips itself. */
 import { installableVersions, locateHaproxy } from "../../../src/haproxy/index.ts";
 import { provideAioquic } from "../../parts/aioquic.ts";
+import { provideNginx } from "../../parts/nginx.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideSpop } from "../../parts/spop.ts";
@@ -28,6 +29,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     helm: () => providePrograms(["helm"], options),
     node: () => provideNode(),
     spop: () => provideSpop(console.log),
+    nginx: () => provideNginx(console.log),
     aioquic: () => provideAioquic(console.log),
   };
   for (const part of PARTS) if (needed.has(part)) await providers[part]();

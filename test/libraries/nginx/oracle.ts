@@ -1,0 +1,106 @@
+/** Serves the same Ingresses with real NGINX and with HAProxy, and compares their answers. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as assert from "uvu/assert";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { findNginx, missingNginx } from "../../parts/nginx.ts";
+import { needing } from "../../support/skip.ts";
+import { Libraries, send, trafficSuite } from "../harness/index.ts";
+import { nginxServers } from "./oracle-config.ts";
+
+/** Starts NGINX on a loopback address of its own. It fails with NGINX's message if the configuration is rejected. */
+export async function startNginx(objects) {
+  const { program, headersMore } = findNginx();
+  const folder = mkdtempSync(join(tmpdir(), "haptic-nginx-"));
+  chmodSync(folder, 0o755);
+  let files = 0;
+  const save = (content) => {
+    const path = join(folder, `file-${files++}`);
+    writeFileSync(path, content);
+    return path;
+  };
+  const block = await takeAddresses();
+  const address = block.pod(0);
+  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((use) => `${use}_temp_path ${use};`);
+  const configuration = save(`load_module ${headersMore};
+    daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
+    http { access_log off; root empty; ${temporary.join(" ")}\n${nginxServers(objects.flat(2), address, save)}\n}`);
+  const child = spawn(program, ["-p", folder, "-e", "stderr", "-c", configuration]);
+  const closed = once(child, "close");
+  let stderr = "";
+  child.stderr.on("data", (chunk) => (stderr += chunk));
+  const cleanUp = () => {
+    child.kill("SIGKILL");
+    block.release();
+    rmSync(folder, { recursive: true, force: true });
+    process.off("exit", cleanUp);
+  };
+  process.on("exit", cleanUp);
+  const close = () => (cleanUp(), closed);
+  for (let attempt = 0; attempt < 3_000 && child.exitCode === null; attempt++) {
+    if (await send(address, {}).catch(() => false)) return { request: (options) => send(address, options), close };
+    await sleep(10);
+  }
+  await close();
+  throw new Error(`NGINX did not start:\n${stderr}`);
+}
+
+/** Headers that describe the connection, the proxy or its own error page. */
+const IGNORED = ["date", "server", "connection", "keep-alive", "content-length", "transfer-encoding"];
+/** Headers that each proxy sets in its own way. Name one in `include` to compare it. */
+const PROXY_HEADERS =
+  /^(x-(forwarded-(for|host|port|proto|scheme)|real-ip|request-id|scheme)|strict-transport-security)$/;
+
+/** The parts of a response that both proxies must agree on. */
+export function observe({ status, headers, echo, body }, { ignore = [], include = [] } = {}) {
+  const isPage = !echo && (body === "" || status >= 300);
+  const skipped = new Set([...IGNORED, ...ignore, ...(isPage ? ["content-type", "cache-control"] : [])]);
+  const select = (all) =>
+    Object.fromEntries(
+      Object.entries(all)
+        .filter(([name]) => include.includes(name) || !(skipped.has(name) || PROXY_HEADERS.test(name)))
+        .sort(([a], [b]) => a.localeCompare(b)),
+    );
+  return {
+    status,
+    headers: select(headers),
+    ...(echo && { pod: { service: echo.service, method: echo.method, url: echo.url, headers: select(echo.headers) } }),
+    ...(!echo && !isPage && { body }),
+  };
+}
+
+/** ingress-nginx's own defaults, as `migrate-check` suggests them. */
+const DEFAULTS = { sslRedirect: { enabled: true, code: 308 } };
+
+/**
+ * Like `trafficSuite`, with NGINX beside HAProxy. Each test also gets `nginx` and `same(target, options)`, which
+ * requests `host/path` from both, asserts equal answers and returns HAProxy's response. The options are those of
+ * `proxy.request`, plus `ignore` and `include` with lower-case header names.
+ */
+export function oracleSuite(name, objects, define, extraContext = {}) {
+  const build = (version) =>
+    new Libraries({ libraries: ["nginx-ingress"], version, extraContext: { ...DEFAULTS, ...extraContext } }).put(
+      ...objects,
+    );
+  trafficSuite(name, build, (base) => {
+    const test = needing(base, missingNginx());
+    test(`${name}: NGINX accepts the configuration`, async (site) => {
+      const nginx = await startNginx(objects);
+      const { proxy } = site;
+      const same = async (target, options = {}) => {
+        const [, host, path] = /^([^/]+)(.*)/.exec(target);
+        const request = { host, path: path || "/", ...options };
+        const [expected, actual] = [await nginx.request(request), await proxy.request(request)];
+        assert.equal(observe(actual, options), observe(expected, options), `${target} differs from NGINX`);
+        return actual;
+      };
+      Object.assign(site, { nginx, same });
+    });
+    define(test);
+    test.after((site) => site.nginx?.close());
+  });
+}
