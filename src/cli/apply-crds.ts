@@ -6,13 +6,13 @@ import { packagePath } from "../package-path.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { withCluster } from "./input/cluster.ts";
 import { defineCommand } from "./program/command.ts";
-import { kubeconfigFlag } from "./program/flags.ts";
+import { clusterFlags } from "./program/flags.ts";
 
 const CRDS = { apiVersion: "apiextensions.k8s.io/v1", resource: "customresourcedefinitions" };
 
 export const command = defineCommand({
   description: "Create or update this version's CRDs with server-side apply.",
-  flags: { kubeconfig: kubeconfigFlag },
+  flags: clusterFlags("No effect, because CRDs are cluster-wide"),
   run: (flags) =>
     withCluster(flags, async ({ kube }) => {
       const folder = packagePath("crds");

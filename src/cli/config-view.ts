@@ -7,7 +7,7 @@ import { MAX_FILE_BYTES } from "../publish/index.ts";
 import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
 import { toMergedConfig } from "./output/merged-config.ts";
 import { defineCommand } from "./program/command.ts";
-import { kubeconfigFlag } from "./program/flags.ts";
+import { clusterFlags } from "./program/flags.ts";
 
 async function readPublished(cluster: Cluster, config: HAProxyTemplateConfig): Promise<string | Buffer> {
   const published = await getPublished(cluster, config.metadata.name);
@@ -36,8 +36,7 @@ export const command = defineCommand({
       env: "CRD_NAME",
       help: "Name of the HAProxyTemplateConfig, if the namespace has several",
     },
-    namespace: { short: "n", value: "name", help: "Namespace of the configuration (default: the current namespace)" },
-    kubeconfig: kubeconfigFlag,
+    ...clusterFlags("Namespace of the configuration (default: the current namespace)"),
   },
   run: (flags) =>
     withCluster(flags, async (cluster) => {

@@ -16,7 +16,7 @@ import { diffJson, diffText, type VersionDiff } from "./diff/report.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { Side } from "./diff/rendering.ts";
 import { agentSide, fileSide, type PodSide, stateSide } from "./diff/sides.ts";
-import { kubeconfigFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+import { clusterFlags, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { fetchFlag, httpSources } from "./input/http.ts";
 import { load, loadObjects, type LoadOptions } from "./input/loading.ts";
 import { printJson, say } from "./output/print.ts";
@@ -31,11 +31,7 @@ const flagSpecs = {
     help: "Files common to both sides; with --cluster, --state or --agent, the new files",
   },
   cluster: { help: "Compare with the cluster's configuration, using its resources and libraries" },
-  kubeconfig: kubeconfigFlag,
-  namespace: {
-    value: "name",
-    help: "Namespace of the cluster's configuration (default: from the file, else the current namespace)",
-  },
+  ...clusterFlags("Namespace of the cluster's configuration (default: from the file, else the current namespace)"),
   "crd-name": { value: "name", help: "Name of the cluster's configuration (default: from the file)" },
   state: { value: "file", help: "Compare with the output of `haptic agent state --plan`; - reads standard input" },
   agent: {

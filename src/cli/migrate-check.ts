@@ -10,7 +10,7 @@ import { fromCluster, fromFiles, loadRules } from "./migrate/input.ts";
 import { readSettings } from "./migrate/values.ts";
 import { printJson } from "./output/print.ts";
 import { defineCommand } from "./program/command.ts";
-import { kubeconfigFlag, outputFlag } from "./program/flags.ts";
+import { clusterFlags, outputFlag } from "./program/flags.ts";
 
 export const command = defineCommand({
   description:
@@ -22,12 +22,7 @@ export const command = defineCommand({
       multiple: true,
       help: "Read this file or directory instead of the cluster; - is standard input",
     },
-    kubeconfig: kubeconfigFlag,
-    namespace: {
-      short: "n",
-      value: "name",
-      help: "Read only this namespace (default: all); with -f, the namespace of objects that have none",
-    },
+    ...clusterFlags("Read only this namespace (default: all); with -f, the namespace of objects that have none"),
     class: { value: "name", multiple: true, help: "Check only this ingress class; '' selects objects without one" },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },
@@ -47,7 +42,8 @@ export const command = defineCommand({
   errorExitCode: 2,
   async run(flags) {
     const { file, namespace, accept } = flags;
-    if (file.length > 0 && flags.kubeconfig !== undefined) throw new UsageError("pass either -f or --kubeconfig");
+    for (const name of ["kubeconfig", "context"] as const)
+      if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
     const rules = loadRules();
     const settings = flags.values.length === 0 ? undefined : readSettings(flags.values);
     const input =

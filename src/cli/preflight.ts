@@ -7,9 +7,11 @@ import { listing } from "./output/errors.ts";
 import { say } from "./output/print.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
-import { haproxyFlag, kubeconfigFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
+import { clusterFlags, haproxyFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { checkStrict, runTests } from "./validate/run-tests.ts";
 import { formatSummary } from "./validate/summary.ts";
+
+const connectionFlags = clusterFlags("Namespace of the release");
 
 const flagSpecs = {
   values: { short: "f", value: "file", multiple: true, help: "Helm values file; requires helm on PATH" },
@@ -19,7 +21,8 @@ const flagSpecs = {
     multiple: true,
     help: "Check these rendered manifests instead of running helm; - is standard input",
   },
-  namespace: { short: "n", value: "name", default: "haptic", help: "Namespace of the release" },
+  ...connectionFlags,
+  namespace: { ...connectionFlags.namespace, default: "haptic" },
   release: { value: "name", default: "haptic", help: "Name of the release" },
   chart: { value: "path", env: "HAPTIC_CHART_DIR", help: "Chart directory or archive; defaults to the bundled chart" },
   "api-versions": { value: "version", multiple: true, help: "API version that the chart sees as served" },
@@ -28,7 +31,6 @@ const flagSpecs = {
     env: "HAPTIC_EXPECT_CHART_VERSION",
     help: "Fail unless the chart has this version",
   },
-  kubeconfig: kubeconfigFlag,
   offline: { help: "Do not read schemas and libraries from the cluster; implied by --schema-dir" },
   "schema-dir": schemaDirFlag,
   haproxy: haproxyFlag,

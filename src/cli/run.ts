@@ -10,20 +10,20 @@ import { locateHaproxy } from "../haproxy/index.ts";
 import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
-import { haproxyFlag, inspectFlag, kubeconfigFlag, milliseconds, port } from "./program/flags.ts";
+import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
 const AGENT_TLS_DIR = "/etc/haptic/controller-tls/..data";
 
+const connectionFlags = clusterFlags(
+  "Namespace of the configuration and the HAProxy pods; defaults to the current namespace",
+);
+
 const flagSpecs = {
   "crd-name": { value: "name", env: "CRD_NAME", default: "haproxy-config", help: "Name of the HAProxyTemplateConfig" },
-  kubeconfig: kubeconfigFlag,
-  namespace: {
-    value: "name",
-    env: "POD_NAMESPACE",
-    help: "Namespace of the configuration and the HAProxy pods; defaults to the current namespace",
-  },
+  ...connectionFlags,
+  namespace: { ...connectionFlags.namespace, env: "POD_NAMESPACE" },
   "agent-tls-dir": {
     value: "dir",
     env: "AGENT_TLS_DIR",
@@ -166,7 +166,7 @@ export const command = defineCommand({
     const basicSecret = chosenSecret(flags["agent-no-tls"], secretName, (tlsDir ?? tlsName) !== undefined);
     const log = pino({ level: logLevel(env["LOG_LEVEL"]) });
     const stop = stopSignal();
-    const connection = await findConnection(flags.kubeconfig === undefined ? {} : { kubeconfig: flags.kubeconfig });
+    const connection = await findConnection({ kubeconfig: flags.kubeconfig, context: flags.context });
     const namespace = flags.namespace ?? connection.namespace;
     const { "debug-port": debugPort, "metrics-port": metricsPort, "lease-times": leaseTimes } = flags;
     const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: env, say: (line) => log.info(line) });

@@ -18,12 +18,19 @@ export interface Cluster {
   readonly namespace: string;
 }
 
+/** The values of `clusterFlags`. */
+interface ClusterOptions {
+  readonly kubeconfig: string | undefined;
+  readonly context?: string | undefined;
+  readonly namespace?: string | undefined;
+}
+
 /** Connects, runs `use` and closes the connection. */
 export async function withCluster<T>(
-  { kubeconfig, namespace }: { readonly kubeconfig: string | undefined; readonly namespace?: string | undefined },
+  { kubeconfig, context, namespace }: ClusterOptions,
   use: (cluster: Cluster) => Promise<T>,
 ): Promise<T> {
-  const connection = await findConnection(kubeconfig === undefined ? {} : { kubeconfig });
+  const connection = await findConnection({ kubeconfig, context });
   const kube = createKubeClient(connection, { env: process.env });
   try {
     return await use({ kube, namespace: namespace ?? connection.namespace });

@@ -2,10 +2,17 @@
 import { parseDuration } from "../../durations.ts";
 import { UsageError } from "../../errors.ts";
 
-export const kubeconfigFlag = {
-  value: "file",
-  help: "Kubeconfig file (default: KUBECONFIG, the pod's service account, ~/.kube/config)",
-} as const;
+/** The flags of every command that connects to a cluster. `namespaceHelp` describes what the namespace selects. */
+export function clusterFlags(namespaceHelp: string) {
+  return {
+    kubeconfig: {
+      value: "file",
+      help: "Kubeconfig file (default: KUBECONFIG, the pod's service account, ~/.kube/config)",
+    },
+    context: { value: "name", help: "Kubeconfig context (default: the current context)" },
+    namespace: { short: "n", value: "name", help: namespaceHelp },
+  } as const;
+}
 
 export const haproxyFlag = {
   value: "path|version",

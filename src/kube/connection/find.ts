@@ -6,13 +6,14 @@ import { kubeconfigConnection } from "./kubeconfig.ts";
 
 /**
  * Finds the API server as kubectl does: an explicit kubeconfig, then `KUBECONFIG`, then the pod's service account, then
- * `~/.kube/config`. Throws KubeConfigError (HAPTIC_E_KUBE_CONFIG).
+ * `~/.kube/config`. A context always selects a kubeconfig. Throws KubeConfigError (HAPTIC_E_KUBE_CONFIG).
  */
 export async function findConnection(
-  options: { kubeconfig?: string; context?: string; env?: NodeJS.ProcessEnv } = {},
+  options: { kubeconfig?: string | undefined; context?: string | undefined; env?: NodeJS.ProcessEnv } = {},
 ): Promise<KubeConnection> {
   const env = options.env ?? process.env;
   const named = options.kubeconfig ?? (env["KUBECONFIG"] === "" ? undefined : env["KUBECONFIG"]);
-  if (named === undefined && (env["KUBERNETES_SERVICE_HOST"] ?? "") !== "") return inClusterConnection(env);
+  const isInPod = (env["KUBERNETES_SERVICE_HOST"] ?? "") !== "";
+  if (named === undefined && options.context === undefined && isInPod) return inClusterConnection(env);
   return kubeconfigConnection(named ?? join(env["HOME"] ?? homedir(), ".kube", "config"), options.context);
 }
