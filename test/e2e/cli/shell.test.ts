@@ -13,6 +13,7 @@ const folder = new Folder().write({
     library("l", { files: { big: { template: "{% for i := 0; i < 100000; i++ %}line\n{% end %}" } } }),
   ),
   "out/certs/old.pem": "",
+  "blocked/haproxy.cfg/file": "",
 });
 test.after(() => folder.remove());
 
@@ -36,7 +37,7 @@ test("a full disk gives one line", () => {
 
 test("errors outside the templates are JSON too", () => {
   for (const [flags, message] of [
-    ["--output-dir c.yaml", "c.yaml"],
+    ["--output-dir blocked", "haproxy.cfg"],
     ["--check --haproxy ./absent", "absent"],
   ]) {
     const { status, stdout, stderr } = bash(`haptic render -f c.yaml -o json ${flags}`);
