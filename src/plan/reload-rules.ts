@@ -190,8 +190,8 @@ export const RELOAD_RULES = {
     hint: "run an agent of the controller's version",
   },
   "worker-other": {
-    when: "the worker's runtime state is unknown or differs from the expected state",
-    hint: "make sure that only the agent uses HAProxy's sockets; otherwise report this as a bug",
+    when: "the worker's runtime state is unknown or differs from the expected state, as after a rejected operation",
+    hint: "fix the object that is quarantined, if any; otherwise make sure that only the agent uses HAProxy's sockets",
   },
   "many-removals": {
     when: "an older agent has more than 1,000 servers or 100 backends draining",
