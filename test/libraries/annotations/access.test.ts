@@ -207,7 +207,7 @@ trafficSuite(
       assert.is((await get("map", basic("sha512"))).outcome, "web");
       const headers = { origin: "https://a.test", "access-control-request-method": "PUT" };
       assert.is((await get("basic", { method: "OPTIONS", headers })).outcome, 204);
-      assert.is((await get("basic", { headers })).headers["access-control-allow-origin"], headers.origin);
+      assert.is((await get("basic", { headers })).headers["access-control-allow-origin"], "*");
     });
 
     test("credentials appear only in files that are marked as secret", ({ rendered }) => {

@@ -221,15 +221,9 @@ trafficSuite(
       assert.equal([headers["ssl-client-verify"], headers["ssl-client-subject-dn"]], ["SUCCESS", "CN=billing"]);
       assert.is(decodeURIComponent(headers["ssl-client-cert"]).trim(), billing.cert.trim());
       const clients = [false, true, reports, stranger, { ...stranger, servername: "optional.test" }];
-      assert.equal(await Promise.all(clients.map((tls) => refused(get("mtls", { tls })))), [
-        403,
-        403,
-        403,
-        "refused",
-        421,
-      ]);
+      assert.equal(await Promise.all(clients.map((tls) => refused(get("mtls", { tls })))), [403, 403, 403, 403, 421]);
       assert.is(await refused(get("crl", { tls: revocation.valid })), "web");
-      assert.is(await refused(get("crl", { tls: revocation.revoked })), "refused");
+      assert.is(await refused(get("crl", { tls: revocation.revoked })), 403);
       assert.is((await get("mtls/public")).outcome, "web");
       assert.is((await get("error-page")).headers.location, "https://help.test");
       const { echo } = await get("optional", {

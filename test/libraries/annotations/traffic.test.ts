@@ -232,7 +232,7 @@ trafficSuite(
         );
       };
       assert.equal(await grants("cors", "https://a.ok.test"), ["https://a.ok.test", "true", "1728000"]);
-      assert.equal(await grants("cors-any", "https://x.test"), ["https://x.test", "1728000"]);
+      assert.equal(await grants("cors-any", "https://x.test"), ["*", "true", "1728000"]);
       assert.equal(await grants("cors-regex", "https://a.ok.test"), ["https://a.ok.test", "60"]);
       for (const name of ["cors", "cors-regex"]) assert.equal(await grants(name, "https://a.ok.test.x.test"), []);
     });

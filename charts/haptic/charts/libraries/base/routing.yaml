@@ -27,14 +27,15 @@ maps:
       {{ incremental_ranked_text_fragment("routes", "path-prefix.map") }}
 
 templateSnippets:
-  # Routes match the normal form of the path (RFC 3986, section 6.2.2), with repeated slashes merged. The backend gets
-  # the original, so signed URLs stay valid. Dot segments are rejected, because applications resolve them in different
-  # ways.
+  # Routes match the normal form of the path (RFC 3986, section 6.2.2), without repeated slashes and "." segments. The
+  # backend gets the original, so signed URLs stay valid. Other dot segments are rejected, because applications resolve
+  # them in different ways.
   frontend-normalize-path:
     template: |
       {%%
         // Escape every % that does not encode an unreserved character, decode once, and upper-case the other escapes.
-        converters := `regsub('%(?!2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e)',%25,gi),url_dec,regsub(//+,/,g)`
+        converters := `regsub('%(?!2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e)',%25,gi),url_dec`
+        converters += `,regsub('(/+[.](?![^/]))+/*|//+',/,g)`
         for _, digit := range split("abcdef", "") {
           converters += ",regsub(%" + digit + ",%" + toUpper(digit) + ",g)"
           converters += `,regsub('(%[0-9a-fA-F])` + digit + `','\\1` + toUpper(digit) + `',g)`
@@ -42,7 +43,7 @@ templateSnippets:
       %%}
           acl path_is_normal var(txn.path) -m found
           acl path_is_unusual var(txn.ambiguous_path) -m found
-          acl dot_segment path_reg -i '/(\.|%2e)(/|$)' '(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)'
+          acl dot_segment path_reg -i '/%2e(/|$)' '(/|\\|%2f|%5c)(\.|%2e){2}(/|\\|%2f|%5c|;|$)'
           http-request set-var(txn.ambiguous_path) int(1) if { path_reg '[^!-$&-:<-\[\]-~]|/[./]|\.\.' }
           http-request set-var(txn.path) path unless path_is_unusual
           http-request set-var(txn.path) "path,{{ converters }}" if path_is_unusual !dot_segment

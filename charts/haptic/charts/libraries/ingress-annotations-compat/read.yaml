@@ -19,6 +19,29 @@ templateSnippets:
           return value, "allowCrossNamespaceSecrets"
         }
 
+        // Keeps the valid items of a list. Returns nil for any other value.
+        var skipInvalid = func(a map[string]any, entry map[string]any, text string, expected string) any {
+          report := func(subject string) {
+            problem := subject + " is invalid. Use " + expected
+            Report(a, merge(entry, map[string]any{"security": false}), "AnnotationValueSkipped", problem, true)
+          }
+          separator := extraContext.annotationTypes[tostring(entry["type"])].separator
+          if not separator {
+            report("the value")
+            return nil
+          }
+          valid, invalid := []any{}, []string{}
+          for each in regexp(separator).Split(text, -1) | filter(each => each != "") {
+            if value, problem := ParseValue(entry, each); problem == "" {
+              valid = append(valid, toSlice(value)...)
+            } else {
+              invalid = append(invalid, each)
+            }
+          }
+          report("the entry " + toJSON(abbreviate(join(invalid, ", "), 100)))
+          return valid
+        }
+
         var readValue = func(a map[string]any, entry map[string]any, text string) {
           setting := tostring(entry.setting)
           other := a.sources[setting]
@@ -32,7 +55,12 @@ templateSnippets:
           if entry.reject and regex_search(text, entry.reject) {
             expected = "literal text, without patterns or expressions"
           }
-          if expected != "" {
+          if expected != "" and entry.lenient {
+            value = skipInvalid(a, entry, text, expected)
+            if isNil(value) {
+              return
+            }
+          } else if expected != "" {
             Report(a, entry, "InvalidAnnotationValue", "the value is invalid. Use " + expected, false)
             return
           }
@@ -136,9 +164,9 @@ templateSnippets:
           return readAll(map[string]any{"object": object, "isService": isService}, nil)
         }
 
-        var ReadLayers = func(kind string, object any, host Layer) map[string]any {
+        var ReadLayers = func(kind string, object any, hostLayers ...Layer) map[string]any {
           a := map[string]any{"object": object, "kind": kind, "cache": map[string]any{}}
-          return readAll(a, []Layer{host, ClusterLayer()})
+          return readAll(a, append(hostLayers, ClusterLayer()))
         }
       %%}
 

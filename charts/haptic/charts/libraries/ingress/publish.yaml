@@ -55,6 +55,11 @@ templateSnippets:
             MapEntry(cell, hostKey + pathKey(route.match, decoded), value, "~~" + rank)
           }
           MapEntry(cell, key, value, rank)
+          // A path that matches more than its segments still competes for them by age.
+          if route.prefixClaim and not route.hostPattern {
+            cell, key = "path-prefix.map", hostKey + pathKey("prefix", NormalizePath(route.prefixClaim))
+            MapEntry(cell, key, value, rank)
+          }
           return []any{map[string]any{"cell": cell, "key": key, "line": key + " " + value + "\n"}}
         }
       %%}

@@ -88,13 +88,16 @@ templateSnippets:
               "host": host,
               "path": tostring(path.path),
               "match": match,
-              "backend": BackendFor(ingress, options, path),
+              "backend": "default_backend",
               "flags": []string{},
+            }
+            if path {
+              route["backend"] = BackendFor(ingress, options, path)
             }
             if not route.path {
               route["path"] = "/"
             }
-            if extraContext.sslRedirect.enabled and HasTLS(ingress, host) {
+            if extraContext.sslRedirect.enabled and (options.hostHasTLS or HasTLS(ingress, host)) {
               route["flags"] = []string{"https-redirect"}
             }
             // These decide what the route matches, so they run for a rejected Ingress too.
@@ -132,6 +135,8 @@ templateSnippets:
             }
             if ingress.spec.defaultBackend {
               add(host, map[string]any{"backend": ingress.spec.defaultBackend}, "default")
+            } else if options.hasImplicitRoot and host != "" and not rule.http.paths {
+              add(host, map[string]any{}, "default")
             }
           }
           return claims

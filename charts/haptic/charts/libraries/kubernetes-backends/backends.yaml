@@ -2,7 +2,7 @@ templateSnippets:
   util-backend-servers:
     template: |
       {%- import "util-backend-protocols" for HasKeyword, IsHTTP2, ProtocolFlags -%}
-      {%- import "util-endpoints" for Draining, Endpoints, Ready -%}
+      {%- import "util-endpoints" for Draining, Endpoint, Endpoints, Ready -%}
       {%- import "util-names" for IsIP -%}
       {%- import "util-backend-servers-arguments" for ReadServerArguments -%}
       {%- import "util-services" for ServicePort -%}
@@ -68,7 +68,12 @@ templateSnippets:
           if port.Reason != "" {
             return []any{}
           }
-          endpoints := Endpoints(port)
+          var endpoints map[string]Endpoint
+          if address := port.Service | dig_string("", "spec", "clusterIP"); options.clusterIP and IsIP(address) {
+            endpoints = map[string]Endpoint{"cluster-ip": Endpoint{address, port.Number, Ready}}
+          } else {
+            endpoints = Endpoints(port)
+          }
           wanted := Draining
           for _, endpoint := range endpoints {
             if endpoint.State == Ready {

@@ -34,6 +34,12 @@ templatingSettings:
             status: different
             setting: request-buffering
             note: Buffers the first 15 KiB. It is off by default.
+          proxy-buffer-size:
+            status: different
+            type: size
+            lenient: true
+            note: "`buffers.size` limits the headers of all routes. A value that exceeds it gets an Event."
+          service-upstream: {}
           backend-protocol:
             status: different
             values: {HTTP: h1, AUTO_HTTP: h1, HTTPS: h1-ssl, GRPC: h2, GRPCS: h2-ssl}
@@ -77,12 +83,15 @@ templatingSettings:
             status: different
             type: bool
             security: true
-            note: Other Ingresses of the host and Exact paths stay literal. Lookbehind and backreferences are invalid.
+            note: Covers the host's Ingresses in this namespace. Lookbehind and backreferences are invalid.
           rewrite-target:
             status: different
-            type: template
-            note: "Without use-regex, a path that has no pattern characters stays a case-sensitive prefix."
-          app-root: {status: different, setting: root-redirect, note: "It has no effect if another Ingress serves `/`."}
+            type: text
+            note: Makes the host's paths in this namespace expressions. Only the first nine groups are available.
+          app-root:
+            status: different
+            setting: root-redirect
+            note: "It has no effect if another namespace serves `/`. Access rules apply first."
           permanent-redirect: {}
           permanent-redirect-code: {}
           temporal-redirect: {setting: temporary-redirect}
@@ -102,7 +111,7 @@ templatingSettings:
           server-alias:
             status: different
             setting: host-alias
-            note: Covers only the paths of this Ingress. Regular expressions are invalid.
+            note: Covers the host's Ingresses in this namespace. Regular expressions are invalid.
           ssl-passthrough:
             status: different
             note: Connects to the pods instead of the cluster IP. Address lists apply; other access rules close the
@@ -112,8 +121,8 @@ templatingSettings:
           custom-http-errors:
             status: different
             setting: custom-errors
-            note: Needs default-backend. The status is kept and pages are limited to 12 KiB. HAProxy's own 502 and 504
-              are not replaced.
+            note: "The status is kept. A page must fit into `buffers.size`, or a plain one is sent. HAProxy's own 502
+              and 504 are not replaced."
 
           upstream-vhost: {setting: set-host}
           x-forwarded-prefix: {}
@@ -151,13 +160,20 @@ templatingSettings:
             note: Changes Location but not Refresh. Regular expressions are invalid.
           proxy-redirect-to: {setting: response-location-rewrite-to}
           enable-access-log: {setting: access-log}
-          enable-cors: {setting: cors-enable, defaults: {cors-allow-credentials: true, cors-max-age: 1728000}}
-          cors-allow-origin: {}
-          cors-allow-methods: {}
-          cors-allow-headers: {}
-          cors-expose-headers: {}
-          cors-allow-credentials: {}
-          cors-max-age: {}
+          enable-cors:
+            setting: cors-enable
+            defaults:
+              cors-allow-credentials: true
+              cors-max-age: 1728000
+              cors-allow-headers: [DNT, Keep-Alive, User-Agent, X-Requested-With, If-Modified-Since, Cache-Control,
+                Content-Type, Range, Authorization]
+            doc: Adds CORS headers and answers OPTIONS requests before authentication.
+          cors-allow-origin: {lenient: true, doc: "Allowed origins. The default is `*`. A wildcard is one label."}
+          cors-allow-methods: {lenient: true}
+          cors-allow-headers: {lenient: true}
+          cors-expose-headers: {lenient: true}
+          cors-allow-credentials: {doc: "The default is true. Browsers ignore it for the origin `*`."}
+          cors-max-age: {lenient: true}
 
           allowlist-source-range: {}
           whitelist-source-range: {setting: allowlist-source-range}
@@ -191,9 +207,9 @@ templatingSettings:
           auth-proxy-set-headers: {setting: auth-headers-configmap}
           auth-tls-secret:
             status: different
-            note: "Protects only the paths of this Ingress, not the whole host. A missing certificate gets 403."
+            note: Protects the host's Ingresses in this namespace. A missing or untrusted certificate gets 403.
           auth-tls-verify-client: {status: different, note: optional_no_ca is invalid.}
-          auth-tls-error-page: {status: different, note: An untrusted certificate fails the handshake instead.}
+          auth-tls-error-page: {doc: Redirects clients without a trusted certificate.}
           auth-tls-pass-certificate-to-upstream: {setting: auth-tls-cert-header}
           auth-tls-match-cn: {}
 
@@ -269,12 +285,7 @@ templatingSettings:
           proxy-busy-buffers-size: *buffers
           proxy-max-temp-file-size: *buffers
           client-body-buffer-size: *buffers
-          proxy-buffer-size:
-            status: unsupported
-            accepts: [4k, 8k]
-            note: Headers may take about 15 KiB. Raise tune.bufsize in a global-settings snippet for more.
           proxy-http-version: {status: unsupported, accepts: ["1.1"], note: Requests are not downgraded to HTTP/1.0.}
-          service-upstream: {status: unsupported, accepts: ["false"], note: Requests go to the pods directly.}
           preserve-trailing-slash: {status: unsupported, accepts: ["true"], note: Redirects always keep the path.}
           ssl-prefer-server-ciphers: {status: unsupported, accepts: ["true"], note: The server's order always applies.}
           mirror-request-body: {status: unsupported, accepts: ["on"], note: Copies always include the body.}

@@ -74,27 +74,13 @@ templateSnippets:
         }
       -%%}
 
-  # Expressions are matched one by one for every request, so paths stay prefixes where possible.
-  annotation-path-100-nginx:
+  annotation-dialect-730-nginx-buffers:
     template: |
+      {%- import "util-annotations" for Report -%}
       {%%-
-        isPattern := s["use-regex"] or s["rewrite-target"] and indexAny(route.path, `()[]{}*+?|^$\`) >= 0
-        if route.match == "prefix" and route.path != "/" and isPattern {
-          route["pattern"] = "(?i)" + trimPrefix(route.path, "^")
-        }
-      -%%}
-
-  annotation-policy-710-nginx-rewrite:
-    template: |
-      {%- import "util-route-paths" for Redirect, RedirectStep, Rewrite, RewriteStep -%}
-      {%%-
-        target := tostring(s["rewrite-target"])
-        if regex_search(target, `^(https?|\$scheme)://`) {
-          if target not contains "?" {
-            target += "$is_args$args"
-          }
-          show RedirectStep(Redirect{Status: 302, Location: trimSuffix(target, "?")})
-        } else if target != "" and target != tostring(path.path) {
-          show RewriteStep(Rewrite{Pattern: "^(?:" + tostring(route.pattern) + ")", Target: target})
+        size, reserve := toint(s["proxy-buffer-size"]), toint(extraContext.buffers.reserve)
+        if room := toint(extraContext.buffers.size) - reserve; size > room {
+          problem := sprintf("response headers may take only %d bytes. Raise extraContext.buffers.size", room)
+          Report(a, a.sources["proxy-buffer-size"], "UnsupportedAnnotation", problem, true)
         }
       -%%}

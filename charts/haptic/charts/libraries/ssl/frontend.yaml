@@ -44,6 +44,10 @@ templateSnippets:
       {% import "util-internal-socket" for InternalSocket %}
       {% port := toint(extraContext.ports.https) %}
       {% ssl := strip(render "ssl-bind-options") %}
+      {% acceptsUntrusted := extraContext.verifyClientsAfterHandshake %}
+      {% if acceptsUntrusted %}
+          {% ssl += " ca-ignore-err all crt-ignore-err all" %}
+      {% end %}
       {% bind := Bind(port) %}
       {% if incremental_value_count("routes", "ssl-passthrough.map") > 0 %}
           {% socket := InternalSocket("https") %}
@@ -67,6 +71,11 @@ templateSnippets:
           http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }})
       {{ render "frontend-request" }}
       {{ render "frontend-routing" }}
+      {% if acceptsUntrusted %}
+          # The handshake accepts an untrusted certificate, so that a route can answer it with its error page.
+          acl checks_certificate var(txn.path_match),field(4,:) -m sub ,client-certificate,
+          http-request reject if { ssl_c_verify gt 0 } !checks_certificate
+      {% end %}
       {{ render "frontend-dispatch" }}
 
   internal-hops-300-passthrough:

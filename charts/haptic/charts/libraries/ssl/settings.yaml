@@ -14,6 +14,8 @@ watchedResources:
 
 templatingSettings:
   extraContext:
+    # Completes the handshake of a client with an untrusted certificate, so that a route can send its error page.
+    verifyClientsAfterHandshake: false
     # Served for hosts without a usable certificate. Without it, their handshakes fail.
     defaultCertificate: {namespace: default, name: default-certificate}
     minTLSVersion: TLSv1.2

@@ -101,6 +101,8 @@ end
 -- The CA must be loaded too: its map entry can arrive before the reload that brings it.
 function request.client_certificate(context, step)
   local txn = context.txn
+  -- An auth request has no handshake. The route of the client's own request checks the certificate.
+  if R.is_subrequest(txn) then return end
   local sni = txn.sf:ssl_fc_sni():lower()
   if sni ~= "" and sni ~= txn:get_var("txn.host") then return { status = 421 } end
   local verified_by = R.data:lookup("ca/" .. sni) or R.data:lookup("ca/" .. sni:gsub("^[^.]+", "*"))
@@ -111,7 +113,7 @@ function request.client_certificate(context, step)
     local subject = txn.sf:ssl_c_s_dn("", 0, "rfc2253")
     if step.subject ~= "" and not R.matches(context, R.anywhere(step.subject), subject) then return { status = 403 } end
     forward_certificate(txn, subject, step.forward)
-  elseif step.mode == "required" or step.subject ~= "" then
+  elseif step.mode == "required" or step.subject ~= "" or (txn.f:ssl_c_verify() or 0) ~= 0 then
     return step.error_page ~= "" and R.redirect(302, R.expand(context, step.error_page)) or { status = 403 }
   end
 end

@@ -57,6 +57,9 @@ function R.namespace_of(route_id) return (route_id or ""):match("^[^/]*/([^/]*)"
 
 function R.namespace(txn) return R.namespace_of(txn:get_var("txn.route_id")) end
 
+-- Whether this is an auth request that runs the steps of its own route.
+function R.is_subrequest(txn) return txn:get_var("txn.subrequest") ~= nil end
+
 function R.milliseconds()
   local now = core.now()
   return now.sec * 1000 + now.usec // 1000

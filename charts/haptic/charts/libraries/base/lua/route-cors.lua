@@ -7,18 +7,24 @@ local function normalize(origin)
   return (origin:lower():gsub("^(http://.*):80$", "%1"):gsub("^(https://.*):443$", "%1"))
 end
 
-local function allows(context, step, origin)
+local function is_listed(origins, origin, wildcard)
   local normalized = normalize(origin)
-  for allowed in step.origins:gmatch("%S+") do
-    local pattern = normalize(allowed):gsub("%p", "%%%0"):gsub("%%%*", "[%%w.-]+", 1)
+  for allowed in origins:gmatch("%S+") do
+    local pattern = normalize(allowed):gsub("%p", "%%%0"):gsub("%%%*", wildcard, 1)
     if allowed == "*" or normalized:find("^" .. pattern .. "$") then return true end
   end
+  return false
+end
+
+local function allows(context, step, origin)
+  if is_listed(step.origins, origin, "[%%w.-]+") then return true end
   return step.pattern ~= "" and R.matches(context, R.whole(step.pattern), origin)
 end
 
 -- A wildcard echoes the request: browsers take "*" literally when credentials are sent.
 function R.request.cors(context, step)
   local txn = context.txn
+  if R.is_subrequest(txn) then return end
   local function set(name, value)
     if value and value ~= "" then R.on_response(txn, "set", "access-control-" .. name, value) end
   end
@@ -39,4 +45,20 @@ function R.request.cors(context, step)
     end
   end
   if preflight_method then return { status = 204 } end
+end
+
+-- CORS as ingress-nginx does it. For other origins, the pod answers OPTIONS and its headers stay.
+function R.request.static_cors(context, step)
+  local txn, origin = context.txn, "*"
+  if R.is_subrequest(txn) then return end
+  if not R.has_word(step.origins, "*") then
+    R.on_response(txn, "add", "vary", "Origin")
+    origin = txn.sf:req_fhdr("origin")
+    if not is_listed(step.origins, origin, "[%%w-]+") then return end
+  end
+  local values = { origin, step.credentials and "true" or "", step.methods, step.headers, step.exposed, step.max_age }
+  for i, name in ipairs(HEADERS) do
+    if values[i] ~= "" then R.on_response(txn, "set", "access-control-" .. name, values[i]) end
+  end
+  if txn.sf:method() == "OPTIONS" then return { status = 204 } end
 end

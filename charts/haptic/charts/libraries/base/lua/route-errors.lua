@@ -4,6 +4,7 @@ local R = Routes
 
 local PAGE_HEADERS = "host: $http_host\r\nx-format: $http_accept\r\nx-original-uri: $request_uri\r\n"
   .. "x-namespace: $namespace\r\nx-ingress-name: $ingress_name\r\n"
+local PLAIN_PAGE = "<!doctype html><title>Error %d</title><h1>Error %d</h1>\n"
 local GRPC_UNKNOWN = 2
 local GRPC_STATUSES = {
   [400] = 13, [401] = 16, [403] = 7, [404] = 12, [405] = 12, [408] = 4, [413] = 8, [421] = 14, [429] = 14,
@@ -15,11 +16,12 @@ local function page_headers(context, step)
 end
 
 local function replaces(txn, step, status)
-  return R.has_word(step.statuses, status) and not txn:get_var("txn.grpc") and R.has_endpoints(txn, step.backend)
+  return R.has_word(step.statuses, status) and not txn:get_var("txn.grpc") and not R.is_subrequest(txn)
 end
 
--- Returns nil without a usable page, so that the original response is sent.
-local function with_page(step, reply, header_lines)
+-- Returns nil without a usable page.
+local function with_page(txn, step, reply, header_lines)
+  if step.backend == "" or not R.has_endpoints(txn, step.backend) then return nil end
   local lines = header_lines .. "x-code: " .. reply.status .. "\r\n"
   local page = R.subrequest(step.backend, "GET", "/", lines, function() return true end)
   if not page or not page.body then return nil end
@@ -39,7 +41,7 @@ function R.error_page(context, reply)
     if not R.has_prefix(header[1], "content-") then headers[#headers + 1] = header end
   end
   local copy = { status = reply.status, reason = reply.reason, headers = headers }
-  return with_page(step, copy, page_headers(context, step))
+  return with_page(context.txn, step, copy, page_headers(context, step))
 end
 
 -- The request is no longer readable when the response arrives.
@@ -52,10 +54,16 @@ function R.response.error_pages(context, step)
   local txn = context.txn
   if not replaces(txn, step, txn.f:status()) then return end
   local challenge = txn.f:res_fhdr("www-authenticate")
-  local reply = { status = txn.f:status(), headers = { challenge and { "www-authenticate", challenge } } }
-  reply = with_page(step, reply, txn:get_var("txn.error_headers"))
+  local function new_reply()
+    return { status = txn.f:status(), headers = { challenge and { "www-authenticate", challenge } } }
+  end
+  local reply = with_page(txn, step, new_reply(), txn:get_var("txn.error_headers"))
   -- The rule that replaces a response takes only text.
-  return reply and not reply.body:find("\0", 1, true) and reply
+  if reply and not reply.body:find("\0", 1, true) then return reply end
+  -- The pod's own body may be a stack trace.
+  reply = new_reply()
+  reply.body = PLAIN_PAGE:format(reply.status, reply.status)
+  return reply
 end
 
 -- Turns an error without a body into a gRPC "trailers-only" response.

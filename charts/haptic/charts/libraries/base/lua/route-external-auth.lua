@@ -13,7 +13,7 @@ local function request_headers(context, step)
     ["x-forwarded-method"] = "$request_method",
   }
   for i = 1, #step.headers, 2 do own[step.headers[i]] = step.headers[i + 1] end
-  own["x-haptic-target"] = ""
+  own["x-haptic-target"], own["x-haptic-client"] = "", step.backend == "" and "$remote_addr" or ""
   local lines = {}
   for name, template in pairs(own) do
     if template ~= "" then lines[#lines + 1] = name .. ": " .. R.expand(context, template) .. "\r\n" end

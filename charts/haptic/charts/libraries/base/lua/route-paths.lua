@@ -18,7 +18,7 @@ end
 -- Both prefixes come without a trailing slash. The client may spell the matched one differently, but with as many
 -- segments.
 function request.replace_prefix(context, step)
-  local rest = R.expand(context, "$request_uri"):match("^[^?]*")
+  local rest = R.original_path(context.txn)
   for _ in step.matched:gmatch("/") do rest = rest:match("^/*[^/]*(.*)") end
   request.set_path(context, { path = step.replacement .. rest })
 end

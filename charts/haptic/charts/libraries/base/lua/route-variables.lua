@@ -31,9 +31,15 @@ variables.service_name, variables.service_port = service_field("name"), service_
 variables.server_name, variables.query_string = variables.host, variables.args
 variables.pass_access_scheme = variables.scheme
 
+-- The path as the client spelled it, without "." segments.
+function R.original_path(txn)
+  local path = variables.request_uri(txn):match("^[^?]*"):gsub("/%.$", "/")
+  return (path:gsub("/%.%f[/]", ""))
+end
+
 -- Matches the path as the client sent it, so that groups keep its spelling. Routing has matched the normalized form.
 function R.path_captures(context, pattern)
-  local original, normalized = variables.request_uri(context.txn):match("^[^?]*"), context.txn:get_var("txn.path")
+  local original, normalized = R.original_path(context.txn), context.txn:get_var("txn.path")
   local groups = R.captures(context, pattern, original)
   if groups or normalized == original then return groups, original end
   return R.captures(context, pattern, normalized), normalized

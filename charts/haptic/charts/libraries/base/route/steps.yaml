@@ -31,6 +31,7 @@ templateSnippets:
       cookie_path            -  from to
       location               -  from to
       cors                   -  origins methods headers exposed credentials:bool max_age pattern
+      static_cors            -  origins methods headers exposed credentials:bool max_age
       set_path               -  path
       replace_prefix         -  matched replacement
       rewrite                -  pattern target keep_rest:bool

@@ -13,12 +13,14 @@ templateSnippets:
       %%}
 
   # X-Haptic-Target names a backend, or a path prefix of the request's host. Without it, the request is routed like any
-  # other. One hanging service can take only a quarter of the connections.
+  # other, and runs its route's steps as an HTTPS request from X-Haptic-Client. One hanging service can take only a
+  # quarter of the connections.
   frontends-500-route-subrequests:
     template: |
       {% import "util-connection-limits" for SubrequestLimit %}
       {% import "util-internal-socket" for InternalSocket %}
       {% import "util-optional-maps" for MapPath %}
+      {% import "util-route-phases" for ClientKey %}
       {% key := "var(txn.host_match),concat(,txn.target)" %}
       {% prefix := key + ",map_str(" + MapPath("path-prefix") + ",BACKEND:internal_error)" %}
 
@@ -37,7 +39,28 @@ templateSnippets:
           http-request deny deny_status 500 if { var(txn.path_match),field(4,:) -m sub ,external-auth, }
           http-request track-sc0 var(txn.path_match),field(2,:),sha1
           http-request deny deny_status 503 if { sc0_conn_cur gt {{ SubrequestLimit() / 4 }} }
-          use_backend %[var(txn.path_match),field(2,:)]
+          http-request set-var(txn.backend_name) var(txn.path_match),field(2,:)
+          acl has_steps var(txn.policy) -m found
+          acl has_target var(txn.target) -m found
+          http-request set-var(txn.policy,ifnotempty) var(txn.path_match),field(5,:) unless has_target
+          http-request set-src req.hdr_ip(x-haptic-client) if has_steps
+          http-request del-header x-haptic-client
+          http-request set-var(txn.subrequest) int(1) if has_steps
+          http-request set-var(txn.scheme) str(https) if has_steps
+          http-request set-var(txn.listener_port) int({{ extraContext.publicPorts.https }}) if has_steps
+          http-request set-var(txn.route_id) var(txn.path_match),field(3,:) if has_steps
+          http-request set-var(txn.resource_name) var(txn.route_id),field(3,/) if has_steps
+          http-request set-var(txn.route_state) var(txn.path_match),concat(:paf),field(6,:) if has_steps
+          http-request lua.route_prepare if { var(txn.route_state) -m beg p }
+          http-request set-src var(txn.policy_client) if { var(txn.policy_client) -m found }
+          http-request track-sc3 var(txn.limit_key),sha1 table route_connections if { var(txn.limit_key) -m found }
+          http-request set-var(txn.client_key) {{ ClientKey }} if has_steps
+          http-request lua.route_access if { var(txn.route_state) -m beg a }
+          http-request lua.route_filters if { var(txn.route_state) -m beg f }
+          http-request set-header Host %[var(txn.filters_host)] if { var(txn.filters_host) -m found }
+          http-after-response lua.route_response_filters if { var(txn.filters_response) -m found }
+          use_backend annotation_response if { var(txn.route_state) -m found }
+          use_backend %[var(txn.backend_name)]
 
   # Answers 204 if a password or a token's signature is valid.
   frontends-501-route-checks:

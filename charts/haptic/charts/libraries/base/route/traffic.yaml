@@ -49,6 +49,8 @@ templateSnippets:
           Methods, Headers, ExposedHeaders []string
           Credentials bool
           MaxAge int
+          // Sends all headers with every response, and "*" as it is. A wildcard in an origin is one label.
+          IsStatic bool
         }
 
         var corsList = func(values []string) string {
@@ -61,6 +63,11 @@ templateSnippets:
         var CORSStep = func(cors CORS) string {
           methods, headers, exposed := corsList(cors.Methods), corsList(cors.Headers), corsList(cors.ExposedHeaders)
           origins := join(cors.Origins, " ")
+          if cors.IsStatic {
+            methods, headers = join(cors.Methods, ", "), join(cors.Headers, ",")
+            exposed = join(cors.ExposedHeaders, ",")
+            return Filter("static_cors", origins, methods, headers, exposed, cors.Credentials, cors.MaxAge)
+          }
           return Filter("cors", origins, methods, headers, exposed, cors.Credentials, cors.MaxAge, cors.OriginPattern)
         }
       %%}
@@ -171,27 +178,29 @@ templateSnippets:
           return Filter("hash_key", key)
         }
 
-        // Serves requests while the route's backend has no endpoint, and provides the pages for the listed statuses.
-        type DefaultBackend struct {
+        // Serves requests while the route's backend has no endpoint.
+        var FallbackStep = func(backend string) string {
+          return Filter("fallback", backend)
+        }
+
+        type ErrorPages struct {
+          // Provides the pages. Without it, they are plain ones.
           Backend string
-          ErrorStatuses []string
+          Statuses []string
           // The route's Service, for the header X-Service-Name.
           Service string
         }
 
-        var DefaultBackendSteps = func(target DefaultBackend) string {
-          steps := ""
-          for status in target.ErrorStatuses {
+        var ErrorPagesSteps = func(pages ErrorPages) string {
+          for status in pages.Statuses {
             page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
             condition := "edits_response { var(txn.route_state) -m str " + status + " }"
             Rule("response", "http-response return " + page + " if " + condition)
           }
-          if target.ErrorStatuses {
-            steps = Filter("error_pages", target.Backend, join(target.ErrorStatuses, " "), target.Service)
+          steps := Filter("error_pages", pages.Backend, join(pages.Statuses, " "), pages.Service)
+          if pages.Statuses contains "503" and pages.Backend != "" and pages.Service != "" {
+            steps += Filter("require_endpoints")
           }
-          if target.ErrorStatuses contains "503" {
-            return steps + Filter("require_endpoints")
-          }
-          return steps + Filter("fallback", target.Backend)
+          return steps
         }
       %%}

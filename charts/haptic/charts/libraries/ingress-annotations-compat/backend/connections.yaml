@@ -60,6 +60,9 @@ templateSnippets:
         if not isNil(s["initial-weight"]) {
           add("flags", "weight " + s["initial-weight"])
         }
+        if s["service-upstream"] {
+          serverOpts["clusterIP"] = true
+        }
         if s.fullconn {
           add("profile", "fullconn " + s.fullconn)
         }

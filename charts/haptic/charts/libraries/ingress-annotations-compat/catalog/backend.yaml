@@ -29,6 +29,7 @@ templatingSettings:
       fullconn: {type: positive, doc: The backend's fullconn.}
       abort-on-close: {type: bool, doc: Drops a queued request when its client leaves.}
       standalone-backend: {type: bool, doc: Does not share the backend with other Ingresses.}
+      service-upstream: {type: bool, doc: "Sends requests to the Service's cluster IP, if it has one, not to its pods."}
       proxy-protocol:
         values:
           "no": ""

@@ -15,7 +15,7 @@ templatingSettings:
       migrationCoverage.*.annotations.*: &entry
         fields:
           {status: "", note: "", doc: "", setting: "", type: "", values: "*", replace: {}, reject: "", defaults: {},
-           needs: "", security: false, optional: false, yields: false, accepts: [], service: false}
+           needs: "", security: false, optional: false, lenient: false, yields: false, accepts: [], service: false}
       migrationCoverage.*.annotations.*.status: {values: [supported, different, unsupported]}
       migrationCoverage.*.annotations.*.type: &type {keyOf: annotationTypes}
       migrationCoverage.*.annotations.*.setting: &setting {keyOf: annotationSettings, orOwn: true}

@@ -24,9 +24,8 @@ templatingSettings:
       default-backend: {type: service, doc: Serves requests while the rule's Service has no ready pod.}
       custom-errors:
         type: errors
-        needs: default-backend
-        doc: "Replaces these responses with a page of up to 24 KiB from the default backend, which gets `X-Code` and
-          `X-Format`."
+        doc: "Replaces these responses with a page from the default backend, which gets `X-Code` and `X-Format`, or else
+          with a plain page."
 
       https-redirect: {type: bool, security: true, doc: Redirects HTTP to HTTPS.}
       https-redirect-tls-hosts: {type: bool, security: true, doc: Redirects HTTP to HTTPS for hosts in spec.tls.}

@@ -45,21 +45,23 @@ templateSnippets:
           return
         }
         origins := toStringSlice(s["cors-allow-origin"])
-        if not origins and not s["cors-allow-origin-regex"] {
+        if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
           origins = []string{"*"}
         }
         list := func(name string, otherwise string) []string {
           return toStringSlice(s[name] | fallback(split(otherwise, " ")))
         }
         headers := "Authorization Cache-Control Content-Type DNT If-Modified-Since Keep-Alive Range User-Agent"
+        isStatic := a.sources["cors-enable"].library == "nginx-ingress" and not s["cors-allow-origin-regex"]
         show CORSStep(CORS{
           Origins: origins,
           OriginPattern: s["cors-allow-origin-regex"],
           Methods: list("cors-allow-methods", "GET PUT POST DELETE PATCH OPTIONS"),
           Headers: list("cors-allow-headers", headers + " X-Requested-With"),
           ExposedHeaders: toStringSlice(s["cors-expose-headers"]),
-          // The step echoes the origin. With credentials, "*" would let every site read a signed-in user's data.
-          Credentials: s["cors-allow-credentials"] and origins not contains "*",
+          // With credentials, echoing every origin would let any site read a signed-in user's data.
+          Credentials: s["cors-allow-credentials"] and (isStatic or origins not contains "*"),
+          IsStatic: isStatic,
           MaxAge: s["cors-max-age"] | fallback(86400),
         })
       -%%}

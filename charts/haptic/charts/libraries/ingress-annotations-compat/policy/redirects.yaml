@@ -9,7 +9,10 @@ templateSnippets:
       {%%-
         redirect := route.flags contains "https-redirect"
         if not isNil(coalesce(s["https-redirect"], s["https-redirect-tls-hosts"])) {
-          redirect = s["https-redirect"] or s["https-redirect-tls-hosts"] and HasTLS(ingress, route.host)
+          redirect = s["https-redirect"]
+          if s["https-redirect-tls-hosts"] {
+            redirect = redirect or options.hostHasTLS or HasTLS(ingress, route.host)
+          }
         }
         route["flags"] = toStringSlice(route.flags) | reject(flag => flag == "https-redirect")
         if redirect and (s["https-redirect-code"] or s["https-redirect-port"]) {

@@ -79,21 +79,36 @@ templateSnippets:
 
   annotation-policy-210-client-certificates:
     template: |
+      {%- import "util-acme" for AcmeChallengePath -%}
       {%- import "util-annotation-references" for CAOptions -%}
-      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-annotations" for Flag, Unresolved -%}
       {%- import "util-route-access" for ClientCertificate, ClientCertificateStep -%}
       {%%-
         mode := s["auth-tls-verify-client"] | fallback("required")
         if not s["auth-tls-secret"] or not mode {
           return
         }
+        // cert-manager's own Ingress must be able to renew the host's certificate.
+        isInherited := a.sources["auth-tls-secret"].layer
+        if isInherited and hasPrefix(tostring(path.path), AcmeChallengePath) {
+          return
+        }
         ca := CAOptions(a, "auth-tls-secret", "")
         winner, _ := shared.Select("route-inputs", "client-cas", ingress.metadata.namespace + " " + route.host)
-        hasCertificate := toSlice(ingress.spec.tls) | filter(entry => entry.secretName)
+        wildcard := regexp(`^[^.]+`).ReplaceAll(route.host, "*")
+        hasCertificate := false
+        for entry in toSlice(ingress.spec.tls) | filter(each => each.secretName) {
+          hosts := toStringSlice(entry.hosts)
+          hasCertificate = hasCertificate or not hosts or hosts contains route.host or hosts contains wildcard
+          hasCertificate = hasCertificate or route.host == ""
+        }
         if ca != "" and winner and winner != ca {
           Unresolved(a, "auth-tls-secret", "an older Ingress uses another CA for " + toJSON(route.host))
-        } else if not hasCertificate and not a.sources["auth-tls-secret"].layer {
-          Unresolved(a, "auth-tls-secret", "it needs an entry with a secretName in spec.tls")
+        } else if ca != "" and not hasCertificate and not isInherited {
+          _ = render "annotation-default-certificate" inherit_context
+        }
+        if s["auth-tls-error-page"] or options.isNginx {
+          Flag(route, "client-certificate")
         }
         show ClientCertificateStep(ClientCertificate{
           CA: sha256(ca)[:32],
@@ -102,4 +117,25 @@ templateSnippets:
           ErrorPage: s["auth-tls-error-page"],
           Forward: s["auth-tls-cert-header"],
         })
+      -%%}
+
+  # Asks for client certificates on a host that has only the default certificate. Any other certificate wins.
+  annotation-default-certificate:
+    template: |
+      {%- import "util-annotations" for Unresolved -%}
+      {%- import "util-certificates" for Certificate, LoadCertificate -%}
+      {%- import "util-serve-certificate" for CertificateLine -%}
+      {%%-
+        standard := LoadCertificate(extraContext.defaultCertificate.namespace, extraContext.defaultCertificate.name)
+        if standard.Reason != "" or route.host == "" {
+          Unresolved(a, "auth-tls-secret", "it needs a secretName in spec.tls, or a host and a default certificate")
+          return
+        }
+        serve := func(rank string) {
+          certificates, tls := []Certificate{standard}, map[string]any{"host": route.host, "options": ""}
+          _ = render_glob "ingress-tls-*" inherit_context
+          line := CertificateLine(standard, route.host, tls.options, "")
+          shared.PublishRanked("certificates.list", route.host, rank, line)
+        }
+        serve("~~" + rank)
       -%%}

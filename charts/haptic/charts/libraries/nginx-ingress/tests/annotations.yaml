@@ -104,6 +104,8 @@ validationTests:
             namespace: haptic-test
             name: headers
             annotations:
+              nginx.ingress.kubernetes.io/proxy-buffer-size: 16k
+              nginx.ingress.kubernetes.io/service-upstream: 'true'
               nginx.ingress.kubernetes.io/enable-access-log: 'false'
               nginx.ingress.kubernetes.io/custom-headers: headers
               nginx.ingress.kubernetes.io/custom-response-headers: 'X-Out: o'
@@ -186,7 +188,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!.*X-S,s!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!mirror,'}
       - {type: contains, pattern: 'set-header Host .copy.test'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,[\w.]+!body_size,1024!allow,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,cn,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*connection_limit,,[\w.]+,1,503!.*rps.*,20,.*rpm.*,30,'}

@@ -1,0 +1,42 @@
+# The request headers that ingress-nginx sets and removes for every Ingress. Native rules do this, so that a route
+# without annotations needs no Lua.
+templateSnippets:
+  ingress-route-400-nginx-headers:
+    template: |
+      {%%-
+        if options.isNginx {
+          route["flags"] = append(toStringSlice(route.flags), "nginx")
+        }
+      -%%}
+
+  frontend-routing-owner-600-nginx-headers:
+    template: |
+      {# Runs before the forwarding headers are replaced, and before a route's own header steps. #}
+          acl nginx_route var(txn.route_flags) -m sub ,nginx,
+      {% if not extraContext.nginxIngress.underscoresInHeaders %}
+          http-request del-header _ -m sub if nginx_route
+      {% end %}
+          http-request del-header Proxy if nginx_route
+          http-request set-header X-Scheme %[var(txn.scheme)] if nginx_route
+          http-request set-header X-Forwarded-Scheme %[var(txn.scheme)] if nginx_route
+          acl has_request_id req.fhdr(x-request-id) -m len gt 0
+          http-request set-var(txn.request_id,ifnotset) uuid,regsub(-,,g) if nginx_route !has_request_id
+          http-request set-header X-Request-ID %[var(txn.request_id)] if nginx_route !has_request_id
+          http-request del-header X-Original-Forwarded-For if nginx_route
+          {% sent := "req.fhdr(x-forwarded-for)" %}
+          http-request set-header X-Original-Forwarded-For %[{{ sent }}] if nginx_route { {{ sent }} -m found }
+
+  # The pod does not get the password, unless the auth service or a snippet provides this header.
+  annotation-policy-410-nginx-authorization:
+    template: |
+      {%- import "util-route-headers" for Header, HeaderStep -%}
+      {%%-
+        if not s["auth-secret"] or a.sources["auth-secret"].library != "nginx-ingress" {
+          return
+        }
+        identity := toStringSlice(s["auth-headers-succeed"]) | map(name => toLower(name))
+        isRead := regex_search(tostring(s["configuration-snippet"]), `(?i)proxy_set_header\s+["']?authorization\b`)
+        if identity not contains "authorization" and not isRead {
+          show HeaderStep(Header{Operation: "remove", Side: "request", Name: "Authorization"})
+        }
+      -%%}
