@@ -30,6 +30,8 @@ function checkRenamedSettings(own: JsonMap, defaults: JsonMap, ownText: string):
     const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
     if (to !== undefined)
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
+    // An optional library may implement the setting.
+    if (settingAt(defaults, path) !== undefined) return [];
     if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
     return { field, message: `this setting has no effect; ${hint}` };
   });

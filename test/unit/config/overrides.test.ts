@@ -72,7 +72,7 @@ test("a setting of Go HAPTIC without an equivalent names its replacement", () =>
     found.map((text) => text.split(":")[0]),
     ["governance.rules", "routing.regexMatchOrder"],
   );
-  assert.match(found[0], /has no effect; .*ValidatingAdmissionPolicy/);
+  assert.match(found[0], /has no effect; .*enable the library governance/);
   assert.equal(warnings({ waf: {} }, { "global-top-500-a": { template: '{{ extraContext | dig("waf") }}' } }), []);
   assert.equal(warnings({ tls: { minVersion: "TLSv1.3" }, timeoutConnect: 5, proxyProtocol: { httpPort: 1 } }), []);
   assert.equal(warnings({ tls: { minVersion: "TLSv1.3" }, minTLSVersion: "TLSv1.2" }), [

@@ -74,3 +74,7 @@ libraries:
     valuesKey: spoaHub
     enabled: false
     requires: [haptic-annotations]
+  - name: governance
+    valuesKey: governance
+    enabled: false
+    requires: [ingress]

@@ -34,11 +34,9 @@ templatingSettings:
       annotationCompatibility: {hint: the annotation guide lists the accepted password hashes}
       apiGateway: {hint: validate requests in an SPOP agent with the spoa-hub library}
       dynamicCookieKey: {hint: "affinity cookies need no key, so remove it"}
-      governance.enabled: {accepts: [false], hint: use a ValidatingAdmissionPolicy}
-      governance.exemptNamespaces: {accepts: [[]], hint: use a ValidatingAdmissionPolicy}
-      governance.rules:
-        accepts: [{}]
-        hint: "enforce rules with a ValidatingAdmissionPolicy, and set defaults in routeDefaults"
+      governance.enabled: {accepts: [false], hint: enable the library governance}
+      governance.exemptNamespaces: {accepts: [[]], hint: enable the library governance}
+      governance.rules: {accepts: [{}], hint: enable the library governance}
       http3.altSvc: {hint: Alt-Svc names publicPorts.https}
       httpPort: {hint: "set ports.http, or the Helm value haproxy.ports.http"}
       httpsPort: {hint: "set ports.https, or the Helm value haproxy.ports.https"}
