@@ -5,7 +5,7 @@ const path = require("node:path");
 const layers = [
   ["cli", "devcluster"],
   ["controller"],
-  ["admission", "publish", "agent", "kube", "observe"],
+  ["admission", "publish", "agent", "kube", "observe", "telemetry"],
   ["validation", "httpcontent"],
   ["render"],
   ["plan", "haproxy"],

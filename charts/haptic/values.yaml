@@ -313,6 +313,21 @@ haproxy:
       limits: {memory: 512Mi}
     # Further flags of `haptic agent`.
     extraArgs: []
+  telemetry:
+    # Add the sidecar that exports per-route metrics and traces.
+    enabled: false
+    # UDP port on 127.0.0.1 that receives HAProxy's request records.
+    port: 5558
+    # Port of /metrics.
+    metricsPort: 5559
+    # Pairs of route and Service with their own series, about 40 each. Further ones are counted together.
+    maxRoutes: 2000
+    # Environment variables, such as OTEL_EXPORTER_OTLP_HEADERS.
+    extraEnv: []
+    # Resources of the telemetry container.
+    resources:
+      requests: {cpu: 50m, memory: 96Mi}
+      limits: {memory: 256Mi}
 
 spoaHub:
   # Container of an SPOP agent, such as a WAF, for the HAProxy pods. It needs `image` and the library spoaHub.

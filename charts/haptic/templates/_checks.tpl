@@ -49,7 +49,11 @@
 {{- if gt (include "haptic.seconds" $wait | float64) (float64 $haproxy.gracePeriodSeconds) -}}
 {{- fail (printf "haproxy.drain.maxWait is %s and haproxy.gracePeriodSeconds %d: the pod would be killed while it waits; raise the second or lower the first" $wait (int $haproxy.gracePeriodSeconds)) -}}
 {{- end -}}
-{{- include "haptic.checkPorts" (dict "haproxy.ports.http" $haproxy.ports.http "haproxy.ports.https" $haproxy.ports.https "haproxy.ports.status" $haproxy.ports.status "haproxy.agent.port" $haproxy.agent.port "haproxy.agent.metricsPort" $haproxy.agent.metricsPort) -}}
+{{- $ports := dict "haproxy.ports.http" $haproxy.ports.http "haproxy.ports.https" $haproxy.ports.https "haproxy.ports.status" $haproxy.ports.status "haproxy.agent.port" $haproxy.agent.port "haproxy.agent.metricsPort" $haproxy.agent.metricsPort -}}
+{{- with .haptic.telemetry -}}
+{{- $_ := merge $ports (dict "haproxy.telemetry.port" .port "haproxy.telemetry.metricsPort" .metricsPort) -}}
+{{- end -}}
+{{- include "haptic.checkPorts" $ports -}}
 {{- include "haptic.checkPorts" (dict "controller.healthPort" $controller.healthPort "controller.metricsPort" $controller.metricsPort "controller.webhook.port" (ternary $controller.webhook.port 0 $controller.webhook.enabled)) -}}
 {{- end -}}
 

@@ -7,12 +7,14 @@ Every template starts with this. It computes .haptic once:
   rules      ClusterRole rules that follow from the above
   roles      Role rules by namespace, for resources that are not watched everywhere
   webhook    webhook rules; empty if there is no webhook
+  telemetry  the values of the telemetry sidecar; empty if it is off
 */}}
 {{- define "haptic.init" -}}
 {{- if not .haptic -}}
   {{- $_ := set . "haptic" (dict "objects" list "libraries" list "spec" dict "context" dict "rules" list "webhook" list) -}}
   {{- include "haptic.fillDefaults" . -}}
   {{- include "haptic.moveWebhookPort" . -}}
+  {{- include "haptic.initTelemetry" . -}}
   {{- include "haptic.checks" . -}}
   {{- if .Values.config.create -}}
     {{- include "haptic.buildConfig" . -}}
@@ -90,6 +92,9 @@ templatingSettings:
     classlessIngresses: {{ .Values.ingressClass.classless }}
     maxconn: {{ include "haptic.maxconn" . }}
     ports: {{ toJson $haproxy.ports }}
+    {{- with .haptic.telemetry }}
+    telemetry: {enabled: true, port: {{ int .port }}}
+    {{- end }}
     publicPorts:
       http: {{ $haproxy.hostPorts.http | default $haproxy.service.http.port }}
       https: {{ $haproxy.hostPorts.https | default $haproxy.service.https.port }}

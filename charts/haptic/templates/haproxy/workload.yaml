@@ -101,6 +101,7 @@ spec:
             - {name: tree, mountPath: /etc/haproxy}
             - {name: tls, mountPath: /etc/haptic/agent-tls, readOnly: true}
             - {name: agent-tmp, mountPath: /tmp}
+        {{- if .haptic.telemetry }}{{ include "haptic.telemetryContainer" . | nindent 8 }}{{ end }}
         {{- with include "haptic.spoaAgent" (list . "initContainers") }}{{ nindent 8 . }}{{ end }}
       containers:
         - name: haproxy

@@ -4,7 +4,9 @@
 {{- $full := include "haptic.fullname" . }}
 {{- $id := printf "%s-%s" .Release.Namespace $full }}
 {{- $panels := list }}
-{{- range $index, $panel := .Files.Get "files/dashboard.yaml" | fromYamlArray }}
+{{- $sources := .Files.Get "files/dashboard.yaml" | fromYamlArray }}
+{{- if .haptic.telemetry }}{{ $sources = concat $sources (.Files.Get "files/dashboard-routes.yaml" | fromYamlArray) }}{{ end }}
+{{- range $index, $panel := $sources }}
   {{- $targets := list }}
   {{- range $legend, $query := .queries }}
     {{- $expr := replace "RELEASE" (include "haptic.metricSelector" $) $query }}

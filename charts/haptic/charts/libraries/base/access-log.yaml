@@ -12,6 +12,7 @@ templateSnippets:
       {{ render "access-log-target" }}
           log-format "%{+json}o {{ fields | strip() | replace("\n", " ") }}"
       {% end %}
+      {{ render "telemetry-log" }}
 
   access-log-tcp:
     template: |
@@ -25,6 +26,39 @@ templateSnippets:
   log-fields-100-request:
     template: |
       %(time)tr %(client_ip)ci %(method)HM %(host)[var(txn.host)] %(path)HPO %(protocol)HV %(status)ST %(bytes)B
+
+  # A log format cannot read request headers. Routes send txn.request_id to pods as $request_id.
+  frontend-extra-010-access-log:
+    template: |
+      {% if extraContext.accessLog.enabled %}
+          http-request set-var(txn.request_id) uuid,sha1,bytes(0,16),hex,lower
+          http-request set-var(txn.logged_id) var(txn.request_id)
+          http-request set-var(txn.user_agent) req.fhdr(user-agent),bytes(0,512)
+      {% end %}
+
+  # If the pod gets an X-Request-ID, the log has the same one.
+  frontend-filters-990-access-log:
+    template: |
+      {% if extraContext.accessLog.enabled %}
+          http-request set-var(txn.logged_id,ifnotempty) req.fhdr(x-request-id),bytes(0,128)
+      {% end %}
+
+  # A field of the same name in accessLog.fields replaces one of these.
+  log-fields-150-details:
+    template: |
+      {%%
+        items := map[string]string{
+          "request_id": "[var(txn.logged_id)]",
+          "server_ip": "si",
+          "server_port": "sp",
+          "user_agent": "[var(txn.user_agent)]",
+        }
+        for name, value := range items {
+          if isNil(extraContext.accessLog.fields[name]) {
+            show "%(" + name + ")" + value + "\n"
+          }
+        }
+      %%}
 
   log-fields-200-routing:
     template: |

@@ -1,0 +1,40 @@
+{{/* Sets .haptic.telemetry. After `helm upgrade --reuse-values`, the values may lack the defaults. */}}
+{{- define "haptic.initTelemetry" -}}
+{{- $values := dict -}}
+{{- if (.Values.haproxy.telemetry).enabled -}}
+  {{- $values = deepCopy .Values.haproxy.telemetry -}}
+  {{- if not $values.port }}{{ $values = merge $values (.Files.Get "files/defaults.yaml" | fromYaml).haproxy.telemetry }}{{ end -}}
+  {{- if .Values.config.spec -}}
+    {{- fail "haproxy.telemetry needs the bundled libraries, which config.spec replaces. Move its content to controller.config." -}}
+  {{- end -}}
+{{- end -}}
+{{- $_ := set .haptic "telemetry" $values -}}
+{{- end -}}
+
+{{/* A native sidecar, so that it outlives HAProxy. It has no probes, because traffic must not wait for it. */}}
+{{- define "haptic.telemetryContainer" -}}
+{{- $values := .haptic.telemetry -}}
+- name: telemetry
+  restartPolicy: Always
+  image: {{ include "haptic.image" . }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  args:
+    - telemetry
+    - --port={{ int $values.port }}
+    - --metrics-port={{ int $values.metricsPort }}
+    - --max-routes={{ int $values.maxRoutes }}
+  env:
+    # Node allocates 64 KiB for each datagram. Below this threshold, that needs no system call.
+    - {name: MALLOC_MMAP_THRESHOLD_, value: "262144"}
+    {{- with $values.extraEnv }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  ports:
+    - {name: route-metrics, containerPort: {{ int $values.metricsPort }}}
+  resources:
+    {{- toYaml $values.resources | nindent 4 }}
+  securityContext:
+    {{- toYaml .Values.haproxy.securityContext | nindent 4 }}
+  volumeMounts:
+    - {name: tree, mountPath: /etc/haproxy, readOnly: true}
+{{- end -}}

@@ -1,0 +1,74 @@
+/**
+ * The telemetry sidecar. It retries instead of exiting, because a pod with an exited sidecar is not ready and gets no traffic.
+ * Lives as long as the process.
+ * Reads: nothing. Emits: nothing.
+ */
+import { fromPromise, setup } from "xstate";
+
+const provided = () => fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring")));
+
+export const telemetryMachine = setup({
+  types: { events: {} as { readonly type: "STOP.REQUESTED" } },
+  actors: {
+    /** Opens the record and metrics ports, or neither. */
+    listen: provided(),
+    /** Removes the series of deleted routes. */
+    sweep: provided(),
+    /** Closes the ports and exports the remaining spans. */
+    flush: provided(),
+  },
+  actions: {
+    reportFailure: (_args, _params: { readonly step: string; readonly error: unknown }) => {},
+  },
+  delays: { retryDelay: 5_000, sweepInterval: 60_000, flushLimit: 5_000 },
+}).createMachine({
+  id: "telemetry",
+  description: "Turns HAProxy's request records into metrics and spans.",
+  initial: "active",
+  states: {
+    active: {
+      initial: "starting",
+      on: { "STOP.REQUESTED": "flushing" },
+      states: {
+        starting: {
+          invoke: {
+            id: "listen",
+            src: "listen",
+            onDone: "receiving",
+            onError: {
+              target: "waitingToRetry",
+              actions: { type: "reportFailure", params: ({ event }) => ({ step: "listen", error: event.error }) },
+            },
+          },
+        },
+        waitingToRetry: { after: { retryDelay: "starting" } },
+        receiving: { after: { sweepInterval: "sweeping" } },
+        sweeping: {
+          description: "Records are still received.",
+          invoke: {
+            id: "sweep",
+            src: "sweep",
+            onDone: "receiving",
+            onError: {
+              target: "receiving",
+              actions: { type: "reportFailure", params: ({ event }) => ({ step: "sweep", error: event.error }) },
+            },
+          },
+        },
+      },
+    },
+    flushing: {
+      after: { flushLimit: "stopped" },
+      invoke: {
+        id: "flush",
+        src: "flush",
+        onDone: "stopped",
+        onError: {
+          target: "stopped",
+          actions: { type: "reportFailure", params: ({ event }) => ({ step: "flush", error: event.error }) },
+        },
+      },
+    },
+    stopped: { type: "final" },
+  },
+});

@@ -1,0 +1,37 @@
+/** `haptic telemetry`: the sidecar for per-route metrics and traces. */
+import { pino } from "pino";
+import { runTelemetry } from "../telemetry/index.ts";
+import { defineCommand } from "./program/command.ts";
+import { integer } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+
+const port = integer(1, 65_535);
+
+export const command = defineCommand({
+  description: "Turn HAProxy's request records into per-route metrics and traces, until SIGTERM, SIGUSR1 or SIGINT.",
+  flags: {
+    port: { value: "port", default: "5558", parse: port, help: "UDP port on 127.0.0.1 that receives the records" },
+    "metrics-port": { value: "port", default: "5559", parse: port, help: "Port of /metrics" },
+    "metrics-host": { value: "address", help: "Listen address of /metrics (default: all)" },
+    "maps-dir": { value: "dir", default: "/etc/haproxy/maps", help: "HAProxy's map files, which list the routes" },
+    "max-routes": {
+      value: "count",
+      default: "2000",
+      parse: integer(1, 100_000),
+      help: "Pairs of route and Service with their own series",
+    },
+  },
+  async run(flags) {
+    const host = flags["metrics-host"];
+    const telemetry = await runTelemetry({
+      port: flags.port,
+      metricsAddress: { port: flags["metrics-port"], ...(host !== undefined && { host }) },
+      mapsDir: flags["maps-dir"],
+      maxRoutes: flags["max-routes"],
+      log: pino(),
+    });
+    await stopSignal();
+    await telemetry.close();
+    return 0;
+  },
+});

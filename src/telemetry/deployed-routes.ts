@@ -1,0 +1,26 @@
+/** Finds the deployed routes in HAProxy's map files. base/route/model.yaml has the format of a route. */
+import { createReadStream } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+
+const ROUTE = /BACKEND:[^:\s]*:([\w.-]+\/[\w.-]*\/[\w.-]+)/g;
+
+/** Returns KIND/NAMESPACE/NAME of each. Files are read in chunks, so that records are received meanwhile. */
+export async function readDeployedRoutes(mapsDir: string): Promise<Set<string>> {
+  const routes = new Set<string>();
+  const scan = (text: string): void => {
+    for (const match of text.matchAll(ROUTE)) routes.add(match[1]!);
+  };
+  for (const name of await readdir(mapsDir)) {
+    if (!name.endsWith(".map")) continue;
+    let partialLine = "";
+    for await (const chunk of createReadStream(join(mapsDir, name), "latin1")) {
+      const text = partialLine + (chunk as string);
+      const end = text.lastIndexOf("\n") + 1;
+      scan(text.slice(0, end));
+      partialLine = text.slice(end);
+    }
+    scan(partialLine);
+  }
+  return routes;
+}

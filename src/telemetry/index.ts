@@ -1,0 +1,1 @@
+export { runTelemetry } from "./run.ts";

@@ -1,0 +1,40 @@
+/** Serves `/metrics` in chunks, and lets the event loop receive records between them. */
+import { pipeline } from "node:stream/promises";
+import type { Registry } from "prom-client";
+import { listenPlain, type PlainServer } from "../plain-server.ts";
+import type { RouteMetrics } from "./route-metrics.ts";
+
+const CHUNK_LENGTH = 16_384;
+
+async function* formatScrape(registry: Registry, routes: RouteMetrics): AsyncGenerator<string> {
+  let chunk = await registry.metrics();
+  for (const piece of routes.format()) {
+    chunk += piece;
+    if (chunk.length < CHUNK_LENGTH) continue;
+    yield chunk;
+    chunk = "";
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+  yield chunk;
+}
+
+export function startScrapeServer(
+  address: { readonly host?: string; readonly port: number },
+  registry: Registry,
+  routes: RouteMetrics,
+): Promise<PlainServer> {
+  return listenPlain(
+    address,
+    (request, response) => {
+      const path = request.url?.split("?")[0];
+      if (path !== "/metrics" || request.method !== "GET") {
+        response.writeHead(path === "/metrics" ? 405 : 404).end();
+        return;
+      }
+      response.writeHead(200, { "content-type": registry.contentType });
+      // A failure closes the connection, which fails the scrape.
+      pipeline(formatScrape(registry, routes), response).catch(() => undefined);
+    },
+    { idleMs: 60_000 },
+  );
+}

@@ -1,0 +1,39 @@
+// runner: tier ci
+/** The chart's telemetry sidecar. */
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const on = { enabled: true };
+const monitored = { monitoring: { podMonitor: on, grafanaDashboard: on }, networkPolicy: on };
+const sidecarOf = ({ pod }) => pod("haproxy").initContainers.find(({ name }) => name === "telemetry");
+
+test("there is no sidecar by default", async () => {
+  const chart = await renderChart({ ...monitored, config: { create: false } });
+  assert.equal(sidecarOf(chart), undefined);
+  assert.doesNotMatch(JSON.stringify([chart.all("ConfigMap"), chart.all("PodMonitor")]), /haptic_route|route-metrics/);
+});
+
+test("one value adds the sidecar, its records, the scrape target and the panels", async () => {
+  const chart = await renderChart({ ...monitored, haproxy: { telemetry: { enabled: true, port: 6000 } } });
+  const { get } = chart;
+  assert.partialDeepStrictEqual(sidecarOf(chart), {
+    restartPolicy: "Always",
+    args: ["telemetry", "--port=6000", "--metrics-port=5559", "--max-routes=2000"],
+  });
+  const { extraContext } = get("HAProxyTemplateConfig").spec.templatingSettings;
+  assert.deepEqual(extraContext.telemetry, { enabled: true, port: 6000 });
+  assert.partialDeepStrictEqual(get("PodMonitor", "haptic-haproxy").spec.podMetricsEndpoints, [
+    { port: "route-metrics" },
+  ]);
+  assert.partialDeepStrictEqual(get("NetworkPolicy", "haptic-haproxy").spec.ingress[1].ports, [{ port: 5559 }]);
+  assert.match(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"], /haptic_route_requests_total\{namespace/);
+});
+
+test("a port that is taken is rejected", () =>
+  assert.rejects(renderChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
+
+test.run();

@@ -1,0 +1,126 @@
+// runner: tier full
+/** A real Prometheus scrapes the `haptic telemetry` process, and evaluates the dashboard's and the guide's queries. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { Pool } from "undici";
+import { parse } from "yaml";
+import { providePrometheus } from "../../parts/promtool.ts";
+import { needing } from "../../support/skip.ts";
+import { native } from "../annotations/fixtures.ts";
+import { backendRef } from "../gateway/objects.ts";
+import { ingress, startBackend, workload } from "../harness/index.ts";
+import { httpRoute, podSuite, until } from "../lifecycle/pod.ts";
+
+const [PORT, PROMETHEUS] = [15_561, "127.0.0.1:15562"];
+const root = join(import.meta.dirname, "../../..");
+const program = await providePrometheus();
+const handle = ({ url }, response) => void (response.statusCode = url === "/fail" ? 500 : 200);
+const [stable, canary] = [await startBackend("shop"), await startBackend("shop-canary", { handle })];
+const objects = [
+  workload(stable),
+  workload(canary),
+  ingress("shop", { "shop.test/": "shop" }),
+  ingress("trial", { "trial.test/": "shop-canary" }),
+  ingress("closed", { "closed.test/": "shop" }, {}, native({ "allowlist-source-range": "10.0.0.0/8" })),
+  httpRoute("split", "shop", { backendRefs: [backendRef("shop"), backendRef("shop-canary")] }),
+];
+/** Ten requests: five to the stable Service, four to the canary, of which one fails, and one rejected. */
+const ROUND = [...Array(5).fill("shop/"), ...Array(3).fill("trial/"), "trial/fail", "closed/"];
+
+async function query(expression: string): Promise<number[]> {
+  const response = await fetch(`http://${PROMETHEUS}/api/v1/query?query=${encodeURIComponent(expression)}`);
+  return (await response.json()).data.result.map(({ value }) => Number(value[1]));
+}
+const reaches = (expression: string, count: number) =>
+  until(`${expression} is ${count}`, async () => (await query(expression).catch(() => []))[0] === count, 60_000);
+
+function startProcesses(folder: string) {
+  const target = { targets: [`127.0.0.1:${PORT}`], labels: { namespace: "edge" } };
+  const job = { job_name: "routes", scrape_interval: "500ms", static_configs: [target] };
+  writeFileSync(join(folder, "prometheus.yml"), JSON.stringify({ scrape_configs: [job] }));
+  const flags = [`--port=${PORT}`, `--metrics-port=${PORT}`, "--metrics-host=127.0.0.1"];
+  return [
+    spawn(process.execPath, [join(root, "bin/haptic.mjs"), "telemetry", ...flags], { stdio: "ignore" }),
+    spawn(program, ["--config.file=prometheus.yml", "--storage.tsdb.path=data", `--web.listen-address=${PROMETHEUS}`], {
+      cwd: folder,
+      stdio: "ignore",
+    }),
+  ];
+}
+
+async function checkQueries() {
+  const panels = parse(readFileSync(join(root, "charts/haptic/files/dashboard-routes.yaml"), "utf8"));
+  for (const expression of panels.flatMap(({ queries }) => Object.values(queries))) {
+    const values = await query(
+      expression.replaceAll("RELEASE", 'namespace="edge"').replaceAll("$__rate_interval", "10m"),
+    );
+    assert.ok(values.length > 0 && values.every(Number.isFinite), expression);
+  }
+  const guide = readFileSync(join(root, "docs/guides/telemetry.md"), "utf8");
+  assert.ok((await query(/```promql\n(.*)/.exec(guide)[1]))[0] > 0);
+  const variables = { namespace: "default", target: "shop", interval: "10m" };
+  const template = parse(/```yaml\n(apiVersion: flagger[^`]*)/.exec(guide)[1]).spec.query;
+  const [percent] = await query(template.replace(/{{ (\w+) }}/g, (_, name) => variables[name]));
+  assert.is(Math.round(percent), 25);
+}
+
+if (program === undefined) {
+  const test = needing(base, "needs prometheus on PATH, or apt-get");
+  test("Prometheus scrapes exact counts", () => assert.unreachable());
+  test.run();
+} else
+  podSuite("Prometheus", { extraContext: { telemetry: { enabled: true, port: PORT } } }, (test) => {
+    test("it scrapes exact counts for 10,000 requests across a reload, and the queries return data", async (pod) => {
+      await pod.deploy(...objects);
+      const folder = mkdtempSync(join(tmpdir(), "haptic-prometheus-"));
+      const children = startProcesses(folder);
+      const exits = children.map((child) => once(child, "exit"));
+      const pool = new Pool(`http://${pod.address}:8080`, { connections: 10 });
+      const send = async (target: string) => {
+        const [name, path] = target.split("/");
+        await (await pool.request({ method: "GET", path: `/${path}`, headers: { host: `${name}.test` } })).body.dump();
+      };
+      const rounds = async (count: number) => {
+        for (let round = 0; round < count; round++) await Promise.all(ROUND.map(send));
+      };
+      const total = "sum(haptic_route_requests_total)";
+      try {
+        await reaches("up", 1);
+        await rounds(1);
+        await reaches(total, 10);
+        await rounds(299);
+        const oldWorker = await pod.workerPid();
+        // The first route without an access log adds a rule, which needs a reload.
+        const quiet = ingress("quiet", { "quiet.test/": "shop" }, {}, native({ "access-log": "false" }));
+        await Promise.all([rounds(400), pod.deploy(quiet)]);
+        await until("HAProxy has reloaded", async () => (await pod.workerPid().catch(() => oldWorker)) !== oldWorker);
+        await rounds(300);
+        await reaches(total, 10_000);
+        const expected = {
+          'haptic_route_requests_total{route_name="shop", code="2xx"}': 5000,
+          'haptic_route_requests_total{route_name="trial", code="2xx"}': 3000,
+          'haptic_route_requests_total{route_name="trial", code="5xx"}': 1000,
+          'haptic_route_rejections_total{route_name="closed", reason="address_denied"}': 1000,
+          "sum(haptic_telemetry_dropped_records_total)": 0,
+        };
+        for (const [expression, count] of Object.entries(expected)) assert.equal(await query(expression), [count]);
+        await reaches("sum(haptic_route_request_duration_seconds_count)", 10_000);
+        await checkQueries();
+
+        let toCanary = 0;
+        for (let i = 0; i < 40; i++) toCanary += Number((await pod.outcome("split.gateway.test")) === "shop-canary");
+        await reaches('sum(haptic_route_requests_total{route_name="split", backend_service="shop-canary"})', toCanary);
+      } finally {
+        await pool.close();
+        for (const child of children) child.kill();
+        await Promise.all(exits);
+        rmSync(folder, { recursive: true });
+      }
+      assert.is(children[0].exitCode, 0);
+    });
+  });

@@ -1,0 +1,34 @@
+import { telemetryMachine } from "../../machines/telemetry/telemetry.ts";
+import { done, failed, modelTests, whenever } from "./harness.ts";
+
+const stop = { type: "STOP.REQUESTED" };
+
+modelTests({
+  machine: telemetryMachine,
+  events: [
+    stop,
+    ...["listen", "sweep", "flush"].flatMap((actor) => [done(actor), failed(actor)]),
+    { type: "xstate.after.retryDelay.telemetry.active.waitingToRetry" },
+    { type: "xstate.after.sweepInterval.telemetry.active.receiving" },
+    { type: "xstate.after.flushLimit.telemetry.flushing" },
+  ],
+  invariants: {
+    "a taken port does not end the process": whenever("failed listen", ["does reportFailure", "in active"]),
+    "a failed sweep does not end the process": whenever("failed sweep", ["does reportFailure", "in active.receiving"]),
+    "a failed flush is reported": whenever("failed flush", ["does reportFailure", "in stopped"]),
+  },
+  scenarios: {
+    "it retries until it listens, then sweeps every minute": [
+      failed("listen"),
+      [4_999, "active.waitingToRetry"],
+      [1, "active.starting", "starts listen"],
+      done("listen"),
+      [59_999, "active.receiving"],
+      [1, "active.sweeping", "starts sweep"],
+      [done("sweep"), "active.receiving"],
+      [stop, "flushing", "starts flush"],
+      [done("flush"), "stopped", "finishes"],
+    ],
+    "a collector that hangs delays the exit by five seconds": [stop, [4_999, "flushing"], [1, "stopped", "finishes"]],
+  },
+});
