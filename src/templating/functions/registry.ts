@@ -12,6 +12,7 @@ import { jsonPathFunctions } from "./jsonpath.ts";
 import { listFunctions } from "./lists.ts";
 import { mapFunctions } from "./maps.ts";
 import { networkFunctions } from "./codecs/networks.ts";
+import { nginxFunctions } from "./codecs/nginx.ts";
 import { numberFunctions } from "./numbers.ts";
 import { valueTypes } from "./objects.ts";
 import { regexFunctions } from "./text/regex.ts";
@@ -29,7 +30,7 @@ export const families: readonly { readonly title: string; readonly functions: re
   { title: "Lists", functions: listFunctions },
   { title: "Maps", functions: mapFunctions },
   { title: "Numbers", functions: numberFunctions },
-  { title: "Encodings and random bytes", functions: encodingFunctions },
+  { title: "Encodings and random bytes", functions: [...encodingFunctions, ...nginxFunctions] },
   { title: "JSONPath", functions: jsonPathFunctions },
   { title: "Archives", functions: archiveFunctions },
   { title: "Dates and times", functions: timeFunctions },

@@ -61,7 +61,7 @@ const closed = {
   digest: nginx({ "auth-type": "digest", "auth-secret": "users" }),
   "absent-auth": nginx({ "auth-url": "http://absent.sso.svc/" }),
   waf: nginx({ "enable-modsecurity": true }),
-  "nginx-snippet": nginx({ "configuration-snippet": "add_header A b;\ndeny all;" }),
+  "nginx-snippet": nginx({ "configuration-snippet": "add_header A b;\nauth_jwt on;" }),
   "raw-snippet": haproxytech({ "backend-config-snippet": "http-request deny" }),
   conflict: { ...nginx({ "allowlist-source-range": "10.0.0.0/8" }), ...haproxytech({ "allow-list": "127.0.0.0/8" }) },
 };

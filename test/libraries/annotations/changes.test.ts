@@ -24,7 +24,7 @@ test("admission denies invalid values of the proposed Ingress only, and tolerate
     "proxy-body-size: the value is invalid. Use a size such as 10m.",
   );
   assert.match(await denial({ "auth-secret": "other/users" }), "allowCrossNamespaceSecrets");
-  assert.match(await denial({ "server-snippet": "deny all;" }), "not supported");
+  assert.match(await denial({ "server-snippet": "auth_jwt on;" }), "not supported");
   assert.match(await denial({ "auth-url": "http://localhost/" }), "loopback");
   assert.match(await denial({ "auth-url": "http://$http_x_target/" }), "fixed host");
   assert.match(await denial({ "permanent-redirect": "/$unknown" }), "supported variables");

@@ -28,7 +28,7 @@ export async function startNginx(objects) {
   const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((use) => `${use}_temp_path ${use};`);
   const configuration = save(`load_module ${headersMore};
     daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
-    http { access_log off; root empty; ${temporary.join(" ")}\n${nginxServers(objects.flat(2), address, save)}\n}`);
+    http { access_log off; default_type text/html; root empty; ${temporary.join(" ")}\n${nginxServers(objects.flat(2), address, save)}\n}`);
   const child = spawn(program, ["-p", folder, "-e", "stderr", "-c", configuration]);
   const closed = once(child, "close");
   let stderr = "";

@@ -46,10 +46,10 @@ const cases = {
     site("invalid-list", { "whitelist-source-range": "office" }),
     site("misspelled", { "whitelist-source-ranges": "192.0.2.0/24" }),
     site("waf", { "enable-modsecurity": "true" }),
-    site("deny-snippet", { "configuration-snippet": "deny all;" }),
+    site("deny-snippet", { "configuration-snippet": "auth_jwt on;" }),
     site("unusable-secret", { "auth-secret": "empty" }),
     site("other-namespace", { "auth-secret": "shared/users" }),
-    site("host-snippet", { "server-snippet": "deny all;" }),
+    site("host-snippet", { "server-snippet": "auth_jwt on;" }),
     site("annotated-service", {}, "service.test/", "guarded"),
   ],
   exposed: [

@@ -141,13 +141,19 @@ templatingSettings:
             setting: response-set-header
             type: piped-headers
             note: Sets response headers. ingress-nginx ignores it.
-          configuration-snippet:
+          configuration-snippet: &snippet
             status: different
             type: lines
             security: true
             optional: true
-            note: "Translates more_set_headers, more_clear_headers, add_header and proxy_set_header. Any other directive
-              is invalid."
+            note: Common directives are translated. Any other is reported, and closes the paths that it could protect.
+          server-snippet: *snippet
+          auth-snippet:
+            status: different
+            type: lines
+            security: true
+            optional: true
+            note: Translates proxy_set_header. Any other directive is invalid.
           proxy-cookie-domain:
             status: different
             setting: response-cookie-domain
@@ -227,11 +233,6 @@ templatingSettings:
             note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."
           mirror-host: {}
 
-          server-snippet: &snippet
-            status: unsupported
-            security: true
-            note: NGINX configuration cannot run in HAProxy and may contain access rules.
-          auth-snippet: *snippet
           stream-snippet: {status: unsupported, note: Use a TCPRoute.}
           enable-modsecurity: &waf
             status: unsupported

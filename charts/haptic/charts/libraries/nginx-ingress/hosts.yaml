@@ -84,6 +84,9 @@ templateSnippets:
           if isOn("use-regex") or target != "" and toSlice(rule.http.paths) | filter(path => path.path != target) {
             publish("expressions", true)
           }
+          for _, text := range NginxAnnotations(item, "server-snippet") {
+            publish("server-snippet", map[string]any{"owner": item.metadata.name, "text": text})
+          }
           if hasClientAuth {
             publish("client-auth", layer(clientAuth))
           }

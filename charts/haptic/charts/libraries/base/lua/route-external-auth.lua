@@ -40,6 +40,7 @@ function R.check.external_auth(context, step)
   local target = R.expand_target(context, step.path)
   local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed)
   if not response or response.status >= 500 then return { status = 500, reason = "auth_service_unavailable" } end
+  if R.on_auth_response then R.on_auth_response(txn, response) end
   if is_relayed(response) and step.signin == "" then return relay(response, step) end
 
   -- The auth service refreshes its session with these.

@@ -57,6 +57,11 @@ templateSnippets:
       jwt                    g  algorithm keys issuer audience required forwarded identity
       external_auth          g  backend method authority path signin forwarded identity relayed headers:rest
       authorize              g  satisfy
+      nginx_server           g  program:rest
+      nginx_location         g  match path pattern access rewrite target program:rest
+      nginx_access           g  defers:bool
+      nginx_allow            g
+      nginx_proxy            -
       if_method              c  value
       if_path                c  pattern start length:int
       if_header              c  name value is_pattern:bool

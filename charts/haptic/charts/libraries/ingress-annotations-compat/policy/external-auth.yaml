@@ -47,6 +47,10 @@ templateSnippets:
           }
           headers[toLower(name)] = value
         }
+        // A dialect may add headers of its own.
+        for name, value := range to_str_map(a.authRequestHeaders) {
+          headers[name] = value
+        }
         Flag(route, "external-auth")
         show ExternalAuthStep(ExternalAuth{
           Backend: backend,

@@ -114,6 +114,8 @@ validationTests:
               nginx.ingress.kubernetes.io/proxy-redirect-from: e
               nginx.ingress.kubernetes.io/proxy-redirect-to: f
               nginx.ingress.kubernetes.io/configuration-snippet: 'add_header X-S s;'
+              nginx.ingress.kubernetes.io/server-snippet: 'location /metrics { deny all; }'
+              nginx.ingress.kubernetes.io/auth-snippet: 'proxy_set_header X-S s;'
               nginx.ingress.kubernetes.io/custom-request-headers: 'X-In: i'
               nginx.ingress.kubernetes.io/connection-proxy-header: close
               nginx.ingress.kubernetes.io/upstream-vhost: v

@@ -1,0 +1,144 @@
+# Compiles a snippet to a program for lua/nginx-program.lua. A directive that cannot be translated becomes the
+# instruction "closed": requests that reach its block get 503.
+templateSnippets:
+  util-nginx-snippet:
+    template: |
+      {%- import "util-annotation-urls" for ParseURL -%}
+      {%- import "util-nginx-directives" -%}
+      {%- import "util-service-backend" for UseService -%}
+      {%%
+        const MaxSnippetLength = 6000
+
+        type Program struct {
+          Words []string
+          // The variables that it sets.
+          Names []string
+          // Problems with their lines. The first kind closes paths.
+          Errors, Warnings []string
+        }
+
+        // The directives, or else the problem.
+        var ParseSnippet = func(text string) ([]any, string) {
+          if len(text) > MaxSnippetLength {
+            return nil, "line 1: the snippet is longer than " + MaxSnippetLength + " bytes"
+          }
+          directives, err := parse_nginx(text)
+          if err != nil {
+            return nil, trimPrefix(tostring(err), "parse_nginx: ")
+          }
+          return directives, ""
+        }
+
+        // The instruction that opens a location block, or nil.
+        var location = func(args []string) []string {
+          parts := regexp(`^(=|\^~|~\*|~|) ?(.+)$`).FindSubmatch(join(args, " "))
+          if not parts or len(args) > 2 or len(args) == 2 and parts[1] != args[0] {
+            return nil
+          }
+          if not hasPrefix(parts[1], "~") {
+            return Instruction("location", parts[1], parts[2])
+          }
+          if pattern := Expression(parts[1], parts[2]); pattern != "" {
+            return Instruction("location", "~", pattern)
+          }
+          return nil
+        }
+
+        // Only a Service of the Ingress's own namespace can be exposed.
+        var proxyPass = func(text string, namespace string) []string {
+          url := ParseURL(text)
+          labels := regexp(`^([-\w]+)\.([-\w]+)(\.svc(\.cluster\.local)?)?$`).FindSubmatch(url.Host)
+          if not labels or labels[2] != namespace or not hasPrefix(text, "http://") or indexAny(text, "$?") >= 0 {
+            return nil
+          }
+          backend := UseService(namespace, labels[1], url.Port, map[string]any{})
+          return Instruction("proxy_pass", backend.Name, url.Authority, url.Path)
+        }
+
+        // The variables in a directive's arguments, apart from those in expressions and the one that it sets.
+        var templateOf = func(name string, args []string) string {
+          switch {
+          case name == "if" and args | filter(arg => regex_search(arg, `^!?~\*?$`)):
+            return join(args, " ")[:index(join(args, " "), "~")]
+          case name == "auth_request_set" and args:
+            return regexp(`\$upstream_(http_\w+|status\b)`).ReplaceAll(join(args[1:], " "), "")
+          case (name == "rewrite" or name == "set") and args:
+            return join(args[1:], " ")
+          case name == "location":
+            return ""
+          }
+          return join(args, " ")
+        }
+
+        // The context is server or location. `inherited` names the variables that the server has set.
+        var CompileSnippet = func(text string, context string, namespace string, inherited []string) Program {
+          directives, problem := ParseSnippet(text)
+          if problem != "" {
+            return Program{Words: Instruction("closed"), Errors: []string{problem}}
+          }
+          words, errors, warnings, names := []string{}, []string{}, []string{}, append([]string{}, inherited...)
+          var declare func(block []any)
+          declare = func(block []any) {
+            for directive in block {
+              if (directive.name == "set" or directive.name == "auth_request_set") and directive.args {
+                names = append(names, toLower(trimPrefix(directive.args[0], "$")))
+              }
+              declare(toSlice(directive.block))
+            }
+          }
+          declare(directives)
+
+          var compile func(block []any, scope string, isTop bool)
+          compile = func(block []any, scope string, isTop bool) {
+            for directive in block {
+              name, args := tostring(directive.name), toStringSlice(directive.args)
+              subject := "line " + directive.line + ": the directive " + toJSON(abbreviate(name, 60))
+              whole, inner, translated := name + " " + join(args, " "), "", []string{}
+              setting, _ := Equivalent(name, args)
+              switch {
+              case not isNil(directive.block):
+                children := toSlice(directive.block)
+                if name == "if" and not hasSuffix(scope, "-if") {
+                  inner, translated = scope + "-if", Condition(args)
+                } else if name == "location" and scope == "server" {
+                  inner, translated = "location", location(args)
+                } else if name == "limit_except" and scope == "location" and args and len(children) == 1 {
+                  if children[0].name == "deny" and join(toStringSlice(children[0].args), " ") == "all" {
+                    translated = Instruction(name, toUpper(join(args, " ")))
+                  }
+                }
+              case regex_search(name, TuningDirectives), setting != "" and isTop,
+                regex_search(whole, `^(auth_request|auth_basic|proxy_ssl_verify|proxy_redirect|proxy_cache) off$`):
+                continue
+              // The usual answer to a CORS preflight sets this, and HAProxy frames responses itself.
+              case regex_search(whole, `^(add_header|more_set_headers) (?i)content-length:? 0( always)?$`):
+                continue
+              case regex_search(name, OptionalDirectives), hasSuffix(setting, "timeout"), setting == "timeout-connect":
+                warnings = append(warnings, subject + " is not supported")
+                continue
+              case name == "proxy_pass" and len(args) == 1 and scope == "location" and not isTop:
+                translated = proxyPass(args[0], namespace)
+              default:
+                translated = Translate(name, args, scope)
+              }
+              variable := UnknownVariable(templateOf(name, args), names)
+              if not translated {
+                errors = append(errors, subject + " is not supported in this form or place")
+              } else if variable != "" {
+                errors = append(errors, subject + " has the unsupported variable " + toJSON(abbreviate(variable, 60)))
+              }
+              if not translated or variable != "" {
+                words = append(words, Instruction("closed")...)
+                continue
+              }
+              words = append(words, translated...)
+              if inner != "" {
+                compile(toSlice(directive.block), inner, false)
+                words = append(words, Instruction("end")...)
+              }
+            }
+          }
+          compile(directives, context, true)
+          return Program{Words: words, Names: names, Errors: errors, Warnings: warnings}
+        }
+      %%}

@@ -1,0 +1,190 @@
+# Adds the snippet annotations to routes. A route with a snippet has these steps:
+#   nginx_server, nginx_location  the programs; lua/nginx-routing.lua runs their rewrite phase right after routing
+#   nginx_access, nginx_allow     answers with the result of that phase, and applies allow and deny
+#   nginx_proxy                   sets the path and the request headers for the pod
+templateSnippets:
+  # The oldest server-snippet of a host applies to all of this dialect's Ingresses there. hosts.yaml publishes it.
+  ingress-host-610-nginx-server-snippet:
+    template: |
+      {%%-
+        if not options.isNginx {
+          return
+        }
+        key := join_key(" ", ingress.metadata.namespace, host, "server-snippet")
+        record, found := shared.Select("route-inputs", "nginx-hosts", key)
+        options["nginxServer"] = record
+        if found and not options.annotations {
+          empty := map[string]any{"object": ingress, "kind": "ingress", "cache": map[string]any{}}
+          empty["settings"], empty["sources"] = map[string]any{}, map[string]any{}
+          options["annotations"] = empty
+        }
+      -%%}
+
+  annotation-dialect-690-nginx-snippets:
+    template: |
+      {%%-
+        if s["configuration-snippet"] or s["server-snippet"] or s["auth-snippet"] {
+          _ = render "nginx-snippet-settings" inherit_context
+        }
+      -%%}
+
+  nginx-snippet-settings:
+    template: |
+      {%- import "util-annotation-values" for IsTemplate -%}
+      {%- import "util-annotations" for Derive, Invalid -%}
+      {%- import "util-nginx-directives" for Equivalent, TuningDirectives -%}
+      {%- import "util-nginx-snippet" for ParseSnippet -%}
+      {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
+      {%%-
+        for snippet in []string{"configuration-snippet", "server-snippet"} {
+          directives, _ := ParseSnippet(tostring(s[snippet]))
+          for directive in directives {
+            setting, value := Equivalent(directive.name, toStringSlice(directive.args))
+            // Every location of ingress-nginx has its own limits and timeouts, which override the server's.
+            if setting != "" and (snippet != "server-snippet" or regex_search(setting, `^(proxy-ssl|satisfy)`)) {
+              Derive(a, snippet, setting, value)
+            }
+          }
+        }
+
+        directives, problem := ParseSnippet(tostring(s["auth-snippet"]))
+        headers := map[string]string{}
+        for directive in directives | reject(each => regex_search(each.name, TuningDirectives)) {
+          args := toStringSlice(directive.args)
+          isHeader := directive.name == "proxy_set_header" and len(args) == 2 and IsModifiableHeader(args[0])
+          if isHeader and IsHeaderValue(args[1]) and IsTemplate(args[1]) {
+            headers[toLower(args[0])] = args[1]
+          } else if problem == "" {
+            problem = "line " + directive.line + ": only proxy_set_header with built-in variables is supported"
+          }
+        }
+        delete(headers, "connection")
+        delete(headers, "upgrade")
+        if problem != "" {
+          Invalid(a, "auth-snippet", problem)
+        } else if headers {
+          a["authRequestHeaders"] = headers
+        }
+      -%%}
+
+  # After the client certificate, which NGINX checks first, and before the other access checks.
+  annotation-policy-215-nginx-snippets:
+    template: |
+      {%%-
+        if path and (s["configuration-snippet"] or options.nginxServer) {
+          show render "nginx-snippet-steps" inherit_context
+        }
+      -%%}
+
+  nginx-snippet-steps:
+    template: |
+      {%- import "util-annotations" for Flag -%}
+      {%- import "util-nginx-directives" for Expression, Instruction -%}
+      {%- import "util-nginx-snippet" for CompileSnippet, Program -%}
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        namespace, record := tostring(ingress.metadata.namespace), options.nginxServer
+        server := CompileSnippet(tostring(record.text), "server", namespace, nil)
+        own := CompileSnippet(tostring(s["configuration-snippet"]), "location", namespace, server.Names)
+
+        report := func(setting string, program Program) {
+          key := "nginx.ingress.kubernetes.io/" + setting
+          for problem in program.Errors[:min(5, len(program.Errors))] {
+            if renderMode == "admission" {
+              fail(key + ": " + problem + ". Remove it, or use an annotation instead.")
+            }
+            recordEvent(ingress, "InvalidAnnotationValue", key + ": " + problem + ". The paths it covers return 503.")
+          }
+          for problem in program.Warnings[:min(5, len(program.Warnings))] {
+            recordEvent(ingress, "UnsupportedDirective", "In " + key + ", " + problem + ". It is ignored.")
+          }
+        }
+        report("configuration-snippet", own)
+        if record.owner == ingress.metadata.name {
+          report("server-snippet", server)
+        } else if record and s["server-snippet"] and s["server-snippet"] != record.text {
+          problem := "The older Ingress " + record.owner + " has the server-snippet for " + toJSON(route.host) + "."
+          recordEvent(ingress, "HostDefaultsConflict", problem + " Move these directives there.")
+        }
+
+        // How ingress-nginx would have matched this path decides whether a location of the server-snippet wins.
+        match, pattern := "prefix", ""
+        if route.match == "exact" or route.match == "default" {
+          match = route.match
+        } else if route.match == "regex" or options.usesExpressions {
+          match, pattern = "regex", tostring(route.pattern)
+        } else if path.pathType == "Prefix" and path.path != "/" {
+          match = "segments"
+        }
+
+        // A location with address rules or add_header of its own does not inherit the server's.
+        access, words := "inherited", own.Words
+        if s["allowlist-source-range"] or s["denylist-source-range"] {
+          access = "own"
+        }
+        if s["auth-url"] {
+          words = append(Instruction("add_header", "Set-Cookie", "", ""), words...)
+        }
+        rewrite, target := "", tostring(s["rewrite-target"])
+        if target != tostring(path.path) and hasPrefix(target, "/") {
+          rewrite = Expression("~*", tostring(path.path))
+        }
+
+        step := func(name string, fields []any, program []string) string {
+          for word in program {
+            fields = append(fields, word)
+          }
+          return Filter(name, fields...)
+        }
+        Flag(route, "nginx-snippet")
+        route["nginxServerStep"] = step("nginx_server", []any{}, server.Words)
+        show route.nginxServerStep
+        show step("nginx_location", []any{match, tostring(path.path), pattern, access, rewrite, target}, words)
+        defers := s.satisfy == "any" and (own.Words contains "access" or server.Words contains "access")
+        show Filter("nginx_access", defers)
+        if defers {
+          show Filter("nginx_allow")
+        }
+      -%%}
+
+  annotation-policy-715-nginx-snippets:
+    template: '{% if route.nginxServerStep %}nginx_proxy!{% end %}'
+
+  # A server-snippet also answers the paths that no rule has.
+  annotation-hosts-300-nginx-server-snippet:
+    template: |
+      {%- import "ingress-publish-route" for PublishRoute -%}
+      {%%-
+        if options.nginxServer.owner != ingress.metadata.name or route.host == "" or route.closed {
+          return
+        }
+        steps := join(regexp(`\bclient_certificate,[^!]*!`).FindAll(route.policy, -1), "") + route.nginxServerStep
+        _ = PublishRoute(ingress, map[string]any{
+          "id": join_key("/", "ingress", ingress.metadata.namespace, ingress.metadata.name, "default"),
+          "host": route.host,
+          "path": "/",
+          "match": "default",
+          "backend": "default_backend",
+          "flags": route.flags,
+          "policy": steps + "nginx_location,default,,,inherited!nginx_access!nginx_proxy!",
+        }, "~~" + rank)
+      -%%}
+
+  global-settings-410-nginx-snippets:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {%%-
+        show LoadLua("nginx-program.lua", render "nginx-program.lua")
+        show LoadLua("nginx-routing.lua", render "nginx-routing.lua")
+        show LoadLua("nginx-steps.lua", render "nginx-steps.lua")
+      -%%}
+
+  frontend-matchers-advanced-900-nginx-snippets:
+    template: |
+      {# A rewrite may select another route. #}
+          http-request lua.nginx_rewrite if { var(txn.path_match) -m sub ,nginx-snippet, }
+
+  frontend-filters-390-nginx-snippets:
+    template: |
+      {# Queues headers for route_response_filters, which runs next. #}
+          http-after-response lua.nginx_response if { var(txn.nginx_response) -m found }
