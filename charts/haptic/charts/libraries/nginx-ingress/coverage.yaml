@@ -250,10 +250,9 @@ templatingSettings:
           global-rate-limit-key: *shared
           global-rate-limit-ignored-cidrs: *shared
           enable-global-auth:
-            status: unsupported
+            type: bool
             security: true
-            accepts: ["false"]
-            note: There is no global auth service. Set auth-url.
+            doc: "If false, the `auth-url` of `routeDefaults` does not apply."
           auth-tls-verify-depth: &depth
             status: unsupported
             note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.

@@ -156,6 +156,7 @@ validationTests:
               nginx.ingress.kubernetes.io/auth-realm: r
               nginx.ingress.kubernetes.io/satisfy: any
               nginx.ingress.kubernetes.io/auth-url: 'http://auth.test/a'
+              nginx.ingress.kubernetes.io/enable-global-auth: 'false'
               nginx.ingress.kubernetes.io/auth-method: POST
               nginx.ingress.kubernetes.io/auth-signin: /s
               nginx.ingress.kubernetes.io/auth-signin-redirect-param: to
