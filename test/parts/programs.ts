@@ -1,5 +1,5 @@
 /**
- * Provides Kubernetes, etcd and helm: from conda-forge through micromamba, else from PATH, else built with Go.
+ * Provides Kubernetes, etcd, helm and oauth2-proxy: from conda-forge through micromamba, else from PATH, else built with Go.
  * Whatever the source, the programs are linked into `kubernetesFolder()`.
  */
 import { execFile } from "node:child_process";
@@ -20,6 +20,7 @@ const GO_MINOR = 26;
 const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   etcd: "etcd=3",
   helm: "kubernetes-helm=4",
+  "oauth2-proxy": "oauth2-proxy=7",
   kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,
 };
 

@@ -8,7 +8,17 @@ import { dirname, join, resolve } from "node:path";
 /** Each tier includes the ones before it. */
 export const TIERS = ["fast", "ci", "full"] as const;
 export type Tier = (typeof TIERS)[number];
-export const PARTS = ["haproxy", "kubectl", "kubernetes", "helm", "node", "aioquic", "spop", "nginx"] as const;
+export const PARTS = [
+  "haproxy",
+  "kubectl",
+  "kubernetes",
+  "helm",
+  "node",
+  "aioquic",
+  "spop",
+  "nginx",
+  "oauth2-proxy",
+] as const;
 export type Part = (typeof PARTS)[number];
 
 export interface TestFile {

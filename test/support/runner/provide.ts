@@ -27,6 +27,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     kubernetes: () => providePrograms(CONTROL_PLANE, options),
     kubectl: () => providePrograms(["kubectl"], options),
     helm: () => providePrograms(["helm"], options),
+    "oauth2-proxy": () => providePrograms(["oauth2-proxy"], { compile: false }),
     node: () => provideNode(),
     spop: () => provideSpop(console.log),
     nginx: () => provideNginx(console.log),
