@@ -1,20 +1,26 @@
 /** `haptic migrate-check`: reports what changes when HAPTIC takes over from another controller. */
 import { loadFiles } from "../config/index.ts";
 import { UsageError } from "../errors.ts";
-import { formatYaml } from "../manifest/index.ts";
 import { withCluster } from "./input/cluster.ts";
-import { checkMigration } from "./migrate/check.ts";
+import { checkMigration, deriveProbes } from "./migrate/check.ts";
+import { compareProxies } from "./migrate/compare.ts";
 import { VERDICTS } from "./migrate/findings.ts";
-import { formatReport } from "./migrate/format.ts";
+import { formatComparison, formatHelmValues, formatReport } from "./migrate/format.ts";
 import { fromCluster, fromFiles, loadRules } from "./migrate/input.ts";
+import { parseAddress } from "./migrate/replay.ts";
 import { readSettings } from "./migrate/values.ts";
 import { printJson } from "./output/print.ts";
+import { progressBar, showProgress } from "./output/progress.ts";
 import { defineCommand } from "./program/command.ts";
-import { clusterFlags, outputFlag } from "./program/flags.ts";
+import { clusterFlags, integer, outputFlag } from "./program/flags.ts";
 
 export const command = defineCommand({
   description:
     "Report for each Ingress what stays the same, differs or is lost under HAPTIC, and the Helm values to set.",
+  args: [
+    { name: "[old]", help: "With --compare, the old proxy: HOST, HOST:HTTP_PORT:HTTPS_PORT, or a URL for one scheme" },
+    { name: "[new]", help: "With --compare, HAPTIC's address" },
+  ],
   flags: {
     file: {
       short: "f",
@@ -26,6 +32,8 @@ export const command = defineCommand({
     class: { value: "name", multiple: true, help: "Check only this ingress class; '' selects objects without one" },
     values: { value: "file", multiple: true, help: "Check with these Helm values instead of the suggested ones" },
     accept: { value: "key", multiple: true, help: "Count findings with this key only as differences" },
+    compare: { help: "Send the same GET, HEAD and OPTIONS requests to both addresses and report the differences" },
+    concurrency: { value: "count", default: "8", parse: integer(1, 256), help: "Concurrent requests per address" },
     "fail-on": {
       value: "verdict",
       choices: VERDICTS.slice(1),
@@ -40,20 +48,34 @@ export const command = defineCommand({
   },
   epilog: "It changes nothing in the cluster. Exit codes: 0 passed; 1 routes would be exposed or blocked; 2 any error.",
   errorExitCode: 2,
-  async run(flags) {
+  async run(flags, args) {
     const { file, namespace, accept } = flags;
     for (const name of ["kubeconfig", "context"] as const)
       if (file.length > 0 && flags[name] !== undefined) throw new UsageError(`pass either -f or --${name}`);
+    if (args.length !== (flags.compare ? 2 : 0)) throw new UsageError("pass two addresses as --compare OLD NEW");
+    if (flags.compare && (flags.output === "values" || flags.values.length > 0 || accept.length > 0))
+      throw new UsageError("--compare takes none of -o values, --values and --accept");
+    const [old, next] = args.map(parseAddress);
+    const failing = new Set(VERDICTS.slice(VERDICTS.indexOf(flags["fail-on"])));
     const rules = loadRules();
     const settings = flags.values.length === 0 ? undefined : readSettings(flags.values);
     const input =
       file.length > 0
         ? fromFiles(loadFiles(file), rules, namespace)
         : await withCluster(flags, ({ kube }) => fromCluster(kube, rules, namespace));
+    if (old !== undefined && next !== undefined) {
+      const probes = await deriveProbes(input, rules, { classes: flags.class, namespace });
+      const comparison = await compareProxies(old, next, probes, {
+        concurrency: flags.concurrency,
+        onProgress: (done, total) => showProgress(progressBar(done, total)),
+      }).finally(() => showProgress(""));
+      if (flags.output === "json") printJson(comparison);
+      else process.stdout.write(formatComparison(comparison));
+      return comparison.differences.some(({ verdict }) => failing.has(verdict)) ? 1 : 0;
+    }
     const report = await checkMigration(input, rules, { classes: flags.class, accept, namespace, settings });
     if (flags.output === "json") printJson(report);
-    else process.stdout.write(flags.output === "values" ? formatYaml(report.helmValues) : formatReport(report));
-    const failing = new Set(VERDICTS.slice(VERDICTS.indexOf(flags["fail-on"])));
+    else process.stdout.write(flags.output === "values" ? formatHelmValues(report) : formatReport(report));
     return report.objects.some(({ verdict }) => failing.has(verdict)) ? 1 : 0;
   },
 });

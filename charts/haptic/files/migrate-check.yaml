@@ -6,6 +6,15 @@ references:
   - {apiVersion: v1, kind: Service, resource: services}
   - {apiVersion: v1, kind: ConfigMap, resource: configmaps}
   - {apiVersion: v1, kind: Secret, resource: secrets, fieldSelector: type!=helm.sh/release.v1}
+  - {apiVersion: apps/v1, kind: Deployment, resource: deployments}
+  - {apiVersion: apps/v1, kind: DaemonSet, resource: daemonsets}
+# Files beside this one, merged into `spec`. They render first, with extraContext.migration.translate and without routes.
+include:
+  - migrate-nginx/keys.yaml
+  - migrate-nginx/controller.yaml
+  - migrate-nginx/settings.yaml
+  - migrate-nginx/flags.yaml
+  - migrate-requests.yaml
 events:
   missingReference: '(?<kind>Secret|ConfigMap|Service) "?(?:(?<namespace>[-\w]+)/)?(?<name>[-.\w]+)"? does not exist'
   blocked: 'return 503\.$'
@@ -19,21 +28,27 @@ spec:
   templatingSettings:
     extraContext:
       migration:
-        # Annotations that the old controller applies to every Ingress of a host, and whether they protect it.
+        # Annotations that the old controller applies to every Ingress of a host.
+        #   protects   an Ingress that no longer inherits it loses protection
+        #   namespace  the library applies it to the other ingress-nginx Ingresses of the namespace
+        #   paths      it changes how paths match, so it protects those of a guarded Ingress
         hostWide:
-          nginx.ingress.kubernetes.io/auth-tls-secret: true
-          nginx.ingress.kubernetes.io/auth-tls-match-cn: true
-          nginx.ingress.kubernetes.io/server-snippet: true
-          nginx.ingress.kubernetes.io/server-alias: false
-          nginx.ingress.kubernetes.io/use-regex: false
-          haproxy-ingress.github.io/auth-tls-secret: true
-          haproxy-ingress.github.io/server-alias: false
-          haproxy-ingress.github.io/server-alias-regex: false
+          nginx.ingress.kubernetes.io/auth-tls-secret: {protects: true, namespace: true}
+          nginx.ingress.kubernetes.io/auth-tls-match-cn: {protects: true, namespace: true}
+          nginx.ingress.kubernetes.io/server-snippet: {protects: true}
+          nginx.ingress.kubernetes.io/server-alias: {namespace: true}
+          nginx.ingress.kubernetes.io/app-root: {namespace: true}
+          nginx.ingress.kubernetes.io/ssl-ciphers: {namespace: true}
+          nginx.ingress.kubernetes.io/use-regex: {paths: true, namespace: true}
+          nginx.ingress.kubernetes.io/rewrite-target: {paths: true, namespace: true}
+          haproxy-ingress.github.io/auth-tls-secret: {protects: true}
+          haproxy-ingress.github.io/server-alias: {protects: false}
+          haproxy-ingress.github.io/server-alias-regex: {protects: false}
         # Annotations of controllers that have no library.
         foreignPattern: '^(.*ingress\.kubernetes\.io|.*nginx\.(org|com)|konghq\.com|projectcontour\.io|k8s\.apisix\.apache\.org)/|^kubernetes\.io/ingress\.allow-http$'
         foreignSecurityPattern: snippet|middleware|plugin|policies|cidrs|^block-|allow-http|limit-(r|conn)|rate-limit|app-protect
-        # The app.kubernetes.io/name label of the old controllers' ConfigMaps.
-        controllers: [ingress-nginx, haproxy-ingress, kubernetes-ingress]
+        # The app.kubernetes.io/name label of the controllers whose ConfigMaps are not translated.
+        controllers: [haproxy-ingress, kubernetes-ingress]
 
   templateSnippets:
     util-ingress-class:
@@ -46,8 +61,12 @@ spec:
             return ingress | dig_string("", "metadata", "annotations", "kubernetes.io/ingress.class")
           }
 
-          var IsOurs = func(ingress any) bool {
+          var IsSelected = func(ingress any) bool {
             return not extraContext.migration.classes or toStringSlice(extraContext.migration.classes) contains ClassOf(ingress)
+          }
+
+          var IsOurs = func(ingress any) bool {
+            return not extraContext.migration.translate and IsSelected(ingress)
           }
         %%}
 
@@ -125,40 +144,77 @@ spec:
       template: |
         {%- import "util-ingress-class" for ClassOf, IsOurs -%}
         {%- import "util-migration" -%}
+        {%- import "util-nginx-ingress" for IsNginxIngress, NginxPrefix -%}
         {%%-
           ingresses := resources.ingresses.List() | filter(ingress => IsOurs(ingress))
           annotation := func(ingress any, key string) string {
             return ingress | dig_string("", "metadata", "annotations", key)
           }
 
-          owners := map[string]string{}
-          for _, ingress := range ingresses {
-            for key in keys(extraContext.migration.hostWide) {
-              if value := annotation(ingress, key); value != "" and value != "false" {
-                for _, rule := range ingress.spec.rules {
-                  owners[tostring(rule.host) + " " + key] = ID("Ingress", ingress)
-                }
+          hasTLS := func(ingress any, host string) bool {
+            wildcard := regexp(`^[^.]+`).ReplaceAll(host, "*")
+            hosts := toSlice(ingress.spec.tls) | map(entry => toStringSlice(entry.hosts))
+            return len(hosts | filter(names => not names or names contains host or names contains wildcard)) > 0
+          }
+
+          // The Ingresses that set something for a whole host, by "HOST KEY".
+          owners := map[string][]any{}
+          isSet := func(ingress any, key string) bool {
+            return annotation(ingress, key) != "" and annotation(ingress, key) != "false"
+          }
+          for _, ingress := range ingresses | reject(each => isSet(each, NginxPrefix + "canary")) {
+            for _, rule := range ingress.spec.rules {
+              names := keys(extraContext.migration.hostWide) | filter(key => isSet(ingress, key))
+              if IsNginxIngress(ingress) and hasTLS(ingress, tostring(rule.host)) {
+                names = append(names, "spec.tls")
+              }
+              for key in names {
+                owners[tostring(rule.host) + " " + key] = append(owners[tostring(rule.host) + " " + key], ingress)
               }
             }
           }
 
-          pathFindings := func(ingress any, rule any) []any {
-            id, findings := ID("Ingress", ingress), []any{}
-            // A canary inherits from its main Ingress.
-            if annotation(ingress, "nginx.ingress.kubernetes.io/canary") == "true" {
-              return findings
+          hostFindings := func(ingress any, rule any, isGuarded bool) []any {
+            findings, host := []any{}, tostring(rule.host)
+            isInherited := func(key string) bool {
+              local := owners[host + " " + key] | filter(each => each.metadata.namespace == ingress.metadata.namespace)
+              return IsNginxIngress(ingress) and len(local) > 0
             }
-            for key, protects := range extraContext.migration.hostWide {
-              if owner := owners[tostring(rule.host) + " " + key]; owner != "" and annotation(ingress, key) == "" {
-                message := owner + " sets this for the whole host " + toJSON(tostring(rule.host)) + ". HAPTIC applies annotations per Ingress. Add it here too."
-                findings = append(findings, Unread(id, key, "different", message, protects == true))
+            report := func(key string, advice string, protects bool) {
+              others := owners[host + " " + key] | reject(each => ID("Ingress", each) == ID("Ingress", ingress))
+              if others {
+                message := ID("Ingress", others[0]) + " sets this for the whole host " + toJSON(host) + ". " + advice
+                findings = append(findings, Unread(ID("Ingress", ingress), key, "different", message, protects))
               }
             }
+            paths := toSlice(rule.http.paths) | filter(path => path.pathType != "Exact" and path.path != "/")
+            keepsPaths := not paths or isInherited(NginxPrefix + "use-regex") or isInherited(NginxPrefix + "rewrite-target")
+            for key, effect := range extraContext.migration.hostWide {
+              if effect.paths {
+                if not keepsPaths {
+                  report(key, `HAPTIC makes paths expressions that ignore case only within its namespace. Add use-regex: "true" here.`, isGuarded)
+                }
+              } else if not effect.namespace and annotation(ingress, key) == "" {
+                report(key, "HAPTIC applies annotations per Ingress. Add it here too.", effect.protects == true)
+              } else if effect.namespace and not isInherited(key) {
+                report(key, "HAPTIC applies it only to the ingress-nginx Ingresses of its namespace. Add it here too.", effect.protects == true)
+              }
+            }
+            redirects := extraContext.sslRedirect.enabled and annotation(ingress, NginxPrefix + "ssl-redirect") != "false"
+            isForced := isSet(ingress, NginxPrefix + "force-ssl-redirect") or tostring(extraContext.routeDefaults["https-redirect"]) == "true"
+            if redirects and not isForced and not isInherited("spec.tls") and not hasTLS(ingress, host) {
+              report("spec.tls", `HAPTIC redirects to HTTPS only within its namespace. Add force-ssl-redirect: "true" here.`, true)
+            }
+            return findings
+          }
+
+          pathFindings := func(ingress any, rule any) []any {
+            findings := []any{}
             for _, path := range rule.http.paths {
-              isPlain := regex_search(tostring(path.path), `^[-./\w]*\w$`) and annotation(ingress, "nginx.ingress.kubernetes.io/use-regex") != "true"
-              if path.pathType == "ImplementationSpecific" and isPlain {
+              isPlain := regex_search(tostring(path.path), `^[-./\w]*\w$`)
+              if path.pathType == "ImplementationSpecific" and isPlain and not IsNginxIngress(ingress) {
                 message := "ImplementationSpecific matches whole segments: " + path.path + " does not match " + path.path + "x."
-                findings = append(findings, Finding(id, "pathType", "different", message, false))
+                findings = append(findings, Finding(ID("Ingress", ingress), "pathType", "different", message, false))
               }
             }
             return findings
@@ -172,8 +228,12 @@ spec:
           for _, ingress := range ingresses {
             findings := AnnotationFindings("Ingress", ingress)
             services := []string{ingress | dig_string("", "spec", "defaultBackend", "service", "name")}
+            isGuarded := len(findings | filter(each => each.security == true)) > 0
             for _, rule := range ingress.spec.rules {
-              findings = append(findings, pathFindings(ingress, rule)...)
+              // A canary inherits from its main Ingress.
+              if not isSet(ingress, NginxPrefix + "canary") {
+                findings = append(append(findings, hostFindings(ingress, rule, isGuarded)...), pathFindings(ingress, rule)...)
+              }
               for _, path := range rule.http.paths {
                 services = append(services, path | dig_string("", "backend", "service", "name"))
               }

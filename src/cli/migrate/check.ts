@@ -10,19 +10,24 @@ import { loadStores } from "../input/resources.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile, ofTemplate } from "../output/problems.ts";
 import { applyEvents, applyLibraries, describeObject, VERDICTS, worstVerdict } from "./findings.ts";
-import type { Dialect, Finding, Input, Report, Rules, Subject } from "./types.ts";
-import { type Settings, suggestOptIns, suggestValues } from "./values.ts";
+import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
+import { applyValues, extraContextOf, nestValues, type Settings, suggestOptIns, suggestValues } from "./values.ts";
 
 interface Options {
   readonly classes?: readonly string[];
   readonly accept?: readonly string[];
   readonly namespace?: string | undefined;
-  /** Default: every dialect, with default settings. */
+  /** Default: every dialect, with the translated settings of the old controller. */
   readonly settings?: Settings | undefined;
 }
 
-function loadWithRules(input: Input, rules: Rules, { classes = [], namespace, settings }: Options): Loaded {
-  const extraContext = { ...settings?.extraContext, migration: { classes } };
+function loadWithRules(
+  input: Input,
+  rules: Rules,
+  { classes = [], namespace, settings }: Options,
+  translate = false,
+): Loaded {
+  const extraContext = { ...settings?.extraContext, migration: { classes, translate } };
   const spec = mergeAll([rules.spec, { templatingSettings: { extraContext } }]);
   const config = parseObjects(JSON.stringify({ ...EMPTY_CONFIG, spec }), "migrate-check.yaml");
   return loadObjects({ ...input, objects: [...config.objects, ...input.objects] }, "the input", {
@@ -47,26 +52,48 @@ async function render(loaded: Loaded): Promise<{ result: RenderResult; warnings:
   ]);
 }
 
+const readJson = ({ plan }: RenderResult, name: string): unknown =>
+  JSON.parse(joinBlocks(plan.files.get(`general/${name}`)!.blocks).toString());
+
+async function translateSettings(input: Input, rules: Rules, options: Options): Promise<Translation> {
+  const { result } = await render(loadWithRules(input, rules, { ...options, settings: undefined }, true));
+  return readJson(result, "migration-values.json") as Translation;
+}
+
+const nothingFound = ({ subject }: Rules): UsageError =>
+  new UsageError(`no ${subject.kind} found`, "Check -f, --namespace and --class.");
+
+export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
+  const { result } = await render(loadWithRules(input, rules, options, true));
+  const probes = readJson(result, "migration-requests.json") as Probe[];
+  if (probes.length === 0) throw nothingFound(rules);
+  return probes;
+}
+
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {
-  const loaded = loadWithRules(input, rules, options);
+  const translation = await translateSettings(input, rules, options);
+  const translated = nestValues(translation);
+  const settings = options.settings ?? {
+    libraries: rules.dialects,
+    extraContext: extraContextOf(translated),
+    values: translated,
+  };
+  const loaded = loadWithRules(input, rules, { ...options, settings });
   const { result, warnings } = await render(loaded);
-  const subjects = JSON.parse(
-    joinBlocks(result.plan.files.get("general/migration.json")!.blocks).toString(),
-  ) as Subject[];
-  if (!subjects.some(({ kind }) => kind === rules.subject.kind))
-    throw new UsageError(`no ${rules.subject.kind} found`, "Check -f, --namespace and --class.");
+  const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
+  if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(rules);
 
   const events = Map.groupBy(result.effects.events.values(), ({ object }) => describeObject(object));
   const accept = (finding: Finding): Finding =>
     finding.status !== "same" && options.accept?.includes(finding.key) ? { ...finding, accepted: true } : finding;
   const objects = subjects.map((subject) => {
     const findings = applyEvents(subject, events, rules, input)
-      .map((finding) => applyLibraries(finding, options.settings?.libraries ?? rules.dialects))
+      .map((finding) => applyValues(applyLibraries(finding, settings.libraries), translation, settings))
       .map(accept);
     return { ...subject, verdict: worstVerdict(findings), findings };
   });
 
-  const notes = [...input.notes, ...warnings];
+  const notes = [...input.notes, ...translation.notes, ...warnings];
   const classes = [...new Set(subjects.flatMap((subject) => subject.class ?? []))].sort();
   if (classes.length > 1)
     notes.push(
@@ -78,7 +105,7 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
     summary: Object.fromEntries(
       VERDICTS.map((each) => [each, objects.filter(({ verdict }) => verdict === each).length]),
     ),
-    helmValues: suggestValues(objects, dialects),
+    helmValues: mergeAll([suggestValues(objects, dialects), translated]),
     optInValues: suggestOptIns(objects, new RegExp(rules.events.optIn)),
     notes,
   };

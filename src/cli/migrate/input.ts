@@ -1,6 +1,6 @@
 /** Collects the objects to check, from files or from a cluster. */
 import { readFileSync } from "node:fs";
-import type { LoadedFiles, LoadedObject } from "../../config/index.ts";
+import { type LoadedFiles, type LoadedObject, mergeAll } from "../../config/index.ts";
 import { KubeError } from "../../errors.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { parseYaml } from "../../manifest/index.ts";
@@ -11,7 +11,10 @@ import { ofFile } from "../output/problems.ts";
 import type { Input, Rules } from "./types.ts";
 
 export function loadRules(): Rules {
-  return parseYaml(readFileSync(packagePath("charts/haptic/files/migrate-check.yaml"), "utf8"))[0] as Rules;
+  const read = (name: string): object =>
+    parseYaml(readFileSync(packagePath(`charts/haptic/files/${name}`), "utf8"))[0] as object;
+  const rules = read("migrate-check.yaml") as Rules;
+  return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(read)]) };
 }
 
 /** `namespace` applies to objects that have none. Throws InputError for a subject that could not be checked. */

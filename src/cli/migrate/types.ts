@@ -20,6 +20,8 @@ export interface Rules {
     readonly ignoredReasons: readonly string[];
     readonly reroutingReasons: readonly string[];
   };
+  /** Files whose content is merged into `spec`. */
+  readonly include: readonly string[];
   readonly spec: object;
 }
 
@@ -39,6 +41,8 @@ export interface Finding {
   readonly library?: string;
   /** `exposed`: served without a protection. `blocked`: not served. */
   readonly impact?: "exposed" | "blocked";
+  /** The paths of the suggested Helm values that carry a controller setting over. */
+  readonly helmValues?: readonly string[];
   /** Named by `--accept`. */
   readonly accepted?: true;
 }
@@ -49,6 +53,26 @@ export interface Subject {
   readonly name: string;
   readonly class?: string;
   readonly findings: readonly Finding[];
+}
+
+/** The old controller's own settings, as Helm values. */
+export interface Translation {
+  /** By dotted path. */
+  readonly values: Readonly<Record<string, unknown>>;
+  readonly subjects: readonly Subject[];
+  readonly notes: readonly string[];
+}
+
+/** A request that `--compare` sends to both proxies. */
+export interface Probe {
+  /** The subject that it was derived from. */
+  readonly object: string;
+  readonly host: string;
+  readonly method: "GET" | "HEAD" | "OPTIONS";
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** An unusual spelling of a path. It is reported only if it gets past a guard. */
+  readonly guardOnly?: true;
 }
 
 export type Verdict = Finding["status"] | NonNullable<Finding["impact"]>;

@@ -1,9 +1,10 @@
 /** Reads and suggests Helm values. */
+import { isDeepStrictEqual } from "node:util";
 import { mergeAll, readCatalog } from "../../config/index.ts";
 import { isMap, readDocuments } from "../../manifest/index.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
-import type { Dialect, Subject } from "./types.ts";
+import type { Dialect, Finding, Subject, Translation } from "./types.ts";
 
 const LIBRARIES = "controller.templateLibraries";
 const CONTEXT = "controller.config.templatingSettings.extraContext";
@@ -11,6 +12,8 @@ const CONTEXT = "controller.config.templatingSettings.extraContext";
 export interface Settings {
   readonly libraries: readonly string[];
   readonly extraContext: object;
+  /** All Helm values. */
+  readonly values?: object;
 }
 
 const get = (value: unknown, path: string): unknown =>
@@ -30,13 +33,44 @@ export function readSettings(paths: readonly string[]): Settings {
   ];
   if (errors.length > 0) throw new InputError(errors.map(({ file, message, line }) => ofFile(file, message, line)));
   const values = mergeAll(documents.map(({ value }) => value as object));
-  const context = get(values, CONTEXT);
   return {
     libraries: readCatalog()
       .filter(({ valuesKey, enabled }) => (get(values, `${LIBRARIES}.${valuesKey}.enabled`) ?? enabled) === true)
       .map(({ name }) => name),
-    extraContext: isMap(context) ? context : {},
+    extraContext: extraContextOf(values),
+    values,
   };
+}
+
+export function extraContextOf(values: object): object {
+  const context = get(values, CONTEXT);
+  return isMap(context) ? context : {};
+}
+
+export const nestValues = ({ values }: Translation): object =>
+  mergeAll(Object.entries(values).map(([path, value]) => nest(path, value)));
+
+/** A controller setting is carried over only if the user's values keep what was suggested for it. */
+export function applyValues(finding: Finding, suggested: Translation, settings: Settings): Finding {
+  const values = settings.values ?? nest(CONTEXT, settings.extraContext);
+  const changed = finding.helmValues?.filter((path) => !includes(get(values, path), suggested.values[path])) ?? [];
+  if (changed.length === 0) return finding;
+  const message = `The values differ from the suggested ones in ${changed.join(", ")}.`;
+  if (finding.security) return { ...finding, status: "lost", message, impact: "exposed" };
+  return {
+    ...finding,
+    status: changed.some((path) => get(values, path) === undefined) ? "lost" : "different",
+    message,
+  };
+}
+
+/** Lists of objects, such as manifests and ports, may have further items. */
+function includes(actual: unknown, expected: unknown): boolean {
+  if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isMap))
+    return expected.every((item) => actual.some((other) => includes(other, item)));
+  if (isMap(actual) && isMap(expected))
+    return Object.keys(expected).every((key) => includes(actual[key], expected[key]));
+  return isDeepStrictEqual(actual, expected);
 }
 
 /** Enables the dialects in use and reproduces the defaults of their controllers. */

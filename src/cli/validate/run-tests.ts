@@ -10,6 +10,7 @@ import { compile } from "../input/compile.ts";
 import { matchWildcard } from "../program/wildcard.ts";
 import { say } from "../output/print.ts";
 import { ofTemplate, type ReportedProblem } from "../output/problems.ts";
+import { showProgress } from "../output/progress.ts";
 
 export interface RunOptions extends Partial<Pick<SuiteOptions, "workers" | "keepOutput" | "signal">> {
   /** The value of `--haproxy`. */
@@ -29,11 +30,6 @@ function selectTests(names: readonly string[], patterns: readonly string[]): rea
     throw new UsageError(`--test: no test matches "${pattern}"`, nearest && `Did you mean "${nearest}"?`);
   });
   return [...new Set(selected)].sort();
-}
-
-/** Replaces the progress line. Does nothing unless standard error is a terminal. */
-function showProgress(text: string): void {
-  if (process.stderr.isTTY) process.stderr.write(`\r\u001B[K${text}`);
 }
 
 /** Throws InputError when the templates do not compile. */

@@ -26,16 +26,19 @@ const cases = {
     site("legacy-prefix", { "ingress.kubernetes.io/auth-url": "http://auth.test" }),
     site("unrelated", { "cert-manager.io/issuer": "a" }),
     site("allow-list", office),
+    site("string-prefix", {}, "~prefix.test/api"),
+    site("tls-neighbor", {}, "tls.test/neighbor"),
     site("harmless-value", { "enable-modsecurity": "false" }),
   ],
   different: [
     site("body-size", { "proxy-body-size": "8m" }),
     site("header-snippet", { "configuration-snippet": 'more_set_headers "A: b";' }),
-    site("string-prefix", {}, "~prefix.test/api"),
+    site("other/open-pattern", {}, "regex.test/open"),
   ],
   unverified: [
     site("secret-not-given", { "auth-type": "basic", "auth-secret": "users" }),
     site("service-not-given", {}, "absent.test/", "absent"),
+    site("inherits-missing-ca", {}, "mtls.test/neighbor"),
   ],
   lost: [
     site("unsupported", { "enable-opentelemetry": "true" }),
@@ -54,7 +57,9 @@ const cases = {
   ],
   exposed: [
     site("snippet-sibling", {}, "host-snippet.test/api"),
-    site("mtls-sibling", {}, "mtls.test/api"),
+    site("other/mtls-sibling", {}, "mtls.test/api"),
+    site("other/tls-sibling", {}, "tls.test/api"),
+    site("third/guarded-pattern", office, "regex.test/admin"),
     site("literal-pattern", office, "~literal.test/admin/.*"),
     site("shadowed", office, "unrelated.test/"),
     {
@@ -67,6 +72,10 @@ const cases = {
 };
 const input = read(
   ...Object.values(cases).flat(),
+  ingress("tls", { "tls.test/": "web" }, { ingressClassName: "nginx", tls: [{ hosts: ["tls.test"] }] }),
+  site("regex", { "rewrite-target": "/$1" }, "~regex.test/api/(.*)"),
+  service("other/web"),
+  service("third/web"),
   site("mtls", { "auth-tls-secret": "ca" }),
   ingress(
     "internal",

@@ -1,0 +1,257 @@
+# Translates ingress-nginx's ConfigMap. The snippets see `flags`, `ingresses`, `translated` and `skipped` of
+# controller.yaml. The inner ones also see `data`, and report through `set` and `lose`, which mark a key as handled.
+templateSnippets:
+  migration-nginx-100-configmap:
+    template: |
+      {%- import "util-migration" for LooksProtective -%}
+      {%- import "util-nginx-controller" for ConfigMapNamed, Context -%}
+      {%%-
+        configMap := ConfigMapNamed(flags["configmap"])
+        data, handled := map[string]string{}, map[string]bool{}
+        for key, value := range to_str_map(configMap.data) {
+          if strip(value) != "" {
+            data[key] = strip(value)
+          }
+        }
+        // `settings` has values by their path in extraContext.
+        set := func(key string, settings map[string]any, note string, security bool) {
+          sets := map[string]any{}
+          for path, value := range settings {
+            sets[Context + path] = value
+          }
+          var source any
+          if data contains key {
+            source = configMap
+          }
+          handled[key] = true
+          translated("ConfigMap", source, key, sets, note, security)
+        }
+        lose := func(key string, message string, security bool) {
+          handled[key] = true
+          skipped("ConfigMap", configMap, key, "lost", message, security)
+        }
+        list := func(text string) []string {
+          return split(text, ",") | map(item => strip(item)) | filter(item => item != "")
+        }
+        _ = render_glob "migration-configmap-*" inherit_context
+
+        for key in keys(data) | reject(each => handled[each]) {
+          for pattern, note := range extraContext.migration.nginxHarmlessKeys {
+            if regex_search(key, pattern) {
+              set(key, nil, note, false)
+            }
+          }
+          if not handled[key] {
+            message := "This setting is not translated. Move it to Helm values or annotations."
+            skipped("ConfigMap", configMap, key, "unverified", message, LooksProtective(key, data[key]))
+          }
+        }
+      -%%}
+
+  migration-configmap-100-keys:
+    template: |
+      {%- import "util-annotation-entries" for DefaultEntry -%}
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%-
+        for key, rule := range extraContext.migration.nginxKeys {
+          text, note, security := data[key], dig_string(rule, "", "note"), rule.security == true
+          if text == "" {
+            text = dig_string(rule, "", "default")
+          }
+          if text == "" {
+            continue
+          }
+          if toStringSlice(rule.accepts) contains text {
+            set(key, nil, "", false)
+            continue
+          }
+          if not rule.route and not rule.context {
+            lose(key, note, security)
+            continue
+          }
+          text = dig_string(rule, text, "values", text)
+          entry := map[string]any{"type": rule["type"]}
+          if rule.route {
+            entry = DefaultEntry(rule.route)
+          }
+          value, expected := ParseValue(entry, text)
+          if entry["type"] == "url" and regex_search(text, `^[^/]*//[^/]*@`) {
+            expected = "a URL without credentials"
+          }
+          if expected != "" {
+            lose(key, "The value is not translated. Use " + expected + ".", security)
+          } else if rule.route {
+            set(key, map[string]any{"routeDefaults." + rule.route: text}, note, security)
+          } else {
+            switch tostring(rule["as"]) {
+            case "number":
+              value = toint(value)
+            case "seconds":
+              value = sprintf("%ds", max(1, toint(value) / 1000))
+            case "list":
+              value = list(text)
+            }
+            set(key, map[string]any{tostring(rule.context): value}, note, security)
+          }
+        }
+        if data["global-auth-signin"] != "" and data["global-auth-signin-redirect-param"] == "" {
+          set("global-auth-signin-redirect-param", map[string]any{"routeDefaults.auth-signin-redirect-param": "rd"}, "", false)
+        }
+      -%%}
+
+  migration-configmap-200-timeouts:
+    template: |
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%-
+        seconds, valid := 0, []string{}
+        for key in []string{"proxy-read-timeout", "proxy-send-timeout"} {
+          if value, expected := ParseValue(map[string]any{"type": "seconds"}, data[key]); expected == "" {
+            seconds, valid = max(seconds, toint(value) / 1000), append(valid, key)
+          } else {
+            seconds = max(seconds, 60)
+          }
+        }
+        settings := map[string]any{"timeouts.server": sprintf("%ds", max(1, seconds))}
+        if seconds > 3600 {
+          settings["timeouts.tunnel"] = settings["timeouts.server"]
+        }
+        for key in valid {
+          set(key, settings, "The larger of the read and send timeouts applies to both directions.", false)
+        }
+      -%%}
+
+  migration-configmap-300-tls-versions:
+    template: |
+      {%%-
+        versions := regexp(`\s+`).Split(data["ssl-protocols"], -1)
+        known := []string{"TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"} | filter(each => versions contains each)
+        if known {
+          note := ""
+          if known not contains "TLSv1.3" or known[0] < "TLSv1.2" {
+            note = "All later versions are accepted too. Versions before TLS 1.2 also need @SECLEVEL=0 in tlsCiphers."
+          }
+          set("ssl-protocols", map[string]any{"minTLSVersion": regexp(`v1$`).ReplaceAll(known[0], "v1.0")}, note, true)
+        }
+      -%%}
+
+  # With the PROXY protocol, NGINX takes the client's address from it alone.
+  migration-configmap-400-client-address:
+    template: |
+      {%- import "util-names" for IsCIDR, IsHeaderName -%}
+      {%%-
+        networks, usesProxyProtocol := list(data["proxy-real-ip-cidr"]), data["use-proxy-protocol"] == "true"
+        header := data["forwarded-for-header"]
+        if networks | reject(each => IsCIDR(each)) or header != "" and not IsHeaderName(header) {
+          for key in []string{"proxy-real-ip-cidr", "forwarded-for-header"} | filter(each => data contains each) {
+            lose(key, "Client addresses are not translated. Use a list of CIDRs and a header name.", true)
+          }
+          return
+        }
+        trust := map[string]any{"trustedProxies": networks}
+        note := ""
+        if not networks {
+          trust["trustedProxies"] = []string{"0.0.0.0/0"}
+          note = "As with ingress-nginx, every client can choose its address. Narrow trustedProxies to your load balancer."
+        }
+        if header != "" and toLower(header) != "x-forwarded-for" {
+          trust["nginxIngress.forwardedForHeader"] = header
+        }
+        for key in []string{"use-forwarded-headers", "enable-real-ip"} | filter(each => data[each] == "true") {
+          if usesProxyProtocol {
+            set(key, nil, "Only the PROXY header describes the client. X-Forwarded-* headers are replaced.", false)
+          } else if data["use-forwarded-headers"] != "true" {
+            set(key, trust, strip("The X-Forwarded-Proto and -Host of trusted proxies are kept too. " + note), true)
+          } else {
+            set(key, trust, note, true)
+          }
+        }
+        if usesProxyProtocol {
+          set("use-proxy-protocol", map[string]any{"proxyProtocol.enabled": true, "proxyProtocol.sources": networks}, "", true)
+        }
+        for key in split("use-forwarded-headers enable-real-ip use-proxy-protocol proxy-real-ip-cidr forwarded-for-header", " ") {
+          if not handled[key] {
+            set(key, nil, "", false)
+          }
+        }
+        set("compute-full-forwarded-for", nil, "The address of a trusted proxy is always appended to X-Forwarded-For.", false)
+      -%%}
+
+  migration-configmap-500-headers:
+    template: |
+      {%- import "util-nginx-controller" for ConfigMapNamed -%}
+      {%- import "util-route-filters" for IsHeaderValue, IsModifiableHeader -%}
+      {%%-
+        hidden := list(data["hide-headers"])
+        if hidden | reject(name => IsModifiableHeader(name)) {
+          lose("hide-headers", "Some names are invalid or cannot be removed. The others are translated.", false)
+        }
+        if data["allow-backend-server-header"] != "true" {
+          hidden = append(hidden, "Server")
+        }
+        set("hide-headers", map[string]any{"nginxIngress.hideHeaders": unique(hidden | filter(name => IsModifiableHeader(name)))}, "", false)
+        set("allow-backend-server-header", map[string]any{"serverHeader": ""}, "", false)
+
+        for key, setting := range map[string]string{"add-headers": "addHeaders", "proxy-set-headers": "proxySetHeaders"} {
+          if data not contains key {
+            continue
+          }
+          // Pods may trust a request header that the proxy used to overwrite.
+          source, security := ConfigMapNamed(data[key]), key == "proxy-set-headers"
+          if isNil(source) {
+            lose(key, "ConfigMap " + data[key] + " is not in the input.", security)
+            continue
+          }
+          headers := map[string]any{}
+          for name, value := range to_str_map(source.data) {
+            if IsModifiableHeader(name) and IsHeaderValue(strip(value)) and strip(value) != "" and value not contains "$" {
+              headers[name] = strip(value)
+            } else {
+              lose(key, "The header " + name + " is not translated: it is empty, reserved or has a variable.", security)
+            }
+          }
+          if headers {
+            set(key, map[string]any{"nginxIngress." + setting: headers}, "The headers are copied, so later edits of " + data[key] + " have no effect.", security)
+          }
+          handled[key] = true
+        }
+      -%%}
+
+  # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction,
+  # and the error pages that replace responses.
+  migration-configmap-600-buffers:
+    template: |
+      {%- import "util-annotation-values" for ParseValue -%}
+      {%%-
+        const largest = 256 * 1024
+        bytes := func(text string) int {
+          if value, expected := ParseValue(map[string]any{"type": "size"}, text); expected == "" {
+            return toint(value)
+          }
+          return 0
+        }
+        needed := 4 * 8192
+        if parts := regexp(`\s+`).Split(data["large-client-header-buffers"], -1); len(parts) == 2 and isdigit(parts[0]) {
+          needed = toint(parts[0]) * bytes(parts[1])
+        }
+        needed = max(needed, bytes(data["proxy-buffer-size"]))
+        hasErrorPages := data contains "custom-http-errors"
+        for _, ingress := range ingresses {
+          annotations := to_str_map(dig(ingress, "metadata", "annotations"))
+          needed = max(needed, bytes(annotations["nginx.ingress.kubernetes.io/proxy-buffer-size"]))
+          hasErrorPages = hasErrorPages or annotations contains "nginx.ingress.kubernetes.io/custom-http-errors"
+        }
+        note := ""
+        if needed > largest {
+          needed, note = largest, "Headers are limited to 256 KiB."
+        }
+        size := max(64 * 1024, needed + toint(extraContext.buffers.reserve))
+        if hasErrorPages {
+          size = max(size, 128 * 1024)
+        }
+        if size > 64 * 1024 {
+          notes = append(notes, sprintf("buffers.size is %d to fit large headers or error pages. Each connection then needs more memory, so raise haproxy.resources or lower it.", size))
+        }
+        for key in []string{"large-client-header-buffers", "proxy-buffer-size"} {
+          set(key, map[string]any{"buffers.size": size}, note, false)
+        }
+      -%%}

@@ -1,0 +1,83 @@
+# The requests of `haptic migrate-check --compare`. Their type is Probe in src/cli/migrate/types.ts.
+files:
+  migration-requests.json:
+    template: |
+      {%- import "util-ingress-class" for IsSelected -%}
+      {%- import "util-migration" for ID -%}
+      {%%-
+        if not extraContext.migration.translate {
+          return
+        }
+        const Word = "haptic-check"
+
+        // A path that is likely to match the expression. Any other path is compared just as well.
+        example := func(pattern string) string {
+          steps := [][]string{
+            {`\(\?(:|P?<\w+>)`, "("},
+            {`\(\?[^)]*\)`, ""},
+            {`\|[^()]*\)`, ")"},
+            {`(\\d|\[0-9\])([*+]|\{[\d,]+\})?`, "1"},
+            {`(\\w|\[[^\]]*\])([*+]|\{[\d,]+\})?|\.[*+]`, "a"},
+            {`[^-./\w~%@:=,;]`, ""},
+          }
+          for step in steps {
+            pattern = regexp(step[0]).ReplaceAll(pattern, step[1])
+          }
+          return "/" + trimPrefix(pattern, "/")
+        }
+
+        probes := map[string]any{}
+        for _, ingress := range resources.ingresses.List() | filter(each => IsSelected(each)) {
+          aliases, guarded, origin := []string{}, []string{}, "https://" + Word + ".invalid"
+          for key, value := range to_str_map(dig(ingress, "metadata", "annotations")) {
+            words := regexp(`[,\s]+`).Split(strip(value), -1)
+            if regex_search(key, `/(server|host)-alias$`) {
+              aliases = words
+            } else if hasSuffix(key, "/cors-allow-origin") and regex_search(words[0], `^https?://[!-~]+$`) {
+              origin = replace(words[0], "*", Word)
+            } else if hasSuffix(key, "-snippet") {
+              for rest in regexp(`\blocation\s+((=|\^~|~\*?)\s*)?["']?`).Split(value, -1)[1:] {
+                guarded = append(guarded, example(regexp(`[\s"'{]`).Split(rest, 2)[0]))
+              }
+            }
+          }
+
+          add := func(host string, method string, path string, fields map[string]any) {
+            key := host + " " + path + " " + method
+            if isNil(probes[key]) or probes[key].guardOnly and not fields.guardOnly {
+              probes[key] = merge(map[string]any{"object": ID("Ingress", ingress), "host": host, "method": method, "path": path}, fields)
+            }
+          }
+          addPaths := func(name string, paths []string) {
+            host := replace(name, "*", Word)
+            if not regex_search(host, `^[-.\w]+$`) {
+              host = Word + ".invalid"
+            }
+            for path in unique(append(append([]string{"/"}, paths...), guarded...)) {
+              base := trimSuffix(path, "/")
+              add(host, "GET", path, nil)
+              add(host, "GET", base + "/" + Word, nil)
+              add(host, "HEAD", path, map[string]any{"headers": map[string]any{"origin": origin}})
+              add(host, "OPTIONS", path, map[string]any{"headers": map[string]any{"origin": origin, "access-control-request-method": "GET"}})
+              if base != "" {
+                for spelling in []string{base + ".html", base + ";a=1", base + "%2F" + Word, "/" + path, toUpper(path)} {
+                  add(host, "GET", spelling, map[string]any{"guardOnly": true})
+                }
+              }
+            }
+          }
+          if ingress.spec.defaultBackend {
+            addPaths("", nil)
+          }
+          for _, rule := range ingress.spec.rules {
+            paths := []string{}
+            for _, path := range rule.http.paths {
+              paths = append(paths, example(tostring(path.path)))
+            }
+            for host in append([]string{tostring(rule.host)}, aliases...) {
+              addPaths(host, paths)
+            }
+          }
+        }
+        show toJSON(keys(probes) | map(key => probes[key]))
+      -%%}

@@ -1,0 +1,102 @@
+/** Replays the same requests against the old and the new proxy, and classifies the differences. */
+import { UsageError } from "../../errors.ts";
+import { VERDICTS } from "./findings.ts";
+import { type Address, assertReachable, type Outcome, replay, type Scheme } from "./replay.ts";
+import type { Probe, Verdict } from "./types.ts";
+
+interface Result {
+  readonly verdict: Verdict;
+  readonly object: string;
+  readonly method: string;
+  readonly url: string;
+  readonly old: Outcome;
+  readonly new: Outcome;
+  /** The fields of the outcomes that differ. */
+  readonly fields: readonly string[];
+}
+
+export interface Comparison {
+  /** The worst come first. */
+  readonly differences: readonly Result[];
+  /** The number of requests with each verdict. */
+  readonly summary: Readonly<Record<string, number>>;
+}
+
+interface Options {
+  readonly concurrency: number;
+  readonly onProgress?: (done: number, total: number) => void;
+}
+
+const SCHEMES: readonly Scheme[] = ["http", "https"];
+
+const differingFields = (a: Outcome, b: Outcome): string[] =>
+  Object.keys({ ...a, ...b }).filter((field) => a[field] !== b[field]);
+
+function classify(before: Outcome, after: Outcome, url: string, fields: readonly string[]): Verdict {
+  if (before.status === "timeout") return "unverified";
+  // A redirect counts as a refusal, because it may lead to a sign-in page or to HTTPS.
+  if (/^([34]|closed)/.test(before.status) && after.status.startsWith("2")) return "exposed";
+  // These may come from the application, which the old proxy did not let the request reach.
+  const isUpgrade = after["location"] === url.replace(/^http:/, "https:");
+  if (/^(40[13]|closed)/.test(before.status) && /^(3|40[45])/.test(after.status) && !isUpgrade) return "exposed";
+  if (/^[23]/.test(before.status) && !/^[23]/.test(after.status)) return "blocked";
+  if (before.status.startsWith("4") && !/^[234]/.test(after.status)) return "blocked";
+  if (before["certificate"]?.endsWith(", trusted") && fields.includes("certificate")) return "blocked";
+  if (fields.length > 0) return "different";
+  return /^[234]/.test(before.status) ? "same" : "unverified";
+}
+
+/** Sign-in redirects carry a new state or nonce each time. */
+function withoutVaryingFields(fields: readonly string[], first: Outcome, second: Outcome, after: Outcome): string[] {
+  const stablePart = (text: string | undefined): string | undefined => text?.replace(/(\?|nonce).*/s, "");
+  return fields.filter(
+    (field) => first[field] === second[field] || stablePart(first[field]) !== stablePart(after[field]),
+  );
+}
+
+async function compareOne(old: Address, next: Address, scheme: Scheme, probe: Probe): Promise<Result> {
+  const url = `${scheme}://${probe.host}${probe.path}`;
+  const [before, after] = await Promise.all([replay(old, scheme, probe), replay(next, scheme, probe)]);
+  let fields = differingFields(before, after);
+  if (fields.length > 0 && !fields.includes("status") && !probe.guardOnly)
+    fields = withoutVaryingFields(fields, before, await replay(old, scheme, probe), after);
+  const found = classify(before, after, url, fields);
+  const verdict = probe.guardOnly && found !== "exposed" ? "same" : found;
+  return { verdict, object: probe.object, method: probe.method, url, old: before, new: after, fields };
+}
+
+export async function compareProxies(
+  old: Address,
+  next: Address,
+  probes: readonly Probe[],
+  { concurrency, onProgress }: Options,
+): Promise<Comparison> {
+  const schemes = SCHEMES.filter((scheme) => old.ports[scheme] !== undefined && next.ports[scheme] !== undefined);
+  if (schemes.length === 0) throw new UsageError("--compare: one address is only HTTP and the other only HTTPS");
+  if (old.host === next.host && schemes.some((scheme) => old.ports[scheme] === next.ports[scheme]))
+    throw new UsageError("--compare: both addresses are the same", "Name the old proxy, then the new one.");
+  for (const scheme of schemes) for (const address of [old, next]) await assertReachable(address, scheme);
+
+  const jobs = probes.flatMap((probe) => schemes.map((scheme) => ({ probe, scheme })));
+  const queue = jobs.entries();
+  const results: Result[] = [];
+  let done = 0;
+  const work = async (): Promise<void> => {
+    for (const [index, { probe, scheme }] of queue) {
+      results[index] = await compareOne(old, next, scheme, probe);
+      onProgress?.(++done, jobs.length);
+    }
+  };
+  await Promise.all(Array.from({ length: concurrency }, work));
+  return {
+    differences: results
+      .filter(({ verdict }) => verdict !== "same")
+      .sort((a, b) => VERDICTS.indexOf(b.verdict) - VERDICTS.indexOf(a.verdict)),
+    summary: Object.fromEntries(
+      VERDICTS.filter((each) => each !== "lost").map((each) => [
+        each,
+        results.filter(({ verdict }) => verdict === each).length,
+      ]),
+    ),
+  };
+}

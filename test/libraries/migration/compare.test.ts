@@ -1,0 +1,86 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test as plainTest } from "uvu";
+import { parseAddress } from "../../../src/cli/migrate/replay.ts";
+import { Folder } from "../../e2e/cli/harness.ts";
+import { allDialects, nginx, site } from "../annotations/fixtures.ts";
+import { ingress, issue, startBackend, trafficSuite, workload } from "../harness/index.ts";
+
+const web = await startBackend("web", {
+  handle({ headers }, response) {
+    if (headers.host === "login.test") response.writeHead(302, { location: `/sso?state=${randomUUID()}` }).end();
+  },
+});
+
+// The old proxy has a guard and a header that the Ingresses do not describe.
+let [open, mostOpen] = [0, 0];
+async function handle({ headers: { host }, url }, response) {
+  mostOpen = Math.max(mostOpen, ++open);
+  await new Promise((resolve) => setTimeout(resolve, 2));
+  open--;
+  if (host === "shop.test" && url.startsWith("/admin")) response.statusCode = 403;
+  if (host === "framed.test") response.setHeader("x-frame-options", "DENY");
+  if (host === "login.test") response.writeHead(302, { location: `/sso?state=${randomUUID()}` }).end();
+}
+const { certificate, key } = await issue(["default"]);
+const old = [
+  await startBackend("old", { handle }),
+  await startBackend("old", { handle, tls: { cert: certificate, key } }),
+];
+const oldAddress = `127.0.0.1:${old[0].port}:${old[1].port}`;
+
+const unchanged = [site("login", {}), ingress("api", { "*.api.test/": "web", "~*.api.test/v[0-9]+(/|$)(.*)": "web" })];
+const changed = [
+  ingress("shop", { "shop.test/": "web", "shop.test/admin": "web" }),
+  site("framed", {}),
+  site("office", nginx({ "whitelist-source-range": "192.0.2.0/24" })),
+];
+const list = (items) => JSON.stringify({ apiVersion: "v1", kind: "List", items });
+const folder = new Folder().write({ "unchanged.json": list(unchanged), "changed.json": list(changed) });
+process.on("exit", () => folder.remove());
+const compare = (...args) => folder.haptic(["migrate-check", "--compare", ...args]);
+
+trafficSuite(
+  "--compare",
+  (version) => allDialects({ version }).put(workload(web), unchanged, changed),
+  (test) => {
+    test("proxies that agree pass, with safe requests and bounded concurrency", async ({ proxy }) => {
+      mostOpen = 0;
+      const args = ["-f", "unchanged.json", "--concurrency", "2", "--fail-on", "different"];
+      const { code, out, err } = await compare(oldAddress, `${proxy.address}:8080:8443`, ...args);
+      assert.equal(code, 0, out + err);
+      assert.match(out, /^Compared (\d+) requests: \1 same/);
+      assert.ok(mostOpen <= 2, `${mostOpen} concurrent requests`);
+      for (const { requests } of old) {
+        assert.deepEqual(new Set(requests.map(({ method }) => method)), new Set(["GET", "HEAD", "OPTIONS"]));
+        assert.ok(requests.some(({ headers, url }) => headers.host + url === "haptic-check.api.test/v1/a"));
+      }
+    });
+
+    test("requests that are no longer refused come first", async ({ proxy }) => {
+      const { code, out } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "changed.json");
+      assert.equal(code, 1);
+      const [exposed, blocked, different] = out.split("\n\n");
+      assert.match(exposed, /^EXPOSED.*\n {2}GET http:\/\/shop.test\/admin: 403 -> 200 \(Ingress default\/shop\)/);
+      assert.match(exposed, /GET http:\/\/shop.test\/admin%2Fhaptic-check: 403 -> 200/);
+      assert.match(blocked, /^BLOCKED.*\n {2}GET http:\/\/office.test\/: 200 -> 403/);
+      assert.match(different, /framed.test\/: 200 -> 200 .*\n +x-frame-options: DENY -> \(none\)/);
+    });
+
+    test("an unreachable address is an error", async ({ proxy }) => {
+      const { code, err } = await compare(`${proxy.address}:8081`, `${proxy.address}:8080`, "-f", "changed.json");
+      assert.equal(code, 2);
+      assert.match(err, /cannot connect to .* on port 8081: ECONNREFUSED/);
+    });
+  },
+);
+
+plainTest("an address is a host with optional ports, or a URL", () => {
+  assert.deepEqual(parseAddress("::1"), { host: "::1", ports: { http: 80, https: 443 } });
+  assert.deepEqual(parseAddress("https://[::1]:8443/"), { host: "::1", ports: { https: 8443 } });
+  for (const text of ["", "a:0", "a:1:2:3", "http://a/path", "http://a:1:2"])
+    assert.throws(() => parseAddress(text), /is not an address/);
+});
+
+plainTest.run();
