@@ -48,6 +48,7 @@ const cases = {
   blocked: [
     site("invalid-list", { "whitelist-source-range": "office" }),
     site("misspelled", { "whitelist-source-ranges": "192.0.2.0/24" }),
+    site("no-global-auth", { "enable-global-auth": "true" }),
     site("waf", { "enable-modsecurity": "true" }),
     site("deny-snippet", { "configuration-snippet": "auth_jwt on;" }),
     site("unusable-secret", { "auth-secret": "empty" }),

@@ -252,7 +252,7 @@ templatingSettings:
           enable-global-auth:
             type: bool
             security: true
-            doc: "If false, the `auth-url` of `routeDefaults` does not apply."
+            doc: "If false, the `auth-url` of `routeDefaults` does not apply. If true, an `auth-url` is required."
           auth-tls-verify-depth: &depth
             status: unsupported
             note: A chain of any length to the CA is accepted. Limit it with the CA's path length constraint.

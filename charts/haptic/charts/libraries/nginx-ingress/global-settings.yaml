@@ -91,8 +91,12 @@ templateSnippets:
   # An Ingress with its own auth-url, or with enable-global-auth: "false", inherits none of the default auth request.
   annotation-dialect-730-nginx-global-auth:
     template: |
+      {%- import "util-annotations" for Unresolved -%}
       {%%-
         origin := a.sources["auth-url"]
+        if isNil(origin) and s["enable-global-auth"] and not extraContext.routeDefaults["auth-url"] {
+          Unresolved(a, "enable-global-auth", "there is no global auth service. Set auth-url here or in routeDefaults")
+        }
         if isNil(origin) and s["enable-global-auth"] == false {
           origin = a.sources["enable-global-auth"]
         }
