@@ -35,7 +35,7 @@ spec:
         hostWide:
           nginx.ingress.kubernetes.io/auth-tls-secret: {protects: true, namespace: true}
           nginx.ingress.kubernetes.io/auth-tls-match-cn: {protects: true, namespace: true}
-          nginx.ingress.kubernetes.io/server-snippet: {protects: true}
+          nginx.ingress.kubernetes.io/server-snippet: {protects: true, namespace: true}
           nginx.ingress.kubernetes.io/server-alias: {namespace: true}
           nginx.ingress.kubernetes.io/app-root: {namespace: true}
           nginx.ingress.kubernetes.io/ssl-ciphers: {namespace: true}

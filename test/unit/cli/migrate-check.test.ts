@@ -57,7 +57,7 @@ const cases = {
     site("annotated-service", {}, "service.test/", "guarded"),
   ],
   exposed: [
-    site("snippet-sibling", {}, "host-snippet.test/api"),
+    site("other/snippet-sibling", {}, "host-snippet.test/api"),
     site("other/mtls-sibling", {}, "mtls.test/api"),
     site("other/tls-sibling", {}, "tls.test/api"),
     site("third/guarded-pattern", office, "regex.test/admin"),
