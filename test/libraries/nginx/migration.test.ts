@@ -1,4 +1,6 @@
 /** Behaviour of ingress-nginx that an Ingress relies on without naming it in an annotation of its own. */
+import { once } from "node:events";
+import { connect } from "node:http2";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { allDialects, client, nginx, opaque, site, withTls } from "../annotations/fixtures.ts";
@@ -76,6 +78,8 @@ const objects = [
 
   rule("plain", "plain.test/"),
   site("native", {}),
+  site("small", nginx({ "proxy-body-size": "8k" })),
+  site("large", nginx({ "proxy-body-size": "100k" })),
   site("basic", nginx({ "auth-type": "basic", "auth-secret": "users" })),
   site("buffers", nginx({ "proxy-buffer-size": "32k" })),
   site("large-buffers", nginx({ "proxy-buffer-size": "128k" })),
@@ -204,8 +208,43 @@ trafficSuite(
     test("an error page replaces the pod's response, with or without a default backend", async (get) => {
       const failing = { headers: { "x-status": 500 } };
       assert.is((await get("pages/40000", failing)).body, pageOf(40_000));
-      const { status, body } = await get("no-pages", failing);
-      assert.equal([status, body.includes("Error 500")], [500, true]);
+      assert.is((await get("pages/300000", { from: "127.0.1.9" })).body, pageOf(300_000));
+      for (const target of ["no-pages", "pages/300000"]) {
+        const { status, body } = await get(target, failing);
+        assert.equal([status, body.includes("Error 500")], [500, true]);
+      }
+    });
+
+    test("the bytes of a chunked body are counted", async (get) => {
+      const send = (name, size) =>
+        get(name, { method: "POST", headers: { "transfer-encoding": "chunked" }, body: "b".repeat(size) });
+      for (const [name, limit] of Object.entries({ small: 8192, large: 102_400 })) {
+        const { echo } = await send(name, limit);
+        assert.equal(
+          [echo.body.length, Object.keys(echo.headers).filter((key) => key.includes("haptic"))],
+          [limit, []],
+        );
+        assert.is((await send(name, limit + 1)).status, 413);
+      }
+    });
+
+    test("the bytes of an HTTP/2 body without a length are counted", async (_, { proxy }) => {
+      const session = connect(`https://${proxy.address}:8443`, { rejectUnauthorized: false });
+      const send = async (method, size) => {
+        const stream = session.request({ ":authority": "large.test", ":method": method }, { endStream: false });
+        const [headers] = await once(stream.on("error", () => {}).end("b".repeat(size)), "response");
+        stream.resume();
+        return headers[":status"];
+      };
+      try {
+        for (const method of ["POST", "DELETE"])
+          assert.equal(
+            [await send(method, 0), await send(method, 102_400), await send(method, 102_401)],
+            [200, 200, 413],
+          );
+      } finally {
+        session.destroy();
+      }
     });
 
     test("a rule without paths has an implicit root", (get) => expect(get, { "moved/a": 301, empty: 404 }));

@@ -29,7 +29,7 @@ templatingSettings:
           proxy-body-size:
             status: different
             setting: max-request-body-size
-            note: Only Content-Length is checked. There is no default limit.
+            note: There is no default limit. With the protocol GRPC, only Content-Length is checked.
           proxy-request-buffering:
             status: different
             setting: request-buffering
@@ -121,8 +121,8 @@ templatingSettings:
           custom-http-errors:
             status: different
             setting: custom-errors
-            note: "The status is kept. A page must fit into `buffers.size`, or a plain one is sent. HAProxy's own 502
-              and 504 are not replaced."
+            note: "The status is kept. A page that replaces a pod's response must fit into `buffers.size`, and others
+              into 1 MiB, or a plain one is sent. HAProxy's own 502 and 504 are not replaced."
 
           upstream-vhost: {setting: set-host}
           x-forwarded-prefix: {}

@@ -42,6 +42,9 @@ function R.has_word(words, word) return (" " .. words .. " "):find(" " .. word .
 
 function R.has_prefix(text, prefix) return text:sub(1, #prefix) == prefix end
 
+-- Whether a native rule can send the text as a body, together with its headers.
+function R.fits_buffer(text) return #text <= R.buffer_size - R.buffer_reserve end
+
 -- HAProxy would cut a value that exceeds its buffer.
 function R.set_var(txn, name, value)
   local too_long = type(value) == "string" and #value >= R.buffer_size

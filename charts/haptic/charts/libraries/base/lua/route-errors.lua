@@ -58,8 +58,8 @@ function R.response.error_pages(context, step)
     return { status = txn.f:status(), headers = { challenge and { "www-authenticate", challenge } } }
   end
   local reply = with_page(txn, step, new_reply(), txn:get_var("txn.error_headers"))
-  -- The rule that replaces a response takes only text.
-  if reply and not reply.body:find("\0", 1, true) then return reply end
+  -- The rule that replaces a response takes only text, and only one buffer of it.
+  if reply and R.fits_buffer(reply.body) and not reply.body:find("\0", 1, true) then return reply end
   -- The pod's own body may be a stack trace.
   reply = new_reply()
   reply.body = PLAIN_PAGE:format(reply.status, reply.status)

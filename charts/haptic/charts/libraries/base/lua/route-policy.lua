@@ -45,13 +45,19 @@ local function send(txn, reply)
   for _, header in ipairs(reply.headers or {}) do
     R.on_response(txn, header[1] == "content-type" and "set" or "add", header[1], header[2])
   end
+  if body and not R.fits_buffer(body) then
+    txn:set_priv(body)
+    body = ""
+  end
   if body then R.set_var(txn, "txn.reply_body", body) end
   txn:set_var("txn.route_state", tostring(status))
 end
 
--- Sends a reply that has a body, which may be any bytes, or a status without a rule.
+-- Sends a reply that has a body, which may be any bytes, or a status without a rule. A body that is too large for
+-- the variable is in the transaction's private data.
 core.register_service("route_reply", "http", function(applet)
-  local body = applet:get_var("txn.reply_body") or ""
+  local body = applet:get_var("txn.reply_body")
+  body = body == "" and applet:get_priv() or body or ""
   applet:set_status(tonumber(applet:get_var("txn.route_state"):match("^%d+")))
   applet:add_header("content-length", tostring(#body))
   if body ~= "" then applet:add_header("content-type", "text/plain") end

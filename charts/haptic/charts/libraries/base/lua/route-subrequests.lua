@@ -3,8 +3,7 @@
 
 local R = Routes
 local TIMEOUT_SECONDS = 10
--- A generated response must fit into one buffer, with its headers.
-local MAX_BODY_BYTES = R.buffer_size - R.buffer_reserve
+local MAX_BODY_BYTES = 1 << 20
 
 local function read_exactly(socket, size)
   local data = size == 0 and "" or socket:receive(size)

@@ -44,6 +44,7 @@ templateSnippets:
       client_header          p  name
       deny                   g  list
       body_size              g  limit:int
+      count_body             g  limit:int
       allowed_methods        g  methods
       require_headers        g  names
       require_content_type   g  types

@@ -1,0 +1,71 @@
+# NGINX counts the bytes of a body that has no Content-Length. In HAProxy only a filter can, and it would slow down
+# every request of its proxy. So these requests alone take an internal hop, whose frontend has the filter.
+templateSnippets:
+  annotation-policy-205-nginx-body-limit:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%-
+        // A gRPC stream has no meaningful total size.
+        isStream := hasPrefix(tostring(s["backend-protocol"]), "h2")
+        if options.isNginx and s["max-request-body-size"] and not isStream {
+          show Filter("count_body", s["max-request-body-size"])
+        }
+      -%%}
+
+  global-settings-410-nginx-body-limit:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {{- LoadLua("body-limit.lua", render "body-limit.lua") -}}
+
+  internal-hops-400-nginx-body-limit:
+    template: "1"
+
+  frontend-filters-900-nginx-body-limit:
+    template: |
+      {# A body that nothing announces shows with its first byte. #}
+          acl body_limited var(txn.body_limit) -m found
+          acl body_expected var(txn.body_expected) -m found
+          http-request wait-for-body time {{ extraContext.timeouts.client }} at-least 1 if body_limited !body_expected
+
+  frontend-switching-900-nginx-body-limit:
+    template: |
+      {# A route that has rejected the request was handled before. #}
+          use_backend body_limit if body_limited body_expected || body_limited { req.body_len gt 0 }
+
+  frontends-510-nginx-body-limit:
+    template: |
+      {% import "util-internal-socket" for InternalSocket %}
+      {% variables := []string{"backend_name", "host", "scheme", "hash_key", "route_id", "grpc"} %}
+      {% room := toint(extraContext.buffers.size) - toint(extraContext.buffers.reserve) %}
+
+      backend body_limit from haptic-base
+          # The route's own backend has the timeouts and retries.
+          timeout server 24d
+          retries 0
+          http-reuse never
+          # A body that exceeds a small limit does not reach the pod at all.
+          acl small var(txn.body_limit) -m int lt {{ room }}
+          acl exceeded req.body_len,sub(txn.body_limit) gt 0
+          http-request wait-for-body time {{ extraContext.timeouts.client }} if small
+          http-request set-var(txn.reason) str(body_size) if exceeded
+          http-request return status 413 default-errorfiles if exceeded
+      {% for name in variables %}
+          http-request set-header x-haptic-{{ name }} %[var(txn.{{ name }}),base64]
+      {% end %}
+          http-request set-header x-haptic-limit %[var(txn.body_limit)]
+          acl rejected res.fhdr(x-haptic-limit) -m found
+          http-response set-var(txn.reason) str(body_size) if rejected
+          http-response return status 413 default-errorfiles if rejected
+          server hop {{ InternalSocket("body") }} send-proxy-v2
+
+      frontend body-limit from haptic-base
+          bind {{ InternalSocket("body") }} accept-proxy
+          maxconn {{ extraContext.maxconn }}
+          filter lua.body_limit
+          http-request set-var(txn.body_limit) req.hdr_val(x-haptic-limit)
+          http-request del-header x-haptic-limit
+      {% for name in variables %}
+          http-request set-var(txn.{{ name }},ifnotempty) req.fhdr(x-haptic-{{ name }}),b64dec
+          http-request del-header x-haptic-{{ name }}
+      {% end %}
+          use_backend %[var(txn.backend_name)]
