@@ -31,13 +31,17 @@ class Cluster {
     return text.replaceAll(names, (all, name, namespace) => this.endpoint(namespace, name) ?? all);
   }
 
+  entries(namespace, configMap) {
+    return configMap ? Object.entries(this.find("ConfigMap", namespace, configMap).data) : [];
+  }
+
   secretFile(namespace, name, key) {
     const data = this.find("Secret", namespace, name)?.data[key];
     return data && this.save(Buffer.from(data, "base64"));
   }
 }
 
-function externalAuth(cluster, a, id) {
+function externalAuth(cluster, { ingress, a }, id) {
   if (!a["auth-url"]) return { inside: [], beside: [] };
   const parameter = a["auth-signin-redirect-param"] ?? "rd";
   let signin = a["auth-signin"];
@@ -62,6 +66,9 @@ function externalAuth(cluster, a, id) {
       "proxy_set_header X-Original-Method $request_method;",
       "proxy_set_header X-Real-IP $remote_addr; proxy_set_header X-Forwarded-For $remote_addr;",
       `proxy_set_header X-Auth-Request-Redirect ${a["auth-request-redirect"] ?? "$request_uri"};`,
+      ...cluster
+        .entries(ingress.metadata.namespace, a["auth-proxy-set-headers"])
+        .map(([name, value]) => `proxy_set_header ${name} ${quote(value)};`),
       a["auth-snippet"],
       `set $target ${cluster.resolve(a["auth-url"])}; proxy_pass $target; }`,
       signin && `location @signin-${id} { add_header Set-Cookie $auth_cookie; return 302 ${quote(signin)}; }`,
@@ -124,6 +131,7 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     a["auth-type"] && `auth_basic ${quote(a["auth-realm"] ?? "")};`,
     a["auth-type"] && `auth_basic_user_file ${cluster.secretFile(namespace, a["auth-secret"], "auth")};`,
     ...cors(a),
+    ...cluster.entries(namespace, a["custom-headers"]).map((header) => `more_set_headers ${quote(header.join(": "))};`),
     pair("client_max_body_size", a["proxy-body-size"]),
     ...Object.entries(headers).map(([header, value]) => `proxy_set_header ${header} ${quote(value)};`),
     pair("proxy_cookie_domain", a["proxy-cookie-domain"]),
@@ -168,7 +176,7 @@ function server(cluster, host, ingresses, address) {
   const pem = (key) => cluster.secretFile(secured.metadata.namespace, secured.spec.tls[0].secretName, key);
   const taken = new Set();
   const locations = routes.flatMap((route, id) => {
-    const auth = externalAuth(cluster, route.a, id);
+    const auth = externalAuth(cluster, route, id);
     const matches = matchesOf(route.path, usesRegex).filter((match) => !taken.has(match) && taken.add(match));
     const body = [...auth.inside, ...locationBody(cluster, route, secured !== undefined)];
     return [...auth.beside, ...matches.flatMap((match) => [`location ${match} {`, ...body, "}"])];
@@ -181,6 +189,9 @@ function server(cluster, host, ingresses, address) {
     ...locations,
     !taken.has('"/"') && "location / { return 404; }",
     "}",
+    first("from-to-www-redirect") === "true" &&
+      `server { listen ${address}:8080; server_name ${host.startsWith("www.") ? host.slice(4) : `www.${host}`};
+       return 308 $scheme://${host}$request_uri; }`,
   ];
 }
 

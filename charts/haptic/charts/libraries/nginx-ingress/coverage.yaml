@@ -92,9 +92,9 @@ templatingSettings:
             status: different
             setting: root-redirect
             note: "It has no effect if another namespace serves `/`. Access rules apply first."
-          permanent-redirect: {}
+          permanent-redirect: {status: different, note: &later Access rules and the HTTPS redirect apply first.}
           permanent-redirect-code: {}
-          temporal-redirect: {setting: temporary-redirect}
+          temporal-redirect: {status: different, setting: temporary-redirect, note: *later}
           temporal-redirect-code: {setting: temporary-redirect-code}
           from-to-www-redirect: {setting: apex-www-redirect}
           ssl-redirect:

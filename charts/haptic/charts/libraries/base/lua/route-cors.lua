@@ -7,17 +7,17 @@ local function normalize(origin)
   return (origin:lower():gsub("^(http://.*):80$", "%1"):gsub("^(https://.*):443$", "%1"))
 end
 
-local function is_listed(origins, origin, wildcard)
-  local normalized = normalize(origin)
+local function is_listed(origins, origin, wildcard, canonical)
+  local normalized = canonical(origin)
   for allowed in origins:gmatch("%S+") do
-    local pattern = normalize(allowed):gsub("%p", "%%%0"):gsub("%%%*", wildcard, 1)
+    local pattern = canonical(allowed):gsub("%p", "%%%0"):gsub("%%%*", wildcard, 1)
     if allowed == "*" or normalized:find("^" .. pattern .. "$") then return true end
   end
   return false
 end
 
 local function allows(context, step, origin)
-  if is_listed(step.origins, origin, "[%%w.-]+") then return true end
+  if is_listed(step.origins, origin, "[%%w.-]+", normalize) then return true end
   return step.pattern ~= "" and R.matches(context, R.whole(step.pattern), origin)
 end
 
@@ -54,7 +54,7 @@ function R.request.static_cors(context, step)
   if not R.has_word(step.origins, "*") then
     R.on_response(txn, "add", "vary", "Origin")
     origin = txn.sf:req_fhdr("origin")
-    if not is_listed(step.origins, origin, "[%%w-]+") then return end
+    if not is_listed(step.origins, origin, "[%%w-]+", string.lower) then return end
   end
   local values = { origin, step.credentials and "true" or "", step.methods, step.headers, step.exposed, step.max_age }
   for i, name in ipairs(HEADERS) do

@@ -12,7 +12,8 @@ templatingSettings:
       require-content-type: {type: media-types, security: true, doc: Request bodies of other types get 415.}
       max-request-body-size:
         type: size
-        doc: A larger Content-Length gets 413. Bodies of unknown length are not limited.
+        doc: A larger Content-Length gets 413. Bodies of unknown length are counted only on Ingresses of
+          ingress-nginx.
       satisfy:
         values: [all, any]
         security: true

@@ -48,17 +48,22 @@ templateSnippets:
         if isNil(s["cors-allow-origin"]) and not s["cors-allow-origin-regex"] {
           origins = []string{"*"}
         }
+        isStatic := a.sources["cors-enable"].library == "nginx-ingress" and not s["cors-allow-origin-regex"]
         list := func(name string, otherwise string) []string {
-          return toStringSlice(s[name] | fallback(split(otherwise, " ")))
+          // ingress-nginx sends a list as it was written.
+          origin := a.sources[name]
+          if isStatic and origin.setting == name and regex_search(tostring(origin.text), `^[-.\w*, ]+$`) {
+            return []string{origin.text}
+          }
+          return toStringSlice(s[name] | fallback(regexp(`\S+`).FindAll(otherwise, -1)))
         }
         headers := "Authorization Cache-Control Content-Type DNT If-Modified-Since Keep-Alive Range User-Agent"
-        isStatic := a.sources["cors-enable"].library == "nginx-ingress" and not s["cors-allow-origin-regex"]
         show CORSStep(CORS{
           Origins: origins,
           OriginPattern: s["cors-allow-origin-regex"],
           Methods: list("cors-allow-methods", "GET PUT POST DELETE PATCH OPTIONS"),
           Headers: list("cors-allow-headers", headers + " X-Requested-With"),
-          ExposedHeaders: toStringSlice(s["cors-expose-headers"]),
+          ExposedHeaders: list("cors-expose-headers", ""),
           // With credentials, echoing every origin would let any site read a signed-in user's data.
           Credentials: s["cors-allow-credentials"] and (isStatic or origins not contains "*"),
           IsStatic: isStatic,
