@@ -10,6 +10,7 @@ export {
   type Target,
 } from "./smoke/load/index.ts";
 export { demoRoute, introduction } from "./console/banner.ts";
+export { createAuthority } from "./host/certificates.ts";
 export type { Outlet } from "./console/reporter.ts";
 export { firstAnswer, proveOnce, type Proof } from "./smoke/smoke-test.ts";
 export type { ContainerName } from "./workloads/haproxy-pods.ts";

@@ -17,6 +17,8 @@ export {
   locateHaproxy,
   type HaproxySource,
 } from "./locate.ts";
+export { haproxyEnvironment, maskVariables } from "./environment.ts";
+export { claimScratch } from "./scratch.ts";
 export { type Comparison, reducePlan } from "./reduce/reduce.ts";
 export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./spawner.ts";
 export { compareVersions, type HaproxyVersion, haproxyVersion, lowestVersion, parseHaproxyVersion } from "./version.ts";

@@ -18,7 +18,7 @@ import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index
 import { type Cluster, getConfig, getPublished, mergeLibraries } from "../input/cluster.ts";
 import { allWatches } from "../input/resources.ts";
 import { assertValid } from "../output/problems.ts";
-import { RenderedSide, type Side } from "./rendering.ts";
+import { RenderedSide, type Side, type SideContent } from "./rendering.ts";
 
 export class ClusterSides {
   readonly #cluster: Cluster;
@@ -47,6 +47,11 @@ export class ClusterSides {
   }
 
   async edited(name: string, merged: Assembled, files: readonly LoadedObject[] = []): Promise<Side> {
+    return new RenderedSide(name, await this.read(merged, files));
+  }
+
+  /** Lists the resources that a configuration watches. */
+  async read(merged: Assembled, files: readonly LoadedObject[] = []): Promise<SideContent> {
     const assembled = await this.#resolve(merged);
     const { spec } = assembled;
     const stores = createStoreSet();
@@ -57,12 +62,12 @@ export class ClusterSides {
       for (const object of await this.#list(watch)) store.upsert(object);
     }
     const { schemas } = await readResourceSchemas(this.#cluster.kube, spec, new AbortController().signal);
-    return new RenderedSide(name, {
+    return {
       loaded: { spec, strippedSnippets: assembled.strippedSnippets, sources: toTemplateSources(assembled, files) },
       watches,
       stores,
       schemas,
-    });
+    };
   }
 
   async #resolve(merged: Assembled): Promise<Assembled> {

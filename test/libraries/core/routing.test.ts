@@ -10,7 +10,7 @@ import {
   service,
   serviceBackend,
   startBackend,
-  trafficSuite,
+  explainedSuite,
   workload,
 } from "../harness/index.ts";
 
@@ -82,7 +82,7 @@ const objects = [
   ]),
 ];
 
-trafficSuite(
+explainedSuite(
   "routing",
   (version) => new Libraries({ version }).put(...objects),
   (test) => {

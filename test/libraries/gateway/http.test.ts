@@ -3,7 +3,7 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
-import { ingress, issue, secret, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, issue, secret, service, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import {
   backendRef,
   filter,
@@ -140,7 +140,7 @@ async function assertOutcomes(site, expected: Record<string, string | number>, o
   assert.equal(Object.fromEntries(await Promise.all(outcomes)), expected);
 }
 
-trafficSuite(
+explainedSuite(
   "HTTP routes",
   (version) => withGatewayClass({ version }).put(...objects),
   (test) => {

@@ -2,4 +2,4 @@ export { startBackend, startDns } from "./backend.ts";
 export { send } from "./proxy.ts";
 export { Libraries, type Rendered } from "./render.ts";
 export { endpointSlice, ingress, issue, secret, service, serviceBackend, workload } from "./objects.ts";
-export { assertRoutes, reasons, trafficSuite } from "./suite.ts";
+export { assertRoutes, explainedSuite, reasons, trafficSuite } from "./suite.ts";

@@ -2,7 +2,7 @@ import { suite, type Test } from "uvu";
 import * as assert from "uvu/assert";
 import { type HaproxyVersion, missingHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
-import { haproxyVersions } from "../../support/tier.ts";
+import { haproxyVersions, isFullTier } from "../../support/tier.ts";
 import { type Proxy, serve } from "./proxy.ts";
 import type { Libraries, Rendered } from "./render.ts";
 
@@ -17,13 +17,14 @@ export function trafficSuite(
   build: (version: HaproxyVersion) => Libraries,
   define: (test: Test<Site>) => void,
   environment: Record<string, string> = {},
+  start: typeof serve = serve,
 ): void {
   for (const version of haproxyVersions) {
     const test = needing(suite<Site>(`${name} on HAProxy ${version}`), missingHaproxy(version));
     // uvu hides errors that hooks throw, so the start is a test.
     test(`${name}: HAProxy ${version} accepts the configuration without warnings`, async (site) => {
       const rendered = await build(version).render();
-      Object.assign(site, { rendered, proxy: await serve(rendered, environment) });
+      Object.assign(site, { rendered, proxy: await start(rendered, environment) });
       assert.is(
         site.proxy
           .stderr()
@@ -38,6 +39,12 @@ export function trafficSuite(
     test.run();
   }
 }
+
+/** A `trafficSuite` that in the full tier also requires `haptic explain` to predict the response to each request. */
+export const explainedSuite: typeof trafficSuite = (name, build, define, environment) =>
+  trafficSuite(name, build, define, environment, async (...args) =>
+    isFullTier ? (await import("./explained.ts")).serveExplained(...args) : serve(...args),
+  );
 
 /** Requests each `host/path` and compares the Service that responded, or else the status. */
 export async function assertRoutes(

@@ -1,0 +1,99 @@
+/** `haptic explain`: what HAProxy does with a request, and why. */
+import { checkStructure, objectName } from "../config/index.ts";
+import { UsageError } from "../errors.ts";
+import { locateHaproxy } from "../haproxy/index.ts";
+import { ClusterSides } from "./diff/cluster-sides.ts";
+import type { SideContent } from "./diff/rendering.ts";
+import { explain } from "./explain/explanation.ts";
+import { findListeners } from "./explain/listeners.ts";
+import { formatExplanation } from "./explain/report.ts";
+import { parseClient, parseHeader, parseMethod, parseRequest } from "./explain/request.ts";
+import { startSandbox } from "./explain/sandbox.ts";
+import { renderSubject } from "./explain/subject.ts";
+import { type Cluster, getConfig, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
+import { fetchFlag, httpSources } from "./input/http.ts";
+import { load, type Loaded } from "./input/loading.ts";
+import { allWatches, loadStores } from "./input/resources.ts";
+import { printJson, say } from "./output/print.ts";
+import { assertValid } from "./output/problems.ts";
+import { defineCommand } from "./program/command.ts";
+import { clusterFlags, haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
+
+function fromFiles(loaded: Loaded): SideContent {
+  const { stores, notes, warnings } = loadStores(loaded);
+  return {
+    loaded,
+    watches: allWatches(loaded.spec),
+    stores,
+    schemas: loaded.schemas,
+    notes: [...warnings.map(({ text }) => text), ...notes.map((note) => `left out: ${note}`)],
+  };
+}
+
+async function fromCluster(cluster: Cluster, name: string | undefined): Promise<SideContent> {
+  const config = await getConfig(cluster, name);
+  const merged = mergeLibraries(config, await listLibraries(cluster));
+  assertValid(checkStructure(config, merged));
+  const isRejected = config.status?.validationStatus === "Invalid";
+  return {
+    ...(await new ClusterSides(cluster).read(merged)),
+    notes: isRejected ? [`${objectName(config)} was rejected: the cluster still serves the previous one`] : [],
+  };
+}
+
+export const command = defineCommand({
+  description:
+    "Show what HAProxy does with a request, and why. The request goes to a private HAProxy with stubbed backends. " +
+    "Without -f or --library, the configuration and the resources come from the cluster.",
+  args: [{ name: "<url>", help: "URL as a client would request it" }],
+  flags: {
+    request: { short: "X", value: "method", default: "GET", parse: parseMethod, help: "Request method" },
+    header: { short: "H", value: "header", multiple: true, parse: parseHeader, help: "Request header, as NAME: VALUE" },
+    client: { value: "address", default: "192.0.2.1", parse: parseClient, help: "IP address of the client" },
+    gateway: { value: "name", help: "Send the request to this Gateway, given as NAME or NAMESPACE/NAME" },
+    file: {
+      value: "path",
+      short: "f",
+      multiple: true,
+      help: "File or directory with the configuration, libraries and resources",
+    },
+    library: libraryFlag,
+    "schema-dir": schemaDirFlag,
+    "crd-name": { value: "name", help: "Name of the HAProxyTemplateConfig, if the namespace has several" },
+    ...clusterFlags("Namespace of the configuration, and of objects in files without one"),
+    "run-lua": { help: "Run Lua that is not bundled; it has your permissions on this machine" },
+    fetch: fetchFlag,
+    haproxy: { ...haproxyFlag, help: "HAProxy binary or version to run (default: HAPTIC_HAPROXY, PATH, the cache)" },
+    output: outputFlag,
+  },
+  epilog: "Exit codes: 0 explained, whatever the response; 1 invalid input or HAProxy did not start; 2 usage error.",
+  async run(flags, [url]) {
+    const probe = parseRequest(url!, flags);
+    const usesFiles = flags.file.length + flags.library.length > 0;
+    if (usesFiles && (flags.kubeconfig ?? flags.context ?? flags["crd-name"]) !== undefined)
+      throw new UsageError("-f and --library cannot be combined with the flags that select a cluster");
+    const { library: bundled, "schema-dir": schemaDirs, namespace } = flags;
+    const content = usesFiles
+      ? fromFiles(load(flags.file, { bundled, schemaDirs, namespace }))
+      : await withCluster(flags, (cluster) => fromCluster(cluster, flags["crd-name"]));
+    const notes = [...(content.notes ?? [])];
+    const haproxy = await locateHaproxy({ wanted: flags.haproxy, environment: process.env, say, install: true });
+    const external = httpSources(flags.fetch, (note) => notes.push(note));
+    const subject = await renderSubject(content, haproxy, external);
+    const result = subject.outcome.result!;
+    const sandbox = await startSandbox(result.plan, haproxy.path, flags["run-lua"]);
+    try {
+      const settings = content.loaded.spec.templatingSettings?.extraContext ?? {};
+      const listeners = findListeners(result, sandbox.config.binds, settings, { ...probe, gateway: flags.gateway });
+      const explanation = await explain(subject, sandbox, listeners, probe);
+      if (flags.output === "json") printJson({ ...explanation, notes });
+      else {
+        for (const note of notes) say(note);
+        process.stdout.write(formatExplanation(explanation));
+      }
+      return 0;
+    } finally {
+      await sandbox.close();
+    }
+  },
+});

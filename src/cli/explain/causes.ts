@@ -1,0 +1,114 @@
+/** Words the cause of a response that HAProxy sent itself, and its fix. */
+import type { BackendSection } from "./isolate.ts";
+import type { Observation, Probe } from "./sandbox.ts";
+
+export interface Cause {
+  /** Stable. The access log's `reason`, if the request has one. */
+  readonly reason: string;
+  readonly message: string;
+  readonly fix: string;
+}
+
+type Wording = readonly [message: string, fix: string];
+
+const SEE_EVENTS = "Correct what the Events below report.";
+const SEND_CREDENTIALS = "Send valid credentials with -H, or check the route's Secret.";
+
+const BY_REASON: Readonly<Record<string, Wording>> = {
+  address_denied: [
+    "An allow or deny list of the route rejects the client's address.",
+    "Pass the real address with --client, or change the route's source ranges.",
+  ],
+  basic_auth: ["The route requires a user name and password.", SEND_CREDENTIALS],
+  api_key: ["The route requires a valid API key.", SEND_CREDENTIALS],
+  jwt: ["The route requires a valid token.", SEND_CREDENTIALS],
+  client_certificate: ["The route requires a client certificate.", "Connect with a certificate from the route's CA."],
+  ambiguous_path: [
+    "An application could read this path as one that belongs to a guarded route.",
+    "Remove encoded slashes, backslashes and semicolons from the path.",
+  ],
+  respond: [
+    "The route has a fixed response, or is closed because one of its guards cannot be enforced.",
+    "If that is not intended, correct what the Events below report.",
+  ],
+  auth_service_unavailable: ["The auth service has no ready endpoint.", "Check its Service and its pods."],
+  no_endpoints: ["The backend has no ready endpoint.", "Check the Service's selector and the readiness of its pods."],
+};
+
+function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause | undefined {
+  // A stream that is passed through ends at the stub, which does not speak TLS.
+  if (log.server !== undefined && log.server !== "<NOSRV>") return undefined;
+  if (tls && log.error !== undefined)
+    return {
+      reason: "tls_handshake",
+      message: `The TLS handshake fails: ${log.error}.`,
+      fix: `Add a certificate for ${hostname} or a default certificate. A listener may also require one from the client.`,
+    };
+  return {
+    reason: "connection_closed",
+    message: "HAProxy closes the connection without a response.",
+    fix: "Check that the URL's scheme fits the listener, that a route is attached to it, and that it allows the client.",
+  };
+}
+
+function withoutRoute({ log }: Observation, hasRules: boolean): Cause {
+  if (hasRules)
+    return {
+      reason: "no_path",
+      message: `No rule for ${log.host} matches this request.`,
+      fix: "Add a rule for the path, or change the request to match one of the rules below.",
+    };
+  return {
+    reason: "no_host",
+    message: `No rule on this listener has the host ${log.host}.`,
+    fix: "Add a rule for the host. If one exists, check its ingress class or its parentRefs.",
+  };
+}
+
+/** Undefined if the request reaches a pod. */
+export function findCause(
+  observed: Observation,
+  probe: Probe,
+  backend: BackendSection | undefined,
+  hasRules: boolean,
+): Cause | undefined {
+  const { status, forwarded, log, location } = observed;
+  const cause = (reason: string, [message, fix]: Wording): Cause => ({ reason, message, fix });
+  if (forwarded !== undefined) return undefined;
+  if (status === undefined) return withoutResponse(observed, probe);
+  if (location !== undefined && status < 400)
+    return cause(log.reason ?? "redirect", [`HAProxy redirects to ${location}.`, "Explain that URL next."]);
+  if (log.reason !== undefined)
+    return cause(
+      log.reason,
+      BY_REASON[log.reason] ?? [`The step ${log.reason} answers.`, "Change the request, or the source of that step."],
+    );
+  if (status === 400 && log.path === undefined)
+    return cause("invalid_request", ["The request is malformed, or its path has dot segments.", "Correct the URL."]);
+  if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
+  if (log.backend === "service_unavailable" || log.backend === "internal_error")
+    return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
+  if (status === 503 && backend?.endpoints.every(({ state }) => state !== "ready"))
+    return cause("no_endpoints", BY_REASON["no_endpoints"]!);
+  return cause("haproxy_rule", [
+    `A rule of ${log.backend ?? log.frontend} in haproxy.cfg answers.`,
+    "Find it with `haptic render --explain-lines`.",
+  ]);
+}
+
+const CONDITIONS: readonly (readonly [RegExp, string])[] = [
+  [/^external_auth$/, "The auth service was not asked. The result holds if it allows the request."],
+  [/_limit$/, "The result holds while the client is within the route's limits."],
+  [/^(split|canary)/, "The route divides its traffic, so another request may get another backend."],
+];
+
+/** The assumptions behind a result. */
+export function listConditions({ steps, log }: Observation): string[] {
+  const names = [...steps.keys()].map((text) => text.split(",")[0]!);
+  const conditions = CONDITIONS.filter(([step]) => names.some((name) => step.test(name))).map(([, text]) => text);
+  if (log.explain_agent !== undefined)
+    conditions.push(
+      `The WAF or SPOP agent ${log.explain_agent} was not asked. The result holds if it allows the request.`,
+    );
+  return conditions;
+}

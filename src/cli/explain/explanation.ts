@@ -1,0 +1,137 @@
+/** Sends a request to the private HAProxy, and combines what it did with the render that it runs. */
+import type { RenderOutcome } from "../../render/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { type Cause, findCause, listConditions } from "./causes.ts";
+import type { Endpoint } from "./isolate.ts";
+import type { Certificate } from "./keys.ts";
+import type { Listener } from "./listeners.ts";
+import { findMentions, findOwner, findStepSources, listWarnings, nameOf } from "./objects.ts";
+import type { RenderWith, Warning } from "./objects.ts";
+import { RouteData, type Step } from "./route-data.ts";
+import { listRules, type Rule } from "./rules.ts";
+import type { Observation, Probe, Sandbox } from "./sandbox.ts";
+
+/** A successful render and its inputs. */
+export interface Subject {
+  readonly outcome: RenderOutcome;
+  readonly objects: readonly KubeObject[];
+  readonly renderWith: RenderWith;
+  /** The template position that wrote a line of haproxy.cfg. */
+  readonly locate: (line: number) => Promise<string | undefined>;
+}
+
+interface ExplainedStep extends Omit<Step, "text"> {
+  /** The status, if this step answered. */
+  readonly answered: number | undefined;
+  /** Empty for a step from the object's spec or from a cluster default. */
+  readonly annotations: readonly string[];
+}
+
+export interface Explanation {
+  /** `forwarded`: a pod answers. `passthrough`: a pod gets the stream. `answered`, `closed`: HAProxy ends the request. */
+  readonly outcome: "forwarded" | "passthrough" | "answered" | "closed";
+  /** Only for `answered`. */
+  readonly status: number | undefined;
+  readonly cause: Cause | undefined;
+  readonly conditions: readonly string[];
+  readonly listener: { readonly frontend: string; readonly podPort: number; readonly owner: string | undefined };
+  /** The owners of other listeners that have a route for the request. */
+  readonly alsoServedBy: readonly string[];
+  readonly certificate: Certificate | undefined;
+  readonly rule: (Rule & { readonly object: string }) | undefined;
+  readonly lostRules: readonly (Partial<Rule> & { readonly object: string })[];
+  readonly steps: readonly ExplainedStep[];
+  readonly forwarded: Observation["forwarded"];
+  readonly backend:
+    | { readonly name: string; readonly source: string | undefined; readonly endpoints: readonly Endpoint[] }
+    | undefined;
+  readonly events: readonly Warning[];
+}
+
+/** It sends the replies of steps, so it says nothing about the route. */
+const REPLY_BACKEND = "annotation_response";
+
+/** Prefers the listener that has a rule for the request, and then the one that knows its host. */
+function relevance({ log, forwarded }: Observation): number {
+  if (log.route_id !== undefined) return log.route_id.endsWith("/default") ? 3 : 4;
+  if (forwarded !== undefined) return 3;
+  return (log.host_match ?? log.gateway_scope) === undefined ? 1 : 2;
+}
+
+function outcomeOf({ forwarded, status }: Observation, cause: Cause | undefined): Explanation["outcome"] {
+  if (forwarded !== undefined) return "forwarded";
+  if (status !== undefined) return "answered";
+  return cause === undefined ? "passthrough" : "closed";
+}
+
+export async function explain(
+  { outcome, objects, renderWith, locate }: Subject,
+  sandbox: Sandbox,
+  listeners: readonly Listener[],
+  probe: Probe,
+): Promise<Explanation> {
+  const trials: (Listener & { observed: Observation })[] = [];
+  for (const listener of listeners) trials.push({ ...listener, observed: await sandbox.send(listener.bind, probe) });
+  trials.sort((a, b) => relevance(b.observed) - relevance(a.observed));
+  const { bind, owner: listenerOwner, observed } = trials[0]!;
+  const { log } = observed;
+  const { plan } = outcome.result!;
+  const data = new RouteData(plan);
+
+  const withObject = (rule: Rule): Rule & { object: string } => {
+    const object = findOwner(objects, rule.id);
+    return { ...rule, object: object === undefined ? rule.id : nameOf(object) };
+  };
+  const rules = listRules(data, observed, listenerOwner !== undefined).map(withObject);
+  const id = log.route_id;
+  const rule =
+    id === undefined ? undefined : (rules.find(({ reason }) => reason === undefined) ?? withObject({ id, match: "" }));
+  const mentions = findMentions(objects, log.host ?? probe.hostname);
+  const active = new Set([rule?.object, listenerOwner, ...rules.map(({ object }) => object)]);
+  const inactive = mentions
+    .map(nameOf)
+    .filter((object) => !active.has(object))
+    .map((object) => ({ object, reason: "it names the host, but none of its rules was considered on this listener" }));
+
+  const name = log.backend === REPLY_BACKEND ? log.path_match?.split(":")[1] : log.backend;
+  const section = sandbox.config.backends.get(name ?? "");
+  const cause = findCause(observed, probe, section, rules.length > 0);
+  const origin = plan.backends.get(name ?? "")?.origin;
+  const isCustom = !data.hasRouteModel;
+  const source = section !== undefined && isCustom ? await locate(section.line) : origin;
+
+  const owner = findOwner(objects, id ?? "");
+  const layers = objects.filter(
+    (each) =>
+      each === owner ||
+      nameOf(each) === listenerOwner ||
+      (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
+  );
+  const steps = [...data.steps(log.policy ?? ""), ...data.steps(log.filters ?? "")];
+  const own = data.steps(log.policy ?? "").map(({ text }) => text);
+  const sources = await findStepSources(id ?? "", own, layers, renderWith);
+
+  const related = [rule?.object, origin, ...active, ...mentions.map(nameOf)].filter((each) => each !== undefined);
+  return {
+    outcome: outcomeOf(observed, cause),
+    status: observed.forwarded === undefined ? observed.status : undefined,
+    cause,
+    conditions: listConditions(observed),
+    listener: { frontend: log.frontend ?? bind.frontend, podPort: bind.port, owner: listenerOwner },
+    alsoServedBy: trials
+      .slice(1)
+      .filter((trial) => relevance(trial.observed) >= 3)
+      .map((trial) => trial.owner ?? `frontend ${trial.bind.frontend}`),
+    certificate: observed.certificate,
+    rule,
+    lostRules: [...rules.filter(({ reason }) => reason !== undefined), ...(isCustom ? [] : inactive)],
+    steps: steps.map(({ text, ...step }) => ({
+      ...step,
+      answered: observed.steps.get(text) || undefined,
+      annotations: sources.get(text) ?? [],
+    })),
+    forwarded: observed.forwarded,
+    backend: section && { name: name!, source, endpoints: section.endpoints },
+    events: listWarnings(outcome, new Set(related)),
+  };
+}

@@ -1,0 +1,210 @@
+/** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on socket files in its folder. */
+import { ConfigError } from "../../errors.ts";
+import { sectionKeyword } from "../../plan/index.ts";
+
+export interface Bind {
+  readonly frontend: string;
+  readonly port: number;
+  readonly tls: boolean;
+  /** Relative to the folder. */
+  readonly socket: string;
+}
+
+export interface Endpoint {
+  readonly name: string;
+  readonly address: string;
+  readonly state: "ready" | "draining" | "disabled";
+}
+
+export interface BackendSection {
+  /** In the original haproxy.cfg. */
+  readonly line: number;
+  readonly endpoints: Endpoint[];
+}
+
+export interface IsolatedConfig {
+  readonly text: string;
+  readonly binds: readonly Bind[];
+  readonly backends: ReadonlyMap<string, BackendSection>;
+  /** The Lua files that it loads. */
+  readonly scripts: ReadonlySet<string>;
+}
+
+export const PROBE_FILE = "explain-probe.lua";
+export const STUB_SOCKET = "stub.sock";
+/** The stub's response headers, which describe the request that it received. */
+export const STUB_HEADERS = { target: "x-haptic-explain-target", host: "x-haptic-explain-host" } as const;
+
+/** Transaction variables of the bundled libraries, which each log record carries. */
+export const VARIABLES = [
+  "host",
+  "host_match",
+  "path",
+  "path_match",
+  "route_id",
+  "reason",
+  "policy",
+  "filters",
+  "gateway_listener_id",
+  "gateway_scope",
+  "explain_agent",
+] as const;
+
+const FIELDS = VARIABLES.map((name) => `%(${name})[var(txn.${name})]`).join(" ");
+const CONNECTION = "%{+json}o %(port)cp %(frontend)f";
+const LOGGING = [
+  "log stdout len 65535 format raw local0",
+  `log-format "${CONNECTION} %(backend)b %(server)s %(termination)ts ${FIELDS}"`,
+  `error-log-format "${CONNECTION} %(error)[fc_err_str]"`,
+];
+
+const STUB = `
+defaults
+frontend haptic-explain-stub
+  mode http
+  timeout client 10s
+  bind unix@${STUB_SOCKET}
+  http-request return status 200 hdr ${STUB_HEADERS.target} %[pathq] hdr ${STUB_HEADERS.host} %[req.fhdr(host)]
+`;
+const GLOBAL = `global
+  nbthread 1
+  maxconn 256
+  ocsp-update.disable on
+`;
+
+const PROXIES = new Set(["defaults", "frontend", "backend", "listen"]);
+const PASSIVE_SECTIONS = new Set(["userlist", "http-errors", "cache", "crt-store", "fcgi-app"]);
+const KEPT_GLOBALS = /^(tune\.|ssl-default-|h[12]-|expose-|set-var|(crt|ca|key)-base$|(pre)?setenv$)/;
+/** Directives that reach other hosts, run programs or change what is logged. */
+const DROPPED = new RegExp(
+  "^(no )?(log|log-[a-z-]+|error-log-format|default-server|dispatch|transparent|source|email-alert|external-check" +
+    "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app)\\S+" +
+    "|option (\\S*log\\S*|transparent|external-check)|tcp-request \\S+ (expect-\\S+|attach-srv)" +
+    "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*)( |$)",
+);
+const INTERNAL_SOCKET = /^unix@\$\{HAPTIC_WORKER_SOCKET-[^}]*\}\.[\w-]+$/;
+const WORD = /(?:\\.|"(?:\\.|[^"\\])*"|'[^']*'|[^\s"'\\#])+|#.*/g;
+/** It takes servers out of service until DNS answers. */
+const DNS_SCRIPT = /(^|\/)dns-servers\.lua$/;
+
+const unquote = (word: string): string => word.replaceAll(/["']/g, "");
+
+/** Options by name, with their number of arguments. */
+type Options = Readonly<Record<string, number>>;
+const SERVER_OPTIONS: Options = { weight: 1, cookie: 1, id: 1, backup: 0, disabled: 0 };
+const INTERNAL_SERVER_OPTIONS: Options = { "send-proxy-v2": 0, proto: 1 };
+const SOCKET_OPTIONS: Options = {
+  v4v6: 0,
+  v6only: 0,
+  transparent: 0,
+  tfo: 0,
+  "defer-accept": 0,
+  "accept-proxy": 0,
+  interface: 1,
+  namespace: 1,
+  mss: 1,
+  thread: 1,
+  shards: 1,
+};
+
+function partition(words: readonly string[], options: Options): { listed: string[]; others: string[] } {
+  const [listed, others]: [string[], string[]] = [[], []];
+  for (let i = 0; i < words.length; i++) {
+    const word = words[i]!;
+    if (!Object.hasOwn(options, word)) others.push(word);
+    else listed.push(...words.slice(i, (i += options[word]!) + 1));
+  }
+  return { listed, others };
+}
+
+class Rewriter {
+  readonly binds: Bind[] = [];
+  readonly backends = new Map<string, BackendSection>();
+  readonly scripts = new Set<string>();
+  #keyword = "";
+  #name = "";
+
+  /** Returns the lines that replace one line. */
+  rewrite(text: string, line: number): string[] {
+    const words = (text.match(WORD) ?? []).filter((word) => !word.startsWith("#"));
+    if (words.length === 0) return [];
+    const keyword = unquote(words[0]!);
+    if (/[$\\]/.test(keyword))
+      throw new ConfigError(
+        `haproxy.cfg:${line}: the keyword has a variable or an escape, so the line cannot be isolated`,
+        [],
+        "Write the keyword literally.",
+      );
+    if (keyword.startsWith(".")) return [text];
+    if (sectionKeyword(keyword) !== undefined) return this.#startSection(keyword, words, line);
+    if (this.#keyword === "global") return this.#global(keyword, words);
+    if (PROXIES.has(this.#keyword)) return this.#proxy(keyword, words);
+    const isKept = PASSIVE_SECTIONS.has(this.#keyword) || (this.#keyword === "peers" && keyword === "table");
+    return isKept ? [words.join(" ")] : [];
+  }
+
+  #startSection(keyword: string, words: readonly string[], line: number): string[] {
+    [this.#keyword, this.#name] = [keyword, unquote(words[1] ?? "")];
+    const header = words.join(" ");
+    if (keyword === "backend" || keyword === "listen") this.backends.set(this.#name, { line, endpoints: [] });
+    if (keyword === "frontend" || keyword === "listen") return [header, ...LOGGING];
+    if (keyword === "peers") return [header, `bind unix@peers-${line}.sock`, 'server "${HAPROXY_LOCALPEER}"'];
+    return keyword === "global" || PROXIES.has(keyword) || PASSIVE_SECTIONS.has(keyword) ? [header] : [];
+  }
+
+  #global(keyword: string, words: readonly string[]): string[] {
+    const first = unquote(words[1] ?? "");
+    if (keyword === "lua-load" || keyword === "lua-load-per-thread") {
+      if (DNS_SCRIPT.test(first)) return [];
+      this.scripts.add(first);
+      // Any of these lines may be the first that a condition lets through.
+      return [`lua-load ${PROBE_FILE}`, `lua-load ${words.slice(1).join(" ")}`];
+    }
+    const movesSockets = keyword.endsWith("setenv") && !/^(?!HAPTIC_WORKER_SOCKET$)\w+$/.test(first);
+    return KEPT_GLOBALS.test(keyword) && !movesSockets ? [words.join(" ")] : [];
+  }
+
+  #proxy(keyword: string, words: readonly string[]): string[] {
+    if (keyword === "bind") return this.#bind(words);
+    if (keyword === "server" || keyword === "server-template") return [this.#server(keyword, words)];
+    if (DROPPED.test(words.slice(0, 4).map(unquote).join(" "))) return [];
+    return [
+      words
+        .join(" ")
+        // The client's address arrives in a PROXY header, which only session rules see.
+        .replace(/^tcp-request connection /, "tcp-request session ")
+        .replace(/^(\S+(?: content)?) send-spoe-group (\S+) \S+/, "$1 set-var(txn.explain_agent) str($2)"),
+    ];
+  }
+
+  #bind([, address = "", ...options]: readonly string[]): string[] {
+    if (INTERNAL_SOCKET.test(unquote(address))) return [`bind ${address} ${options.join(" ")}`];
+    return unquote(address)
+      .split(",")
+      .flatMap((each) => {
+        const port = /:(\d+)$/.exec(each)?.[1];
+        if (port === undefined || each.startsWith("quic")) return [];
+        const socket = `bind-${this.binds.length}.sock`;
+        this.binds.push({ frontend: this.#name, port: Number(port), tls: options.includes("ssl"), socket });
+        return `bind unix@${socket} accept-proxy ${partition(options, SOCKET_OPTIONS).others.join(" ")}`;
+      });
+  }
+
+  #server(keyword: string, words: readonly string[]): string {
+    const name = words[1] ?? "";
+    const [address = "", ...options] = words.slice(keyword === "server" ? 2 : 3);
+    if (INTERNAL_SOCKET.test(unquote(address)))
+      return `server ${name} ${address} ${partition(options, INTERNAL_SERVER_OPTIONS).listed.join(" ")}`;
+    const kept = partition(options, SERVER_OPTIONS).listed;
+    const state = kept.includes("disabled") ? "disabled" : /\bweight 0\b/.test(kept.join(" ")) ? "draining" : "ready";
+    this.backends.get(this.#name)?.endpoints.push({ name, address: unquote(address), state });
+    return `server ${name} unix@${STUB_SOCKET} ${kept.join(" ")}`;
+  }
+}
+
+export function isolateConfig(config: string): IsolatedConfig {
+  const rewriter = new Rewriter();
+  const lines = config.split("\n").flatMap((text, index) => rewriter.rewrite(text, index + 1));
+  const { binds, backends, scripts } = rewriter;
+  return { text: GLOBAL + lines.join("\n") + STUB, binds, backends, scripts };
+}

@@ -1,0 +1,70 @@
+/** The Lua of the private HAProxy: which scripts may run, and the probe that reports their decisions. */
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { packagePath } from "../../package-path.ts";
+
+const COMMENT_OR_STRING = /(--)?\[(=*)\[[^]*?\]\2\]|(--).*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
+
+/** True for generated settings: a script that calls no function. */
+function isDataOnly(script: string): boolean {
+  const code = script.replaceAll(COMMENT_OR_STRING, (text) => (text.startsWith("--") ? " " : '"'));
+  return !/[(']|[\w\]}"]\s*["{]/.test(code);
+}
+
+/** The scripts that are neither part of the bundled libraries nor plain data. */
+export function findForeignScripts(scripts: Iterable<string>, files: ReadonlyMap<string, Buffer>): string[] {
+  const cwd = packagePath("charts/haptic/charts/libraries");
+  const bundled = new Set(globSync("**/*.lua", { cwd }).map((path) => readFileSync(join(cwd, path), "utf8").trim()));
+  return [...scripts].filter((path) => {
+    const script = files.get(path)?.toString().trim();
+    return script === undefined || !(bundled.has(script) || isDataOnly(script));
+  });
+}
+
+/** Loaded before every other script. It prints a line for each step and condition that the route model evaluates. */
+export const PROBE = String.raw`
+if HapticExplain then return end
+HapticExplain = true
+local stdout, tcp, prefix = io.stdout, core.tcp, "unix@" .. os.getenv("HAPTIC_WORKER_SOCKET") .. "."
+
+function core.tcp()
+  local socket = tcp()
+  local connect = socket.connect
+  rawset(socket, "connect", function(_, address)
+    if address:sub(1, #prefix) ~= prefix or address:find("/", #prefix, true) then return nil, "isolated" end
+    return connect(socket, address)
+  end)
+  rawset(socket, "connect_ssl", function() return nil, "isolated" end)
+  return socket
+end
+core.httpclient = nil
+if not os.getenv("HAPTIC_EXPLAIN_RUN_LUA") then
+  io, package, require, dofile, loadfile, load, debug = nil
+  os.execute, os.remove, os.rename = nil
+end
+
+local function report(...)
+  stdout:write(table.concat({ ... }, " "), "\n")
+  stdout:flush()
+end
+
+core.register_init(function()
+  if type(Routes) ~= "table" or not Routes.condition then return end
+  for _, handlers in ipairs({ Routes.prepare, Routes.request, Routes.check }) do
+    for name, handler in pairs(handlers) do
+      handlers[name] = function(context, step, ...)
+        local reply = handler(context, step, ...)
+        if step.text then report("step", step.text, type(reply) == "table" and reply.status or 0) end
+        return reply
+      end
+    end
+  end
+  for name, holds in pairs(Routes.condition) do
+    Routes.condition[name] = function(query, candidate, step, ...)
+      local outcome = holds(query, candidate, step, ...)
+      report("condition", step.text, candidate.id, tostring(outcome ~= false))
+      return outcome
+    end
+  end
+end)
+`;

@@ -1,0 +1,95 @@
+/** Relates routes to the watched objects: owners, warnings, and the annotations behind steps. */
+import type { RenderPlan } from "../../plan/index.ts";
+import type { RenderOutcome } from "../../render/index.ts";
+import type { KubeObject } from "../../stores/index.ts";
+import { RouteData } from "./route-data.ts";
+
+export interface Warning {
+  readonly object: string;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Renders with one object replaced. */
+export type RenderWith = (original: KubeObject, replacement: KubeObject) => Promise<RenderPlan | undefined>;
+
+const format = (kind: string, namespace: string | undefined, name: string): string =>
+  `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
+
+export const nameOf = ({ kind, metadata }: KubeObject): string => format(kind, metadata.namespace, metadata.name);
+
+/** A route id starts with KIND/NAMESPACE/NAME, the kind in lower case. */
+export function findOwner(objects: readonly KubeObject[], routeId: string): KubeObject | undefined {
+  const [kind, namespace, name] = routeId.split("/");
+  return objects.find(
+    (each) => each.metadata.name === name && each.metadata.namespace === namespace && each.kind.toLowerCase() === kind,
+  );
+}
+
+/** The objects whose spec names the host or its wildcard. */
+export function findMentions(objects: readonly KubeObject[], host: string): KubeObject[] {
+  const names = [host, host.replace(/^[^.]+/, "*")].map((name) => JSON.stringify(name));
+  return objects.filter(({ spec }) => {
+    const text = JSON.stringify(spec ?? null);
+    return names.some((name) => text.includes(name));
+  });
+}
+
+function failedConditions(value: unknown): Pick<Warning, "reason" | "message">[] {
+  if (typeof value !== "object" || value === null) return [];
+  const { type, status, reason, message } = value as Record<string, unknown>;
+  if (typeof type !== "string" || typeof reason !== "string") return Object.values(value).flatMap(failedConditions);
+  const isFailure = status === (type === "Conflicted" || type === "PartiallyInvalid" ? "True" : "False");
+  return isFailure ? [{ reason, message: typeof message === "string" ? message : type }] : [];
+}
+
+/** The Events, failed status conditions and render errors of the named objects, in the order of the names. */
+export function listWarnings({ result, isolated }: RenderOutcome, names: ReadonlySet<string>): Warning[] {
+  const { events, statusPatches } = result!.effects;
+  const all = [
+    ...events.values().map(({ object: { kind, namespace, name }, reason, message }) => {
+      return { object: format(kind, namespace, name), reason, message };
+    }),
+    ...statusPatches.values().flatMap(({ object: { kind, namespace, name }, variants }) => {
+      const object = format(kind, namespace, name);
+      if (!names.has(object)) return [];
+      return failedConditions(variants.enforced ?? variants.deployed).map((each) => ({ object, ...each }));
+    }),
+    ...isolated.map(({ object, problem }) => ({
+      object: nameOf(object),
+      reason: "Rejected",
+      message: problem.message,
+    })),
+  ];
+  const distinct = new Map(all.map((each) => [JSON.stringify(each), each]));
+  const byObject = Map.groupBy(distinct.values(), ({ object }) => object);
+  return [...names].flatMap((name) => byObject.get(name) ?? []);
+}
+
+/**
+ * Finds the annotations behind each encoded step by rendering without one annotation at a time. Removing a required one
+ * can close the route and change every step, so a step belongs to the annotations that change the fewest.
+ */
+export async function findStepSources(
+  routeId: string,
+  steps: readonly string[],
+  objects: readonly KubeObject[],
+  renderWith: RenderWith,
+): Promise<Map<string, string[]>> {
+  const best = new Map<string, { changed: number; sources: string[] }>();
+  for (const object of steps.length > 0 ? objects : []) {
+    for (const key of Object.keys(object.metadata.annotations ?? {})) {
+      const { [key]: _, ...annotations } = object.metadata.annotations!;
+      const plan = await renderWith(object, { ...object, metadata: { ...object.metadata, annotations } });
+      if (plan === undefined) continue;
+      const remaining = new Set(new RouteData(plan).stepsOfRoute(routeId).map(({ text }) => text));
+      const changed = steps.filter((step) => !remaining.has(step));
+      for (const step of changed) {
+        if (changed.length < (best.get(step)?.changed ?? Infinity))
+          best.set(step, { changed: changed.length, sources: [] });
+        if (changed.length === best.get(step)!.changed) best.get(step)!.sources.push(`${key} of ${nameOf(object)}`);
+      }
+    }
+  }
+  return new Map([...best].map(([step, { sources }]) => [step, sources]));
+}

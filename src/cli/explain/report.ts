@@ -1,0 +1,56 @@
+/** The text form of an explanation. */
+import type { Explanation } from "./explanation.ts";
+
+const MAX_ITEMS = 10;
+
+function limit(lines: readonly string[]): readonly string[] {
+  if (lines.length <= MAX_ITEMS) return lines;
+  return [...lines.slice(0, MAX_ITEMS), `and ${lines.length - MAX_ITEMS} more; -o json lists all`];
+}
+
+function describeOutcome({ outcome, status, conditions }: Explanation): string {
+  const text = {
+    forwarded: "The request reaches a pod",
+    passthrough: "The connection is passed to a pod unchanged",
+    answered: `HAProxy answers ${status}`,
+    closed: "No response",
+  }[outcome];
+  return conditions.length > 0 ? `${text} (conditional)` : text;
+}
+
+function describeStep({ name, fields, answered, annotations }: Explanation["steps"][number]): string[] {
+  const settings = Object.entries(fields).map(([field, value]) => ` ${field}=${value}`);
+  const sources = annotations.length > 0 ? annotations : ["the object's spec or a default"];
+  return [
+    `${name}${settings.join("")}${answered === undefined ? "" : `: answers ${answered}`}`,
+    ...sources.map((source) => `  from ${source}`),
+  ];
+}
+
+export function formatExplanation(explanation: Explanation): string {
+  const { cause, listener, certificate, rule, forwarded, backend } = explanation;
+  const join = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(", ");
+  const rows: Record<string, string | readonly string[] | undefined> = {
+    Result: describeOutcome(explanation),
+    Cause: cause?.message,
+    Fix: cause?.fix,
+    Conditions: explanation.conditions,
+    Listener: join(listener.owner, `frontend ${listener.frontend}`, `pod port ${listener.podPort}`),
+    "Also on": limit(explanation.alsoServedBy.map((owner) => `${owner}; select a Gateway with --gateway`)),
+    Certificate: certificate && join(certificate.file, ...certificate.names, `valid until ${certificate.notAfter}`),
+    Rule: rule && join(rule.object, rule.match),
+    "Other rules": limit(explanation.lostRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`)),
+    Steps: explanation.steps.flatMap(describeStep),
+    "Pod gets": forwarded && `${forwarded.target} with Host ${forwarded.host}`,
+    Backend: backend && join(backend.name, backend.source && `from ${backend.source}`),
+    Endpoints: limit(backend?.endpoints.map(({ name, address, state }) => `${address} ${state} (${name})`) ?? []),
+    Events: limit(explanation.events.map(({ object, reason, message }) => `${reason} ${object}: ${message}`)),
+  };
+  return (
+    Object.entries(rows)
+      .flatMap(([label, value = []]) => [value].flat().map((line, i) => (i === 0 ? `${label}:` : "").padEnd(13) + line))
+      // Objects' text must not control the terminal.
+      .map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`)
+      .join("")
+  );
+}

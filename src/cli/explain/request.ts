@@ -1,0 +1,58 @@
+/** Turns the arguments of `haptic explain` into a request. */
+import { validateHeaderName, validateHeaderValue } from "node:http";
+import { isIP } from "node:net";
+import { UsageError } from "../../errors.ts";
+import type { Probe } from "./sandbox.ts";
+
+export function parseHeader(flag: string, text: string): readonly [name: string, value: string] {
+  const [, name = "", value = ""] = /^([^:]*):\s*(.*)$/s.exec(text) ?? [];
+  try {
+    validateHeaderName(name);
+    validateHeaderValue(name, value);
+  } catch {
+    // The text may hold a credential.
+    throw new UsageError(`${flag} requires "NAME: VALUE" without control characters`);
+  }
+  return [name.toLowerCase(), value];
+}
+
+export function parseMethod(flag: string, text: string): string {
+  if (/^[A-Za-z-]+$/.test(text)) return text.toUpperCase();
+  throw new UsageError(`${flag}: ${JSON.stringify(text)} is not an HTTP method`);
+}
+
+export function parseClient(flag: string, text: string): string {
+  if (isIP(text) !== 0 && !text.includes("%")) return text;
+  throw new UsageError(`${flag}: ${JSON.stringify(text)} is not an IP address`);
+}
+
+interface Options {
+  readonly request: string;
+  readonly header: readonly (readonly [string, string])[];
+  readonly client: string;
+}
+
+export function parseRequest(text: string, { request, header, client }: Options): Probe & { readonly port: number } {
+  const absolute = text.includes("://") ? text : `http://${text}`;
+  const url = URL.parse(absolute);
+  // The URL parser would resolve dot segments, which HAProxy must see.
+  const rest = /^https?:\/\/[^/?#]+([^#]*)/i.exec(absolute)?.[1];
+  if (url === null || rest === undefined)
+    throw new UsageError("the URL is invalid", "Use a URL such as https://shop.example.com/cart.");
+  if (url.username !== "" || url.password !== "")
+    throw new UsageError("the URL must not contain credentials", "Send them with -H 'Authorization: …'.");
+  const given = [...Map.groupBy(header, ([name]) => name)].map(([name, pairs]): [string, string | string[]] => [
+    name,
+    pairs.length === 1 || name === "host" ? pairs[0]![1] : pairs.map(([, value]) => value),
+  ]);
+  const tls = url.protocol === "https:";
+  return {
+    tls,
+    hostname: url.hostname,
+    port: Number(url.port || (tls ? 443 : 80)),
+    method: request,
+    target: (rest.startsWith("/") ? rest : `/${rest}`).replaceAll(/[^!-~]+/g, encodeURIComponent),
+    headers: { host: url.host, ...Object.fromEntries(given) },
+    client,
+  };
+}

@@ -1,0 +1,91 @@
+/** Reads the maps and the step table that the bundled libraries render. base/route/model.yaml has the format. */
+import { unescape } from "node:querystring";
+import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
+
+export interface Step {
+  /** The encoded form. It may hold credentials. */
+  readonly text: string;
+  readonly name: string;
+  /** Without empty fields. Text that may be a credential is masked. */
+  readonly fields: Readonly<Record<string, string>>;
+}
+
+export interface RouteValue {
+  readonly backend: string;
+  readonly id: string;
+  readonly chain: string;
+}
+
+/** Text fields that are safe to print. All others are masked, so a new step cannot leak a secret. */
+const PUBLIC_FIELDS = new Set(
+  (
+    "name names backend service header cookie parameter operation method methods types mode satisfy realm algorithm " +
+    "issuer audience authority scheme host port path location matched replacement pattern target origins from to " +
+    "statuses content_type max_age"
+  ).split(" "),
+);
+const URL_FIELDS = new Set(["path", "location", "target", "authority"]);
+
+function maskField(step: string, name: string, type: string | undefined, value: string): string {
+  if (type === "int" || type === "bool" || step === "if_method") return value;
+  if (!PUBLIC_FIELDS.has(name)) return "***";
+  return URL_FIELDS.has(name) ? value.replace(/\?.+/s, "?***").replace(/(?<=^|\/\/)[^/]*@/, "***@") : value;
+}
+
+export function decodeRoute(value: string): RouteValue {
+  const [, backend = "", id = "", , chain = ""] = value.split(":");
+  return { backend, id, chain };
+}
+
+export class RouteData {
+  /** False for templates that do not build on the base library. */
+  readonly hasRouteModel: boolean;
+  readonly #plan: RenderPlan;
+  readonly #maps = new Map<string, ReadonlyMap<string, string>>();
+  readonly #fields = new Map<string, readonly string[]>();
+
+  constructor(plan: RenderPlan) {
+    this.#plan = plan;
+    const table = /step_table = \[\[([^]*?)\]\]/.exec(this.#read("route-settings.lua"))?.[1] ?? "";
+    this.hasRouteModel = table !== "";
+    for (const line of table.trim().split("\n")) {
+      const [name = "", , ...fields] = line.trim().split(/ +/);
+      this.#fields.set(name, fields);
+    }
+  }
+
+  #read(name: string): string {
+    const file = [...this.#plan.files.values()].find(({ path }) => path.endsWith(`/${name}`));
+    return file === undefined ? "" : Buffer.from(joinBlocks(file.blocks)).toString();
+  }
+
+  /** Empty if the configuration has no such map. */
+  readMap(name: string): ReadonlyMap<string, string> {
+    if (!this.#maps.has(name)) {
+      const entries = this.#read(`${name}.map`).matchAll(/^([^#\s]\S*) +(.*)/gm);
+      this.#maps.set(name, new Map(Array.from(entries, ([, key, value]) => [key!, value!])));
+    }
+    return this.#maps.get(name)!;
+  }
+
+  steps(chain: string): Step[] {
+    const [, id, count] = /^@(\w+)\/(\d+)$/.exec(chain) ?? [];
+    const chunk = (_: unknown, index: number): string => this.readMap("annotation-data").get(`${id}/${index}`) ?? "";
+    const whole = id === undefined ? chain : Array.from({ length: Number(count) }, chunk).join("");
+    return (whole.match(/[^!]+/g) ?? []).map((text) => {
+      const [name = "", ...values] = text.split(",").map((word) => unescape(word));
+      const fields = (this.#fields.get(name) ?? []).flatMap((definition, index): [string, string][] => {
+        const [field = "", type] = definition.split(":");
+        return values[index] ? [[field, maskField(name, field, type, values[index])]] : [];
+      });
+      return { text, name, fields: Object.fromEntries(fields) };
+    });
+  }
+
+  /** The steps of all entries of a route. */
+  stepsOfRoute(id: string): Step[] {
+    return ["path-exact", "path-prefix", "gateway-paths", "candidate-entries"]
+      .flatMap((name) => [...this.readMap(name).values()].filter((value) => value.includes(`:${id}:`)))
+      .flatMap((value) => this.steps(decodeRoute(value.slice(value.indexOf("BACKEND:"))).chain));
+  }
+}

@@ -1,0 +1,176 @@
+/** A private HAProxy that runs rendered files with stubbed backends, and reports what it does with a request. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { type IncomingMessage, request } from "node:http";
+import { connect, isIPv6, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect as connectTls, type TLSSocket } from "node:tls";
+import { ConfigError } from "../../errors.ts";
+import { claimScratch, haproxyEnvironment, judge, maskVariables } from "../../haproxy/index.ts";
+import { joinBlocks, redactSecrets, type RenderPlan } from "../../plan/index.ts";
+import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
+import type { VARIABLES } from "./isolate.ts";
+import { type Certificate, replaceKeys } from "./keys.ts";
+import { findForeignScripts, PROBE } from "./lua.ts";
+
+export interface Probe {
+  readonly tls: boolean;
+  /** The server name of the TLS handshake. */
+  readonly hostname: string;
+  readonly method: string;
+  /** Sent as written. */
+  readonly target: string;
+  /** Includes Host. */
+  readonly headers: Readonly<Record<string, string | string[]>>;
+  readonly client: string;
+}
+
+type LogField = (typeof VARIABLES)[number] | "frontend" | "backend" | "server" | "termination" | "error";
+
+export interface Observation {
+  /** Undefined if the connection ended without a response. */
+  readonly status: number | undefined;
+  readonly location: string | undefined;
+  /** The request that reached the stub. */
+  readonly forwarded: { readonly host: string; readonly target: string } | undefined;
+  readonly certificate: Certificate | undefined;
+  readonly log: Readonly<Partial<Record<LogField, string>>>;
+  /** Encoded steps that ran in Lua, with the status of their reply or 0. */
+  readonly steps: ReadonlyMap<string, number>;
+  /** Evaluated candidates by id, with the encoded condition that failed, if any. */
+  readonly candidates: ReadonlyMap<string, string | undefined>;
+}
+
+export interface Sandbox {
+  readonly config: IsolatedConfig;
+  /** One request at a time. */
+  send(bind: Bind, probe: Probe): Promise<Observation>;
+  close(): Promise<void>;
+}
+
+const RESPONSE_TIMEOUT_MS = 20_000;
+const LOG_TIMEOUT_MS = 5_000;
+const POLL_MS = 2;
+
+type Exchange = Pick<Observation, "status" | "location" | "forwarded"> & { readonly fingerprint: string | undefined };
+
+async function exchange(path: string, bind: Bind, probe: Probe, clientPort: number): Promise<Exchange> {
+  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
+  const plain = connect(path).on("error", () => {});
+  let socket: Socket = plain;
+  let fingerprint: string | undefined;
+  try {
+    const [family, own] = isIPv6(probe.client) ? ["TCP6", "::1"] : ["TCP4", "127.0.0.1"];
+    const header = `PROXY ${family} ${probe.client} ${own} ${clientPort} ${bind.port}\r\n`;
+    await new Promise((done) => plain.write(header, done));
+    if (probe.tls) {
+      const servername = /^[\d.]+$|:/.test(probe.hostname) ? "" : probe.hostname;
+      socket = connectTls({ socket, servername, rejectUnauthorized: false }).on("error", () => {});
+      await once(socket, "secureConnect", { signal });
+      fingerprint = (socket as TLSSocket).getPeerCertificate().fingerprint256;
+    }
+    const { method, target, headers } = probe;
+    const sent = request({ createConnection: () => socket, method, path: target, headers, maxHeaderSize: 1 << 17 });
+    const [response] = (await once(sent.on("error", () => {}).end(), "response", { signal })) as [IncomingMessage];
+    const [received, host = ""] = [response.headers[STUB_HEADERS.target], response.headers[STUB_HEADERS.host]];
+    const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
+    return { status: response.statusCode, location: response.headers.location, forwarded, fingerprint };
+  } catch {
+    // HAProxy's log record tells why.
+    return { status: undefined, location: undefined, forwarded: undefined, fingerprint };
+  } finally {
+    socket.destroy();
+    plain.destroy();
+  }
+}
+
+function readLog(lines: readonly string[], clientPort: number): Observation["log"] | undefined {
+  const line = lines.find((each) => new RegExp(`^\\{"port": ?"?${clientPort}\\b`).test(each));
+  if (line === undefined) return undefined;
+  const fields = Object.entries(JSON.parse(line) as Record<string, string | number | null>);
+  return Object.fromEntries(fields.flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));
+}
+
+function readProbe(lines: readonly string[]): Pick<Observation, "steps" | "candidates"> {
+  const steps = new Map<string, number>();
+  const candidates = new Map<string, string | undefined>();
+  for (const [kind, text = "", value = "", holds] of lines.map((line) => line.split(" "))) {
+    if (kind === "step") steps.set(text, Number(value));
+    if (kind === "condition") candidates.set(value, holds === "true" ? candidates.get(value) : text);
+  }
+  return { steps, candidates };
+}
+
+/** `runLua` allows scripts that are not bundled. Throws ConfigError. */
+export async function startSandbox(plan: RenderPlan, binary: string, runLua: boolean): Promise<Sandbox> {
+  const rendered = new Map([...plan.files.values()].map(({ path, blocks }) => [path, Buffer.from(joinBlocks(blocks))]));
+  const config = isolateConfig(rendered.get("haproxy.cfg")!.toString());
+  const foreign = runLua ? [] : findForeignScripts(config.scripts, rendered);
+  if (foreign.length > 0)
+    throw new ConfigError(
+      `the configuration loads Lua that is not bundled with this version: ${foreign.join(", ")}`,
+      [],
+      "It would run on this machine with your permissions. If you trust it, pass --run-lua.",
+    );
+  const { files, certificates } = await replaceKeys(rendered, new Date());
+  files.set("haproxy.cfg", config.text).set(PROBE_FILE, PROBE);
+
+  const scratch = await claimScratch(tmpdir(), "haptic-explain-");
+  const { directory } = scratch;
+  for (const [path, content] of files) {
+    mkdirSync(dirname(join(directory, path)), { recursive: true });
+    writeFileSync(join(directory, path), content, { mode: 0o600 });
+  }
+  const child = spawn(binary, ["-db", "-f", "haproxy.cfg"], {
+    cwd: directory,
+    stdio: ["ignore", "pipe", "pipe"],
+    env: {
+      ...haproxyEnvironment(process.env),
+      HAPTIC_WORKER_SOCKET: join(directory, "worker"),
+      HAPTIC_EXPLAIN_RUN_LUA: runLua ? "1" : undefined,
+    },
+  });
+  let [messages, hasExited] = ["", false];
+  const lines: string[] = [];
+  createInterface(child.stdout).on("line", (line) => lines.push(line));
+  child.stderr.on("data", (chunk: Buffer) => (messages += chunk.toString()));
+  child.on("error", (error) => (messages += error.message));
+  const exited = new Promise((done) => child.on("close", () => done((hasExited = true))));
+  const kill = (): void => void child.kill("SIGKILL");
+  process.on("exit", kill);
+  const close = async (): Promise<void> => {
+    process.off("exit", kill);
+    kill();
+    await exited;
+    await scratch.close();
+  };
+  const assertRunning = async (): Promise<void> => {
+    if (!hasExited) return;
+    await close();
+    const { message } = judge(1, maskVariables(redactSecrets(messages, plan.files.values()), process.env), binary);
+    throw new ConfigError(
+      `the private HAProxy stopped:\n${message}`,
+      [],
+      "Check the configuration with `haptic render --check`.",
+    );
+  };
+  // The stub is the last listener.
+  while (!existsSync(join(directory, STUB_SOCKET))) await sleep(POLL_MS).then(assertRunning);
+
+  let requests = 0;
+  const send = async (bind: Bind, probe: Probe): Promise<Observation> => {
+    // The port identifies the request's log record.
+    const clientPort = 10_000 + (requests++ % 50_000);
+    lines.length = 0;
+    const { fingerprint, ...response } = await exchange(join(directory, bind.socket), bind, probe, clientPort);
+    for (let waited = 0; waited < LOG_TIMEOUT_MS && readLog(lines, clientPort) === undefined; waited += POLL_MS)
+      await sleep(POLL_MS).then(assertRunning);
+    const certificate = certificates.get(fingerprint ?? "");
+    return { ...response, certificate, log: readLog(lines, clientPort) ?? {}, ...readProbe(lines) };
+  };
+  return { config, send, close };
+}

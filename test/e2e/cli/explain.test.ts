@@ -1,0 +1,251 @@
+// runner: tier ci
+// runner: needs haproxy
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { explain } from "../../../src/cli/explain/explanation.ts";
+import { isolateConfig } from "../../../src/cli/explain/isolate.ts";
+import { findListeners } from "../../../src/cli/explain/listeners.ts";
+import { findForeignScripts } from "../../../src/cli/explain/lua.ts";
+import { formatExplanation } from "../../../src/cli/explain/report.ts";
+import { parseRequest } from "../../../src/cli/explain/request.ts";
+import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
+import { renderSubject } from "../../../src/cli/explain/subject.ts";
+import { load } from "../../../src/cli/input/loading.ts";
+import { allWatches, loadStores } from "../../../src/cli/input/resources.ts";
+import { loadFiles } from "../../../src/config/index.ts";
+import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
+import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
+import { certificates, gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
+import { ingress, issue, secret, service, startBackend, workload } from "../../libraries/harness/index.ts";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { Folder, root } from "./harness.ts";
+
+const test = needing(suite("haptic explain"), missingHaproxy("3.4"));
+const folder = new Folder();
+const haptic = (...args: string[]) => folder.haptic(["explain", "--haproxy", testHaproxy("3.4"), ...args]);
+const list = (...objects: object[]) => JSON.stringify({ apiVersion: "v1", kind: "List", items: objects.flat() });
+const NGINX = "nginx.ingress.kubernetes.io/";
+const annotated = (name: string, annotations: object) =>
+  ingress(name, { [`shop.test/${name}`]: "web" }, {}, annotations);
+
+const web = await startBackend("web");
+let connections = 0;
+web.server.on("connection", () => connections++);
+const identity = await issue(["shop.test"]);
+const tls = [{ hosts: ["shop.test"], secretName: "shop" }];
+folder.write({
+  "objects.json": list(
+    workload(web),
+    service("empty"),
+    secret("shop", identity),
+    { ...service("users"), kind: "Secret", spec: undefined, data: { auth: btoa("ann:{PLAIN}hunter2") } },
+    ingress("shop", { "shop.test/app": "web", "shop.test/empty": "empty", "shop.test/gone": "absent" }, { tls }),
+    ingress("newer", { "shop.test/app": "empty" }),
+    ingress("foreign", { "foreign.test/": "web" }, { ingressClassName: "other" }),
+    ingress("raw", { "raw.test/": "web" }, {}, { [`${NGINX}ssl-passthrough`]: "true" }),
+    ingress(
+      "v1",
+      { "shop.test/app/v1": "web" },
+      {},
+      { [`${NGINX}rewrite-target`]: "/inner", [`${NGINX}limit-rps`]: "100" },
+    ),
+    annotated("office", { [`${NGINX}whitelist-source-range`]: "10.0.0.0/8,2001:db8::/32" }),
+    annotated("sso", { [`${NGINX}auth-url`]: "http://web.default.svc.cluster.local/check?token=hunter2" }),
+    annotated("basic", { [`${NGINX}auth-type`]: "basic", [`${NGINX}auth-secret`]: "users" }),
+    annotated("waf", { "haproxy-haptic.org/waf-policy": "default" }),
+    {
+      apiVersion: "gateway.networking.k8s.io/v1",
+      kind: "GatewayClass",
+      metadata: { name: "haptic" },
+      spec: { controllerName: "haproxy-haptic.org/controller" },
+    },
+    gateway("edge", [listener("https", "HTTPS", 443, { tls: certificates("shop") })]),
+    route(
+      "api",
+      [rule("/app", "web"), rule({ path: { value: "/app" }, headers: [{ name: "x-key", value: "hunter2" }] }, "empty")],
+      {
+        hostnames: ["shop.test"],
+      },
+    ),
+  ),
+});
+
+let ask;
+let close = async () => {};
+
+test("the bundled libraries start in isolation", async () => {
+  const loaded = load([join(folder.path, "objects.json")], { bundled: ["nginx-ingress", "spoa-hub"] });
+  const content = { loaded, watches: allWatches(loaded.spec), ...loadStores(loaded), schemas: loaded.schemas };
+  const subject = await renderSubject(content, { version: "3.4" }, {});
+  const { result } = subject.outcome;
+  const sandbox = await startSandbox(result.plan, testHaproxy("3.4"), false);
+  close = () => sandbox.close();
+  ask = async (url: string, options = {}) => {
+    const probe = parseRequest(url, { request: "GET", header: [], client: "192.0.2.1", ...options });
+    const settings = loaded.spec.templatingSettings.extraContext;
+    const listeners = findListeners(result, sandbox.config.binds, settings, { ...probe, ...options });
+    const explanation = await explain(subject, sandbox, listeners, probe);
+    assert.not.match(JSON.stringify(explanation), /hunter2|PRIVATE KEY/);
+    return explanation;
+  };
+});
+
+test("a URL is traced to its certificate, rule, steps, path, backend and endpoints", async () => {
+  const text = formatExplanation(await ask("https://shop.test/app/v1/x?q=1"));
+  for (const line of [
+    /^Result: +The request reaches a pod \(conditional\)/m,
+    /^Listener: +frontend https/m,
+    /^Also on: +Gateway default\/edge/m,
+    /^Certificate: .*shop\.test, valid until/m,
+    /^Rule: +Ingress default\/v1/m,
+    /Ingress default\/shop, shop.test, path prefix \/app: /,
+    /rate_limit .*\n +from \S+\/limit-rps of Ingress default\/v1\n/,
+    /from \S+\/rewrite-target of Ingress default\/v1\n/,
+    /^Pod gets: +\/inner\?q=1 with Host shop.test/m,
+    /^Backend: .*from Service default\/web/m,
+    new RegExp(`^Endpoints: +127.0.0.1:${web.port} ready`, "m"),
+    /RouteConflict Ingress default\/newer/,
+  ])
+    assert.match(text, line);
+});
+
+test("each failure has its cause, a fix and the Events behind it", async () => {
+  for (const [url, status, reason, mentions] of [
+    ["http://none.test/", 404, "no_host", "Add a rule for the host"],
+    ["http://foreign.test/", 404, "no_host", "IngressClassNotFound Ingress default/foreign"],
+    ["https://shop.test/none", 404, "no_path", "the path does not match"],
+    ["https://shop.test/empty", 503, "no_endpoints", "Service default/empty"],
+    ["https://shop.test/gone", 503, "invalid_backend", 'Service "absent" does not exist'],
+    ["https://shop.test/office", 403, "address_denied", "whitelist-source-range of Ingress default/office"],
+    ["https://shop.test/basic", 401, "basic_auth", "answers 401"],
+    ["https://shop.test/app/../office", 400, "invalid_request", "dot segments"],
+    ["https://none.test/", undefined, "tls_handshake", "Add a certificate for none.test"],
+  ]) {
+    const explanation = await ask(url);
+    assert.equal([url, explanation.status, explanation.cause?.reason], [url, status, reason]);
+    assert.match(formatExplanation(explanation), mentions);
+  }
+});
+
+test("the client's address and headers decide", async () => {
+  for (const client of ["10.1.2.3", "2001:db8::1"])
+    assert.is((await ask("https://shop.test/office", { client })).outcome, "forwarded");
+  const header = [["authorization", `Basic ${btoa("ann:hunter2")}`]];
+  assert.is((await ask("https://shop.test/basic", { header })).outcome, "forwarded");
+});
+
+test("a Gateway's rule that lost names the condition", async () => {
+  const { rule: chosen, lostRules } = await ask("https://shop.test/app", { gateway: "edge" });
+  assert.equal(
+    [chosen.object, lostRules[0].reason],
+    ["HTTPRoute default/api", "the request does not match its header x-key"],
+  );
+});
+
+test("auth services and WAFs are conditions, and nothing reaches a real address", async () => {
+  for (const [path, condition] of Object.entries({ sso: /auth service was not asked/, waf: /WAF/ })) {
+    const { outcome, conditions, cause, events } = await ask(`https://shop.test/${path}`);
+    assert.is(outcome, "forwarded", JSON.stringify([path, cause, events]));
+    assert.match(conditions.join(), condition);
+  }
+  const { outcome, backend } = await ask("https://raw.test/");
+  assert.equal([outcome, backend.source, connections], ["passthrough", "Service default/web", 0]);
+});
+
+test("no outbound address, listener or program survives the isolation", () => {
+  const { text } = isolateConfig(`global
+  log 192.0.2.1:514 local0
+  stats socket 192.0.2.1:1
+  setenv HAPTIC_WORKER_SOCKET /192.0.2.1
+resolvers dns
+  nameserver a 192.0.2.1:53
+peers mesh
+  peer other 192.0.2.1:1024
+ring logs
+  server syslog 192.0.2.1:514
+listen web
+  bind 192.0.2.1:80,192.0.2.1:81
+  "server" a 192.0.2.1:80 check addr 192.0.2.1 socks4 192.0.2.1:1080
+  server-template b 3 192.0.2.1:80 resolvers dns
+  default-server source 192.0.2.1
+  dispatch 192.0.2.1:80
+  external-check command /192.0.2.1`);
+  assert.not.match(text, "192.0.2.1");
+});
+
+test("only bundled scripts and plain data count as safe Lua", () => {
+  const scripts = { data: 'A = { b = "f(x)", c = [[ g() ]] } -- h()', call: "f(1)", sugar: 'f "x"', table: "f{}" };
+  const files = new Map(Object.entries(scripts).map(([name, text]) => [name, Buffer.from(text)]));
+  assert.equal(findForeignScripts([...files.keys(), "absent"], files), ["call", "sugar", "table", "absent"]);
+});
+
+test("custom templates get the backend and its source, and their Lua runs only with --run-lua", async () => {
+  folder.write({
+    "config.yaml": `apiVersion: haproxy-haptic.org/v1alpha1
+kind: HAProxyTemplateConfig
+metadata: {name: own}
+spec:
+  podSelector: {matchLabels: {app: haproxy}}
+  watchedResources: {services: {apiVersion: v1, resources: services, indexBy: [metadata.name]}}
+  files:
+    own.lua: {template: 'io.open("${folder.path}/ran", "w"):close()'}
+  haproxyConfig:
+    template: |
+      global
+        lua-load {{ pathResolver.GetPath("own.lua", "file") }}
+      defaults
+        mode http
+      frontend web
+        bind :8080
+        use_backend api if { path_beg /api } { method PUT } { req.hdr(x-a) 1 }
+      backend api
+        server one 127.0.0.1:${web.port}
+`,
+  });
+  const args = ["shop.test/api", "-X", "PUT", "-H", "X-A: 1", "-f", "config.yaml", "-o", "json"];
+  const refused = await haptic(...args);
+  assert.equal([refused.code, existsSync(join(folder.path, "ran"))], [1, false]);
+  assert.match(refused.err, /own\.lua[^]*--run-lua/);
+  const { out, err } = await haptic(...args, "--run-lua");
+  assert.is(err, "");
+  const { backend } = JSON.parse(out);
+  assert.equal([backend.name, backend.source, connections], ["api", "config.yaml:18", 0]);
+});
+
+test("without files, the configuration and the objects come from the cluster", async () => {
+  const api = await startEmbeddedApi({ host: "127.0.0.1", port: 0 });
+  folder.write({ kubeconfig: api.kubeconfig });
+  const kube = createKubeClient(await findConnection({ kubeconfig: join(folder.path, "kubeconfig") }), {});
+  try {
+    const stored = loadFiles([join(root, "crds"), join(root, "examples/ingress/config.yaml")]).objects;
+    const objects = [...stored.map(({ object }) => object), ...workload(web), ingress("web", { "web.test/": "web" })];
+    for (const object of objects) {
+      const { apiVersion, kind } = object;
+      const resource = `${kind.toLowerCase().replace(/s$/, "se")}s`;
+      const scope = kind === "CustomResourceDefinition" ? {} : { namespace: "default" };
+      await kube.create({ apiVersion, resource, ...scope }, object);
+    }
+    const { code, out, err } = await haptic("http://web.test/", "--kubeconfig", "kubeconfig", "-n", "default");
+    assert.is(code, 0, err);
+    assert.match(out, new RegExp(`reaches a pod[^]*Endpoints: +127.0.0.1:${web.port} ready`));
+  } finally {
+    await kube.close();
+    await api.close();
+  }
+});
+
+test("bad requests are usage errors that repeat no credential", async () => {
+  const options = { request: "GET", header: [], client: "192.0.2.1" };
+  assert.throws(() => parseRequest("ftp://shop.test/", options), /URL is invalid/);
+  assert.throws(() => parseRequest("http://ann:hunter2@shop.test/", options), /^(?!.*hunter2).*credentials/);
+  assert.match((await ask("http://shop.test:99/").catch((error) => error)).message, "nothing listens on port 99");
+});
+
+test.after(async () => {
+  await close();
+  folder.remove();
+});
+test.run();
