@@ -1,11 +1,20 @@
 /** `haptic telemetry`: the sidecar for per-route metrics and traces. */
 import { pino } from "pino";
+import { UsageError } from "../errors.ts";
 import { runTelemetry } from "../telemetry/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { integer } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 
 const port = integer(1, 65_535);
+
+function tracesUrl(name: string, text: string): string {
+  const url = URL.parse(text);
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw new UsageError(`${name} requires a URL such as http://collector:4318`);
+  if (url.pathname === "/") url.pathname = "/v1/traces";
+  return url.href;
+}
 
 export const command = defineCommand({
   description: "Turn HAProxy's request records into per-route metrics and traces, until SIGTERM, SIGUSR1 or SIGINT.",
@@ -20,14 +29,20 @@ export const command = defineCommand({
       parse: integer(1, 100_000),
       help: "Pairs of route and Service with their own series",
     },
+    "otlp-endpoint": { value: "url", parse: tracesUrl, help: "OTLP/HTTP collector that receives spans" },
+    "service-name": { value: "name", default: "haptic", help: "The spans' service.name" },
+    "cluster-name": { value: "name", help: "The spans' k8s.cluster.name" },
   },
   async run(flags) {
-    const host = flags["metrics-host"];
+    const { "metrics-host": host, "otlp-endpoint": url } = flags;
     const telemetry = await runTelemetry({
       port: flags.port,
       metricsAddress: { port: flags["metrics-port"], ...(host !== undefined && { host }) },
       mapsDir: flags["maps-dir"],
       maxRoutes: flags["max-routes"],
+      ...(url !== undefined && {
+        otlp: { url, serviceName: flags["service-name"], clusterName: flags["cluster-name"] },
+      }),
       log: pino(),
     });
     await stopSignal();

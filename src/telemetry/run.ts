@@ -10,12 +10,15 @@ import { openRecordSocket, readKernelDrops } from "./record-socket.ts";
 import { isNotice, parseRecord } from "./record.ts";
 import { RouteMetrics } from "./route-metrics.ts";
 import { startScrapeServer } from "./scrape-server.ts";
+import type { OtlpOptions } from "./spans.ts";
 
 export interface TelemetryOptions {
   readonly port: number;
   readonly metricsAddress: { readonly host?: string; readonly port: number };
   readonly mapsDir: string;
   readonly maxRoutes: number;
+  /** Without it, no spans are exported. */
+  readonly otlp?: OtlpOptions;
   readonly log: Logger;
   readonly clock?: ActorOptions<AnyActorLogic>["clock"];
 }
@@ -39,6 +42,8 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
     }),
   );
 
+  const spans = options.otlp && (await import("./spans.ts")).createSpanWriter(options.otlp, registry, log);
+
   function receive(datagram: string): void {
     const record = parseRecord(datagram);
     if (record === undefined) {
@@ -46,6 +51,7 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
       return;
     }
     routes.observe(record);
+    spans?.write(record);
   }
 
   let socket: Socket | undefined;
@@ -73,7 +79,10 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
     actors: {
       listen: fromPromise(({ signal }) => listen(signal)),
       sweep: fromPromise(async () => routes.sweep(await readDeployedRoutes(options.mapsDir))),
-      flush: fromPromise(closePorts),
+      flush: fromPromise(async () => {
+        await closePorts();
+        await spans?.close();
+      }),
     },
     actions: {
       reportFailure: (_args, { step, error }) =>

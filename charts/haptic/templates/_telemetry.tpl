@@ -23,6 +23,14 @@
     - --port={{ int $values.port }}
     - --metrics-port={{ int $values.metricsPort }}
     - --max-routes={{ int $values.maxRoutes }}
+    {{- $tracing := default dict .haptic.context.tracing }}
+    {{- if and $tracing.enabled ($tracing.otlp).endpoint }}
+    {{- range $flag, $key := dict "otlp-endpoint" "endpoint" "service-name" "serviceName" "cluster-name" "clusterName" }}
+    {{- with get $tracing.otlp $key }}
+    - {{ printf "--%s=%v" $flag . | quote }}
+    {{- end }}
+    {{- end }}
+    {{- end }}
   env:
     # Node allocates 64 KiB for each datagram. Below this threshold, that needs no system call.
     - {name: MALLOC_MMAP_THRESHOLD_, value: "262144"}

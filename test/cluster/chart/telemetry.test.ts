@@ -33,6 +33,16 @@ test("one value adds the sidecar, its records, the scrape target and the panels"
   assert.match(get("ConfigMap", "haptic-dashboard").data["edge-haptic.json"], /haptic_route_requests_total\{namespace/);
 });
 
+test("the sidecar gets the tracing settings", async () => {
+  const tracing = { enabled: true, otlp: { endpoint: "http://collector:4318", clusterName: "eu: 1" } };
+  const controller = { config: { templatingSettings: { extraContext: { tracing } } } };
+  assert.deepEqual(sidecarOf(await renderChart({ haproxy: { telemetry: on }, controller })).args.slice(4), [
+    "--cluster-name=eu: 1",
+    "--otlp-endpoint=http://collector:4318",
+    "--service-name=haptic",
+  ]);
+});
+
 test("a port that is taken is rejected", () =>
   assert.rejects(renderChart({ haproxy: { telemetry: { enabled: true, metricsPort: 8404 } } }), /are both 8404/));
 

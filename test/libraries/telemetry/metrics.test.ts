@@ -2,7 +2,8 @@
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import { native } from "../annotations/fixtures.ts";
-import { ingress, Libraries, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { withEdge } from "../routes/site.ts";
 import { httpRoute, podSuite, until } from "../lifecycle/pod.ts";
 import { startSidecar } from "./sidecar.ts";
 
@@ -65,7 +66,7 @@ podSuite("route metrics", { extraContext: { telemetry: { enabled: true, port: PO
 
 trafficSuite(
   "access log",
-  (version) => new Libraries({ version }).put(...objects),
+  (version) => withEdge({ version }).put(...objects),
   (test) => {
     test("it has a request id, the user agent and the pod's address", async ({ proxy }) => {
       await proxy.request({ host: "shop.test", path: "/first", headers: { "user-agent": 'a, "b" \\ \u00ff' } });

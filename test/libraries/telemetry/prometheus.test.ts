@@ -15,6 +15,7 @@ import { native } from "../annotations/fixtures.ts";
 import { backendRef } from "../gateway/objects.ts";
 import { ingress, startBackend, workload } from "../harness/index.ts";
 import { httpRoute, podSuite, until } from "../lifecycle/pod.ts";
+import { spawnSidecar } from "./sidecar.ts";
 
 const [PORT, PROMETHEUS] = [15_561, "127.0.0.1:15562"];
 const root = join(import.meta.dirname, "../../..");
@@ -43,9 +44,8 @@ function startProcesses(folder: string) {
   const target = { targets: [`127.0.0.1:${PORT}`], labels: { namespace: "edge" } };
   const job = { job_name: "routes", scrape_interval: "500ms", static_configs: [target] };
   writeFileSync(join(folder, "prometheus.yml"), JSON.stringify({ scrape_configs: [job] }));
-  const flags = [`--port=${PORT}`, `--metrics-port=${PORT}`, "--metrics-host=127.0.0.1"];
   return [
-    spawn(process.execPath, [join(root, "bin/haptic.mjs"), "telemetry", ...flags], { stdio: "ignore" }),
+    spawnSidecar(PORT),
     spawn(program, ["--config.file=prometheus.yml", "--storage.tsdb.path=data", `--web.listen-address=${PROMETHEUS}`], {
       cwd: folder,
       stdio: "ignore",

@@ -63,9 +63,6 @@ templatingSettings:
       tls.sessionTickets.enabled:
         accepts: [false]
         hint: add tls-ticket-keys to a bind in an https-bind-extra-* snippet
-      tracing.enabled: {accepts: [false], hint: set the traceparent header in a frontend-filters-* snippet}
-      tracing.otlp: {hint: derive spans from the access log in your collector}
-      tracing.sampleRate: {hint: sample in your collector}
       tune.bufsize: {to: buffers.size}
       tune.cliMaxPayloadSize: {hint: add tune.cli.max-payload-size in a global-settings-* snippet}
       waf: {hint: run a WAF as an SPOP agent with the spoa-hub library}

@@ -15,7 +15,7 @@ templateSnippets:
           {% end %}
           {% record := "%[var(txn.route_id)] %[var(txn.backend_name)] %[var(txn.reason)] %ST %Ta %U %B" %}
           log 127.0.0.1:{{ port }} len 1024 format rfc5424 local0 debug
-          log-format-sd "haptic1 {{ record }} -"
+          log-format-sd "haptic1 {{ record }} {{ strip(render "telemetry-trace-fields") }}"
           {% if not extraContext.accessLog.enabled %}
           option dontlognull
           log-format "-"

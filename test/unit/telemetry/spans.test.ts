@@ -1,0 +1,39 @@
+/** Spans that cannot be exported are counted. */
+import { pino } from "pino";
+import { Registry } from "prom-client";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { createSpanWriter } from "../../../src/telemetry/spans.ts";
+import { startCollector } from "../../libraries/telemetry/collector.ts";
+
+const recordWith = (flags) => ({
+  route: "ingress/ns/shop",
+  service: "web",
+  reason: "",
+  status: 200,
+  durationMs: 3,
+  rest: `${flags} ${"a".repeat(32)} - ${"b".repeat(16)} ${"c".repeat(16)} 1700000000000 0 10.0.0.1 80 http GET shop.test {}`,
+});
+
+async function countSpans(status, records) {
+  const [registry, collector] = [new Registry(), await startCollector(status)];
+  const writer = createSpanWriter(
+    { url: collector.endpoint, serviceName: "edge" },
+    registry,
+    pino({ level: "silent" }),
+  );
+  for (const record of records) writer.write(record);
+  await writer.close().catch(() => undefined);
+  const { values } = await registry.getSingleMetric("haptic_telemetry_spans_total").get();
+  return Object.fromEntries(values.map(({ labels, value }) => [labels.result, value]));
+}
+
+test("only sampled requests have spans, and a rejected batch counts as failed", async () => {
+  assert.equal(await countSpans(400, ["00", "01", "02", "03"].map(recordWith)), { exported: 0, failed: 4, dropped: 0 });
+});
+
+test("the queue is bounded", async () => {
+  assert.is((await countSpans(200, Array(2_050).fill(recordWith("01")))).dropped, 4);
+});
+
+test.run();
