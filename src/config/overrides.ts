@@ -21,7 +21,7 @@ function templateText({ spec }: Member): string {
 }
 
 /** A setting that the user's own templates read is theirs, whatever it is called elsewhere. */
-function checkRenamedSettings(own: JsonMap, defaults: JsonMap, ownText: string): Finding[] {
+function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: JsonMap, ownText: string): Finding[] {
   const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
   return readRenamedSettings(defaults).flatMap(([path, { to, hint, accepts = [] }]) => {
     const value = settingAt(own, path) ?? undefined;
@@ -31,7 +31,7 @@ function checkRenamedSettings(own: JsonMap, defaults: JsonMap, ownText: string):
     if (to !== undefined)
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
     // An optional library may implement the setting.
-    if (settingAt(defaults, path) !== undefined) return [];
+    if (settingAt(bundledDefaults, path) !== undefined) return [];
     if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
     return { field, message: `this setting has no effect; ${hint}` };
   });
@@ -71,7 +71,9 @@ export function checkOverrides(
   const toProblems = (member: Member, findings: readonly Finding[]): ConfigProblem[] =>
     findings.map(({ field, message }) => ({ kind: "ignored", object: objectName(member), field, message }));
   return [
-    ...own.flatMap((member) => toProblems(member, checkRenamedSettings(settingsOf(member), defaults, ownText))),
+    ...own.flatMap((member) =>
+      toProblems(member, checkRenamedSettings(settingsOf(member), defaults, bundledDefaults, ownText)),
+    ),
     ...own.flatMap((member) => {
       // A library's own defaults define its settings, so it is compared with the bundled ones only.
       const context = { defaults: member === config ? defaults : bundledDefaults, bundledDefaults, ownText };
