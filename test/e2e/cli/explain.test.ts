@@ -1,5 +1,6 @@
 // runner: tier ci
 // runner: needs haproxy
+// runner: limit 240 s
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";

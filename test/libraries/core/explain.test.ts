@@ -1,4 +1,5 @@
 // runner: tier ci
+// runner: limit 400 s
 import * as assert from "uvu/assert";
 import { generator, whole } from "../../support/random.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";
