@@ -27,6 +27,8 @@ events:
 spec:
   templatingSettings:
     extraContext:
+      templateWarnings:
+        ingress-class: {unless: [IsOurs, IsSelected, ingressClassName]}
       migration:
         # Annotations that the old controller applies to every Ingress of a host.
         #   protects   an Ingress that no longer inherits it loses protection

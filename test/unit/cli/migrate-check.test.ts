@@ -109,7 +109,7 @@ test("the text names the cause and the mixed classes, but no setting's value", (
   const text = formatReport(report);
   assert.match(text, /EXPOSED +\S+auth-tls-secret\n +Ingress default\/mtls sets this/);
   assert.match(text, /\["internal","nginx"\] were checked as one release/);
-  assert.doesNotMatch(text, /s3cret/);
+  assert.doesNotMatch(text, /s3cret|migrate-check\.yaml/);
 });
 
 test("values, classes and accepted keys change the verdicts", async () => {
