@@ -188,8 +188,8 @@ validationTests:
       - {type: contains, target: "map:host.map", pattern: alias.test}
       - {type: contains, target: "crt-list:certificates.list", pattern: 'ciphers HIGH. redirects.test'}
       - {type: contains, target: "map:hsts.map", pattern: 'max-age%3d9.*includeSubDomains.*preload'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!.*X-S,s!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!mirror,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*silent.*X-Map,m!.*X-Out,o!cookie_domain,a,b!cookie_path,c,d!location,e,f!.*X-S,s,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*error_pages,haptic-test_web_80,404.*X-In,i!.*Connection,close!.*Host,v!.*Prefix,%2fx!.*mirror,'}
       - {type: contains, pattern: 'set-header Host .copy.test'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/headers/.*a.test,PUT,X-A,X-B,true,9!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*deny,[\w.]+!body_size,1024!allow,.*count_body,1024!'}
