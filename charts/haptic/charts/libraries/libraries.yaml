@@ -54,6 +54,10 @@ libraries:
     valuesKey: ingressAnnotationsCompat
     enabled: false
     requires: [ingress]
+    rbac:
+      - apiGroups: [haproxy-haptic.org]
+        resources: [haproxyroutepolicies/status]
+        verbs: [patch]
   - name: haptic-annotations
     valuesKey: hapticAnnotations
     enabled: true

@@ -75,6 +75,7 @@ templateSnippets:
           listener := map[string]any{
             "id": sha256(ObjectKey(owner) + "/" + tostring(spec.name))[:24],
             "name": spec.name,
+            "parent": ObjectKey(owner),
             "port": toint(spec.port),
             "hostname": tostring(spec.hostname),
             "namespaces": spec.allowedRoutes.namespaces,

@@ -121,6 +121,17 @@ templateSnippets:
           return name
         }
 
+        // Each gateway-backend-* snippet sees the route's `object`, the Service's `svcName` and the `settings` that
+        // gateway-route-* snippets have chosen, and changes `serverOpts`.
+        var withSettings = func(object any, svcName string, settings any, options map[string]any) map[string]any {
+          if not settings {
+            return options
+          }
+          serverOpts := merge(options, nil)
+          _ = render_glob "gateway-backend-*" inherit_context
+          return serverOpts
+        }
+
         // Requests the backend for a backendRef and returns its name. An invalid TLS policy never means plain text.
         var UseBackend = func(attachment Attachment, rule any, ref any) string {
           route := attachment.Route
@@ -146,12 +157,17 @@ templateSnippets:
 
           name := ""
           if policy := tlsPolicy(attachment, target, port.Name); not policy {
-            name = use(options)
+            name = use(withSettings(route, target.Name, rule.backendSettings, options))
           } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {
             return ErrorBackend(route)
           } else if flags := tlsFlags(policy, attachment.Gateway, http2); not policy.names {
-            name = use(merge(options, map[string]any{"protocol": "http", "flags": flags}))
+            secured := merge(options, map[string]any{"protocol": "http", "flags": flags})
+            name = use(withSettings(route, target.Name, rule.backendSettings, secured))
           } else {
+            if rule.backendSettings {
+              problem := "The Service " + target.Name + " is served without the rule's backend settings, because "
+              recordEvent(route, "UnsupportedField", problem + "its BackendTLSPolicy has subjectAltNames")
+            }
             verify := []string{
               "filter lua.gateway_withhold",
               "tcp-response content lua.gateway_verify_san " + policy.names,

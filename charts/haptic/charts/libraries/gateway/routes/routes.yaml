@@ -21,11 +21,22 @@ templateSnippets:
 
         // Each gateway-route-* snippet sees the route's `object`, its `attachment` and the scratch map `options`, and
         // changes `route`: it may add flags, set policy to steps that run before the filters, or set closed.
-        var policyOf = func(attachment Attachment, id string, options map[string]any) map[string]any {
-          object, route := attachment.Route, map[string]any{"id": id, "flags": []string{}}
+        // backendSettings go to the gateway-backend-* snippets. The rule stays invalid until a snippet has found the
+        // policy that policyName names.
+        var policyOf = func(attachment Attachment, id string, rule any, options map[string]any) map[string]any {
+          name, invalid := PolicyReference(rule)
+          object := attachment.Route
+          route := map[string]any{"id": id, "flags": []string{}, "policyName": name, "invalid": invalid}
+          if name != "" {
+            route["invalid"] = "the HAProxyRoutePolicy " + toJSON(name) + " does not exist. Create it first"
+            route["unresolved"] = Problem("PolicyNotFound", route.invalid)
+          }
           _ = render_glob "gateway-route-*" inherit_context
           if route.closed {
             options["closed"] = true
+          }
+          if route.unresolved {
+            options["unresolved"] = route.unresolved
           }
           return route
         }
@@ -46,14 +57,21 @@ templateSnippets:
           for _, attachment := range attachments {
             policy := map[string]any{"closed": true}
             if not renderSubject.rejected {
-              policy = policyOf(attachment, id, options)
+              policy = policyOf(attachment, id, rule, options)
+            }
+            if policy.invalid {
+              invalid = policy.invalid
+            }
+            configured := rule
+            if policy.backendSettings {
+              configured = merge(rule, map[string]any{"backendSettings": policy.backendSettings})
             }
             for _, match := range matches {
               translated := Route{ID: id, Backend: ErrorBackend(route)}
-              if policy.closed {
+              if policy.closed or policy.invalid {
                 translated.Backend = "service_unavailable"
               } else if invalid == "" {
-                action := RuleAction(attachment, rule, match.Path)
+                action := RuleAction(attachment, configured, match.Path)
                 if len(action.Steps) + len(match.Conditions) > maxEncodedLength {
                   invalid = tooLarge
                 } else {
@@ -116,7 +134,7 @@ templateSnippets:
               problem := field + " is served without these unsupported settings: "
               recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
             }
-            unresolved = fallback(unresolved, ReferenceProblem(route, rule))
+            unresolved = unresolved | fallback(ReferenceProblem(route, rule)) | fallback(options.unresolved)
           }
 
           if renderSubject.mode == "admission" and errors {

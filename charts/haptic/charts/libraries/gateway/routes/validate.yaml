@@ -16,6 +16,26 @@ templateSnippets:
           return filters
         }
 
+        var isPolicyFilter = func(each any) bool {
+          isOurs := each.extensionRef.group == "haproxy-haptic.org" and each.extensionRef.kind == "HAProxyRoutePolicy"
+          return each["type"] == "ExtensionRef" and isOurs
+        }
+
+        // The name of the rule's HAProxyRoutePolicy, or "", and why the rule cannot use it, or "".
+        var PolicyReference = func(rule any) (string, string) {
+          references := allFilters(rule) | filter(each => isPolicyFilter(each))
+          if not references {
+            return "", ""
+          }
+          if len(references) > 1 or not (toSlice(rule.filters) | filter(each => isPolicyFilter(each))) {
+            return "", "a rule takes one HAProxyRoutePolicy, in its own filters and not in those of a backendRef"
+          }
+          if not references[0].extensionRef.name {
+            return "", "the reference to an HAProxyRoutePolicy needs a name"
+          }
+          return tostring(references[0].extensionRef.name), ""
+        }
+
         var headersError = func(modifier any) string {
           headers := append(toSlice(modifier.set), toSlice(modifier.add)...)
           for _, name := range append(map_extract(headers, "name"), toSlice(modifier.remove)...) {
@@ -56,7 +76,7 @@ templateSnippets:
 
         // Why a rule is unsupported, or "".
         var RuleError = func(rule any) string {
-          for _, each := range allFilters(rule) {
+          for _, each := range allFilters(rule) | reject(each => isPolicyFilter(each)) {
             if message := filterError(each); message != "" {
               return message
             }
@@ -78,8 +98,8 @@ templateSnippets:
           for _, each := range allFilters(rule) {
             if each["type"] == "RequestMirror" {
               problem = fallback(problem, BackendProblem(route, each.requestMirror.backendRef))
-            } else if each["type"] == "ExtensionRef" {
-              problem = fallback(problem, Problem("InvalidKind", "ExtensionRef filters are not supported"))
+            } else if each["type"] == "ExtensionRef" and not isPolicyFilter(each) {
+              problem = fallback(problem, Problem("InvalidKind", "An ExtensionRef must name an HAProxyRoutePolicy"))
             }
           }
           return problem

@@ -1,0 +1,62 @@
+templateSnippets:
+  status-patches-610-route-policies:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    incremental: {source: routePolicies, consumes: [gateway-parents, route-inputs, routes], effects: [statusPatch]}
+    template: |
+      {%- import "util-gateway" -%}
+      {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
+      {%- import "util-route-policy-targets" for TargetingPolicies -%}
+      {%%-
+        const maxAncestors = 16
+        var object any = item
+        id := object.metadata.namespace + "/" + object.metadata.name
+        policy, _ := shared.Select("route-inputs", "route-policies", id)
+
+        entries := map[string]any{}
+        addEntry := func(gateway string, listener string, problem any, precedence []string) {
+          parts := split(gateway, "/")
+          ref := map[string]any{"group": Group, "kind": "Gateway", "namespace": parts[1], "name": parts[2]}
+          if listener != "" {
+            ref["sectionName"] = listener
+          }
+          message := "The guards of all policies apply. Precedence of other settings: " + join(precedence, ", ")
+          accepted := TrueCondition(object, "Accepted", "Accepted", abbreviate(message, 1024))
+          if problem {
+            accepted = Condition(object, "Accepted", problem)
+          }
+          entries[gateway + " " + listener] = map[string]any{
+            "ancestorRef": ref,
+            "controllerName": extraContext.gatewayClass.controllerName,
+            "conditions": []any{accepted, Condition(object, "ResolvedRefs", policy.unresolved)},
+          }
+        }
+
+        for _, gateway := range shared.SelectValues("routes", "route-policy-users/" + id) {
+          wide, _ := TargetingPolicies(gateway, "")
+          addEntry(gateway, "", policy.problem, append([]string{id, "the listener's policies"}, wide...))
+        }
+        for _, ref := range object.spec.targetRefs {
+          gateway, listener := "Gateway/" + object.metadata.namespace + "/" + ref.name, tostring(ref.sectionName)
+          parent, ours := shared.Select("gateway-parents", "parents", gateway)
+          if not ours and not isNil(resources.gateways.GetSingle(object.metadata.namespace, ref.name)) {
+            continue
+          }
+          problem := policy.problem
+          if not ours {
+            problem = Problem("TargetNotFound", "The Gateway " + ref.name + " does not exist")
+          } else if listener != "" and map_extract(toSlice(parent.listeners), "name") not contains listener {
+            problem = Problem("TargetNotFound", "The Gateway " + ref.name + " has no listener " + listener)
+          }
+          wide, narrow := TargetingPolicies(gateway, listener)
+          precedence := []string{"the rule's policy"}
+          if listener == "" {
+            precedence = append(precedence, "the listener's policies")
+          }
+          addEntry(gateway, listener, problem, append(append(precedence, narrow...), wide...))
+        }
+        ancestors := []any{}
+        for key in keys(entries)[:min(len(entries), maxAncestors)] {
+          ancestors = append(ancestors, entries[key])
+        }
+        PatchStatusEntries(object, "ancestors", ancestors)
+      -%%}
