@@ -59,6 +59,27 @@ test("the Gateway example serves its route, reports status, takes changes withou
       "spec.rules[0]: invalid regular expression",
     );
     assert.ok(await client.create(target, httpRoute("early", rule("/", "not-yet-created"))));
+
+    const [apiVersion, kind] = ["haproxy-haptic.org/v1alpha1", "HAProxyRoutePolicy"];
+    const createPolicy = (spec: object) =>
+      client.create(
+        { apiVersion, resource: "haproxyroutepolicies", namespace: "default" },
+        { apiVersion, kind, metadata: { name: "edge", namespace: "default" }, spec },
+      );
+    const targetRefs = [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge" }];
+    assert.match(
+      await createPolicy({ targetRefs, sourceAddress: { allow: ["10.0.0.0/33"] } }).then(() => "admitted", String),
+      "spec.sourceAddress.allow is invalid",
+    );
+    await createPolicy({ targetRefs, request: { allowedMethods: ["POST"] } });
+    const ancestor = () => api.objects.get({ apiVersion, kind, name: "edge" }).status?.ancestors?.[0];
+    await until("the policy is enforced", () => Boolean(ancestor()) && problems(ancestor()) === "", 40_000);
+    const denied = await request(`http://${address}:${GATEWAY_PORT}/`, {
+      headers: { host: "shop.localhost" },
+      reset: true,
+    });
+    await denied.body.dump();
+    assert.is(denied.statusCode, 405);
   }));
 
 test.run();

@@ -8,7 +8,7 @@ import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { parseAllDocuments } from "yaml";
 import { opaque, repeat } from "../annotations/fixtures.ts";
-import { endpointSlice, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { endpointSlice, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { annotated, basic, BCRYPT, httpRoute, withEdge } from "../routes/site.ts";
 import {
   backendRef,
@@ -59,6 +59,16 @@ const web = await startBackend("web", {
     return once(held, "release");
   },
 });
+const auth = await startBackend("auth", {
+  handle({ headers }, response) {
+    response.statusCode = Number(headers.authorization ?? 302);
+    response.setHeader("location", "/login");
+    if (headers.cookie) response.setHeader("x-user", "ann");
+  },
+});
+const asks = (more) => ({
+  filters: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("auth"), ...more })],
+});
 const rpc = await startBackend("rpc", { h2c: true });
 const pods = [await startBackend("one"), await startBackend("two", { address: "127.0.0.2" })];
 const sick = await startBackend("sick", {
@@ -74,7 +84,7 @@ await once(proxied.listen(0, "127.0.0.1").unref(), "listening");
 const everyNamespace = { allowedRoutes: { namespaces: { from: "All" } } };
 const objects = [
   manifests,
-  [web, rpc, sick, { name: "proxied", ...proxied.address() }].map((each) => workload(each)),
+  [web, auth, rpc, sick, { name: "proxied", ...proxied.address() }].map((each) => workload(each)),
   workload({ ...web, name: "team/web" }),
   service("pair"),
   pods.map(({ name, address, port }) =>
@@ -134,6 +144,20 @@ const objects = [
     rule("/two", "web", uses("key", "staff")),
     rule("/backend", "web", { backendRefs: [backendRef("web", uses("key"))] }),
   ]),
+  httpRoute("asks", "asks.test", [
+    rule("/", "web", asks()),
+    rule("/absent", "web", asks({ backendRef: backendRef("absent") })),
+    rule("/foreign", "web", asks({ backendRef: backendRef("web", { namespace: "team" }) })),
+    rule("/grpc", "web", asks({ protocol: "GRPC" })),
+    rule("/body", "web", asks({ forwardBody: { maxSize: 10 } })),
+    rule("/backend", "web", { backendRefs: [backendRef("web", asks())] }),
+  ]),
+  httpRoute("header", "header.test", [rule("/", "pair", { sessionPersistence: { type: "Header" } })]),
+  httpRoute(
+    "session",
+    "session.test",
+    ["/a", "/b"].map((path) => rule(path, "pair", { sessionPersistence: {} })),
+  ),
   site("missing"),
   gateway("broken", [listener("http", "HTTP", 80)]),
   policy("broken", { ...target("broken"), ...apiKey("absent") }),
@@ -189,6 +213,36 @@ trafficSuite(
         sent({ sub: undefined }),
       ])
         assert.is(await outcome("partners", options), 401);
+    });
+
+    test("ExternalAuth allows only on 200, and fails closed", async ({ get, outcome, rendered }) => {
+      const answering = (authorization, more) => ({ headers: { authorization, "x-user": "forged", ...more } });
+      const { echo } = await get("portal/a?b=1", { method: "PUT", ...answering("200", { cookie: "a=1" }) });
+      assert.equal([echo.service, echo.headers["x-user"], echo.headers.location], ["web", "ann", undefined]);
+      const { method, url, headers } = auth.requests.at(-1);
+      assert.equal([method, url, headers.host, headers["x-user"]], ["PUT", "/check/a?b=1", "portal.test", undefined]);
+      assert.is((await get("portal", answering("200"))).echo.headers["x-user"], undefined);
+      assert.is((await get("portal")).headers.location, "/login");
+      for (const [answer, status] of Object.entries({ 204: 403, 401: 401, 503: 500 }))
+        assert.is((await get("portal", answering(answer))).status, status);
+
+      assert.is((await get("asks", answering("200"))).echo.headers.location, "/login");
+      for (const path of ["absent", "foreign", "grpc", "body", "backend"])
+        assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
+      const expected = "ResolvedRefs=False/BackendNotFound PartiallyInvalid=True/UnsupportedValue";
+      assert.is(routeProblems(rendered, "asks"), expected);
+    });
+
+    test("sessionPersistence keeps a client on its pod", async ({ get, rendered }) => {
+      const first = await get("cart");
+      const [cookie, ...attributes] = first.headers["set-cookie"][0].split("; ");
+      assert.equal([cookie.split("=")[0], ...attributes.sort()], ["cart", "HttpOnly", "Max-Age=3600", "path=/"]);
+      assert.equal(await repeat(8, () => get("cart", { headers: { cookie } })), Array(8).fill(first.outcome));
+      assert.is((await get("cart", { headers: { cookie: "cart=gone" } })).status, 200);
+      const nameAt = async (path) => (await get(`session/${path}`)).headers["set-cookie"][0].split("=")[0];
+      assert.is.not(await nameAt("a"), await nameAt("b"));
+      const events = ["cart", "header"].map((name) => reasons(rendered, `HTTPRoute default/${name}`));
+      assert.equal(events, [[], ["UnsupportedField"]]);
     });
 
     test("a GRPCRoute takes a policy", async ({ get, outcome }) => {

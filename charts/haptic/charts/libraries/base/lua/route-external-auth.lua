@@ -33,7 +33,7 @@ local function relay(response, step)
   return { status = response.status, body = response.body, headers = headers }
 end
 
-function R.check.external_auth(context, step)
+function R.check.external_auth(context, step, is_strict)
   local txn = context.txn
   local function is_relayed(response) return response.status >= 300 and step.relayed ~= "" end
   local method = step.method == "*" and txn.sf:method() or step.method
@@ -41,6 +41,7 @@ function R.check.external_auth(context, step)
   local response = R.subrequest(step.backend, method, target, request_headers(context, step), is_relayed)
   if not response or response.status >= 500 then return { status = 500, reason = "auth_service_unavailable" } end
   if R.on_auth_response then R.on_auth_response(txn, response) end
+  if is_strict and response.status < 300 and response.status ~= 200 then return { status = 403 } end
   if is_relayed(response) and step.signin == "" then return relay(response, step) end
 
   -- The auth service refreshes its session with these.
@@ -61,3 +62,5 @@ function R.check.external_auth(context, step)
     return { status = 500, reason = "auth_service_status_" .. response.status }
   end
 end
+
+function R.check.strict_auth(context, step) return R.check.external_auth(context, step, true) end

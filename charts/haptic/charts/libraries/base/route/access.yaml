@@ -75,6 +75,8 @@ templateSnippets:
           Forwarded, Identity, Relayed []string
           // Further request headers by lower-case name. The values are templates.
           Headers map[string]string
+          // Only 200 allows a request, instead of any 2xx.
+          Strict bool
         }
 
         var ExternalAuthStep = func(auth ExternalAuth) string {
@@ -84,6 +86,9 @@ templateSnippets:
           }
           for name, value := range auth.Headers {
             fields = append(fields, name, value)
+          }
+          if auth.Strict {
+            return Filter("strict_auth", fields...)
           }
           return Filter("external_auth", fields...)
         }

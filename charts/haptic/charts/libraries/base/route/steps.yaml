@@ -57,6 +57,7 @@ templateSnippets:
       api_key                g  list header parameter identity
       jwt                    g  algorithm keys issuer audience required forwarded identity
       external_auth          g  backend method authority path signin forwarded identity relayed headers:rest
+      strict_auth            g  backend method authority path signin forwarded identity relayed headers:rest
       authorize              g  satisfy
       nginx_server           g  program:rest
       nginx_location         g  match path pattern access rewrite target program:rest

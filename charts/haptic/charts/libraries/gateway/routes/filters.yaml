@@ -5,6 +5,7 @@ templateSnippets:
     template: |
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-backends" for ErrorBackend, UseBackend -%}
+      {%- import "util-route-access" for AuthorizeStep, ExternalAuth, ExternalAuthStep -%}
       {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
       {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
       {%- import "util-route-paths" for Redirect, RedirectStep, ReplacePrefixStep, SetPathStep -%}
@@ -56,15 +57,33 @@ templateSnippets:
           return MirrorStep(Mirror{Backend: backend, Numerator: numerator, Denominator: denominator})
         }
 
+        // The error backend of an unresolved Service answers 5xx, which denies the request.
+        var externalAuthSteps = func(attachment Attachment, auth any) string {
+          identity := toStringSlice(auth.http.allowedResponseHeaders)
+          if not identity {
+            identity = []string{"*"}
+          }
+          return ExternalAuthStep(ExternalAuth{
+            Backend: UseBackend(attachment, nil, auth.backendRef),
+            Method: "*",
+            Authority: "$http_host",
+            Path: trimSuffix(tostring(auth.http.path), "/") + "$request_uri",
+            Forwarded: append([]string{"authorization"}, toStringSlice(auth.http.allowedHeaders)...),
+            Identity: identity,
+            Relayed: []string{"*"},
+            Strict: true,
+          }) + AuthorizeStep("all")
+        }
+
         var redirectSteps = func(to any, prefix string) string {
           status := toint(fallback(to.statusCode, 302))
           redirect := Redirect{Status: status, Scheme: to.scheme, Host: to.hostname, Port: tostring(to.port)}
           return pathStep(to.path, prefix) + RedirectStep(redirect)
         }
 
-        // A redirect ends the chain, so it comes last.
+        // Guards come first. A redirect ends the chain, so it comes last.
         var translate = func(attachment Attachment, filters any, prefix string) Action {
-          action, last := Action{}, ""
+          action, guards, last := Action{}, "", ""
           for _, each := range filters {
             switch tostring(each["type"]) {
             case "RequestHeaderModifier":
@@ -73,6 +92,8 @@ templateSnippets:
               action.Steps += headerSteps("response", each.responseHeaderModifier)
             case "CORS":
               action.CORS += corsStep(each.cors)
+            case "ExternalAuth":
+              guards += externalAuthSteps(attachment, each.externalAuth)
             case "RequestMirror":
               action.Steps += mirrorStep(attachment, each.requestMirror)
             case "URLRewrite":
@@ -84,7 +105,7 @@ templateSnippets:
               last = redirectSteps(each.requestRedirect, prefix)
             }
           }
-          action.Steps += last
+          action.Steps = guards + action.Steps + last
           return action
         }
 

@@ -127,10 +127,11 @@ templateSnippets:
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
+            options["hasSessions"] = false
             if message := publishRule(route, served, position, rule, options); message != "" {
               errors = append(errors, field + ": " + message)
             }
-            if ignored := IgnoredFields(rule); ignored {
+            if ignored := IgnoredFields(rule, options.hasSessions == true); ignored {
               problem := field + " is served without these unsupported settings: "
               recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
             }

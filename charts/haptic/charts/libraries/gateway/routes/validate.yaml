@@ -51,6 +51,21 @@ templateSnippets:
           return ""
         }
 
+        var externalAuthError = func(auth any) string {
+          headers := append(toStringSlice(auth.http.allowedHeaders), toStringSlice(auth.http.allowedResponseHeaders)...)
+          switch {
+          case auth.protocol != "HTTP":
+            return "the ExternalAuth filter supports only the protocol HTTP"
+          case toint(fallback(auth.forwardBody.maxSize, 0)) > 0:
+            return "the ExternalAuth filter does not support forwardBody"
+          case not regex_search(tostring(auth.http.path), `^(/[-.~\w/%@:+=]*)?$`):
+            return "http.path of the ExternalAuth filter must be a plain path that starts with /"
+          case len(headers | reject(name => regex_search(name, `^[-.\w]+$`))) > 0:
+            return "the ExternalAuth filter has an invalid header name"
+          }
+          return ""
+        }
+
         var filterError = func(each any) string {
           text := ""
           switch tostring(each["type"]) {
@@ -63,6 +78,8 @@ templateSnippets:
               return "the statusCode of a redirect must be 301, 302, 303, 307 or 308"
             }
             text = sprint(each.requestRedirect)
+          case "ExternalAuth":
+            return externalAuthError(each.externalAuth)
           case "URLRewrite", "CORS", "RequestMirror":
             text = sprint(each)
           default:
@@ -79,6 +96,11 @@ templateSnippets:
           for _, each := range allFilters(rule) | reject(each => isPolicyFilter(each)) {
             if message := filterError(each); message != "" {
               return message
+            }
+          }
+          for _, ref := range rule.backendRefs {
+            if map_extract(toSlice(ref.filters), "type") contains "ExternalAuth" {
+              return "the ExternalAuth filter is not supported on a backendRef. Move it to the rule"
             }
           }
           for name, value := range rule.timeouts {
@@ -98,6 +120,8 @@ templateSnippets:
           for _, each := range allFilters(rule) {
             if each["type"] == "RequestMirror" {
               problem = fallback(problem, BackendProblem(route, each.requestMirror.backendRef))
+            } else if each["type"] == "ExternalAuth" and each.externalAuth.backendRef {
+              problem = fallback(problem, BackendProblem(route, each.externalAuth.backendRef))
             } else if each["type"] == "ExtensionRef" and not isPolicyFilter(each) {
               problem = fallback(problem, Problem("InvalidKind", "An ExtensionRef must name an HAProxyRoutePolicy"))
             }
@@ -106,9 +130,9 @@ templateSnippets:
         }
 
         // Experimental fields that have no effect. The rule is served without them.
-        var IgnoredFields = func(rule any) []string {
+        var IgnoredFields = func(rule any, hasSessions bool) []string {
           fields := []string{}
-          if not isNil(rule.sessionPersistence) {
+          if not isNil(rule.sessionPersistence) and not hasSessions {
             fields = append(fields, "sessionPersistence")
           }
           if rule.retry.backoff {

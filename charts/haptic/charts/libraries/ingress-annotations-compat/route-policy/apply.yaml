@@ -129,6 +129,7 @@ templateSnippets:
         _ = render "annotation-backend-100-timeouts" inherit_context
         _ = render "annotation-backend-300-balancing" inherit_context
         _ = render "annotation-backend-400-health-checks" inherit_context
+        _ = render "annotation-backend-500-affinity" inherit_context
         _ = render "annotation-backend-600-bodies" inherit_context
         serverOpts["settings"] = merge(serverOpts.settings, ruleTimeouts)
         // An owner has one backend for all its timeouts, but the rules of a route may differ.
