@@ -5,7 +5,7 @@ const path = require("node:path");
 const layers = [
   ["cli", "devcluster"],
   ["controller"],
-  ["admission", "publish", "agent", "kube", "observe", "telemetry"],
+  ["admission", "publish", "agent", "kube", "observe", "telemetry", "ratelimit"],
   ["validation", "httpcontent"],
   ["render"],
   ["plan", "haproxy"],

@@ -329,6 +329,48 @@ haproxy:
       requests: {cpu: 50m, memory: 96Mi}
       limits: {memory: 256Mi}
 
+rateLimit:
+  shared:
+    # Adds the sidecar and the store for rate limits across all HAProxy pods.
+    enabled: false
+    # Answer 503 while the store is unavailable, instead of counting in each pod.
+    failClosed: false
+    # Milliseconds that a request waits for the store. It waits twice as long for the sidecar.
+    timeoutMs: 50
+    # Secret with the store's password in the key `password`. For the managed store, the chart otherwise generates one.
+    existingSecret: ""
+    # Resources of the sidecar.
+    resources:
+      requests: {cpu: 50m, memory: 64Mi}
+      limits: {memory: 256Mi}
+    externalStore:
+      # One URL, redis://[USER@]HOST[:PORT][/DB] or rediss:// for TLS. It replaces the managed store.
+      urls: []
+    managedStore:
+      # Runs Valkey with Sentinel, unless there is an external store.
+      enabled: true
+      # An image with Valkey, a shell and getent.
+      image: valkey/valkey:9.1
+      # At least 3.
+      replicas: 3
+      # Valkey's port.
+      port: 6379
+      # Memory for budgets. A full store counts as unavailable.
+      maxMemory: 96mb
+      # Only noeviction, because an eviction would reset a budget.
+      maxMemoryPolicy: noeviction
+      sentinel:
+        # Sentinel's port.
+        port: 26379
+        # The Sentinels that must agree that the primary is down.
+        quorum: 2
+      # Resources of the Valkey container.
+      resources:
+        requests: {cpu: 50m, memory: 128Mi}
+        limits: {memory: 256Mi}
+      # Further fields of the pod spec, such as nodeSelector or tolerations.
+      podSpec: {}
+
 spoaHub:
   # Container of an SPOP agent, such as a WAF, for the HAProxy pods. It needs `image` and the library spoaHub.
   agent: {}

@@ -19,6 +19,8 @@ const GO_MINOR = 26;
 /** All other programs are in kubernetes-server. */
 const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   etcd: "etcd=3",
+  "valkey-server": "valkey-server",
+  "valkey-cli": "valkey-server",
   helm: "kubernetes-helm=4",
   "oauth2-proxy": "oauth2-proxy=7",
   kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,

@@ -95,6 +95,9 @@ templatingSettings:
     {{- with .haptic.telemetry }}
     telemetry: {enabled: true, port: {{ int .port }}}
     {{- end }}
+    {{- if ((.Values.rateLimit).shared).enabled }}
+    sharedRateLimit: {{ pick (include "haptic.rateLimitValues" . | fromYaml) "enabled" "failClosed" "timeoutMs" | toJson }}
+    {{- end }}
     publicPorts:
       http: {{ $haproxy.hostPorts.http | default $haproxy.service.http.port }}
       https: {{ $haproxy.hostPorts.https | default $haproxy.service.https.port }}

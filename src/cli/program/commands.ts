@@ -5,6 +5,7 @@ export const commands: CommandTable = {
   run: { summary: "Run the controller", load: () => import("../run.ts") },
   agent: { summary: "Run or query the HAProxy sidecar agent", load: () => import("../agent.ts") },
   telemetry: { summary: "Run the sidecar for per-route metrics and traces", load: () => import("../telemetry.ts") },
+  "rate-limiter": { summary: "Run the sidecar for shared rate limits", load: () => import("../rate-limiter.ts") },
   dev: { summary: "Run HAPTIC locally, without a cluster", load: () => import("../dev.ts") },
   playground: { summary: "Edit and render a configuration in the browser", load: () => import("../playground.ts") },
   validate: { summary: "Run the validation tests of a configuration", load: () => import("../validate.ts") },

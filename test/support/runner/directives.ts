@@ -16,6 +16,7 @@ export const PARTS = [
   "node",
   "aioquic",
   "spop",
+  "valkey",
   "nginx",
   "oauth2-proxy",
 ] as const;

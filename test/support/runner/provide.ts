@@ -29,6 +29,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     helm: () => providePrograms(["helm"], options),
     "oauth2-proxy": () => providePrograms(["oauth2-proxy"], { compile: false }),
     node: () => provideNode(),
+    valkey: () => providePrograms(["valkey-server", "valkey-cli"], { compile: false }),
     spop: () => provideSpop(console.log),
     nginx: () => provideNginx(console.log),
     aioquic: () => provideAioquic(console.log),

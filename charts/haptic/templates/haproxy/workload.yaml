@@ -102,6 +102,7 @@ spec:
             - {name: tls, mountPath: /etc/haptic/agent-tls, readOnly: true}
             - {name: agent-tmp, mountPath: /tmp}
         {{- if .haptic.telemetry }}{{ include "haptic.telemetryContainer" . | nindent 8 }}{{ end }}
+        {{- with include "haptic.rateLimiter" . }}{{ nindent 8 . }}{{ end }}
         {{- with include "haptic.spoaAgent" (list . "initContainers") }}{{ nindent 8 . }}{{ end }}
       containers:
         - name: haproxy

@@ -159,6 +159,8 @@ templatingSettings:
           rate-limit-requests: {}
           rate-limit-period: {}
           rate-limit-burst-multiplier: {}
+          rate-limit-algorithm: {}
+          rate-limit-burst: {}
           rate-limit-connections: {}
           rate-limit-key: {}
           rate-limit-size: {}
@@ -207,10 +209,6 @@ templatingSettings:
           timeout-keep-alive: *frontend
           scale-server-slots: {status: unsupported, note: Servers are added at run time without slots.}
           bandwidth-limit-scope: {status: unsupported, accepts: [stream], note: Bandwidth is limited per request.}
-          rate-limit-algorithm: &shared
-            status: unsupported
-            note: Limits use a sliding window in each HAProxy pod. There is no shared Valkey store.
-          rate-limit-burst: *shared
           cache-enable: &cache {status: unsupported, accepts: ["false"], note: There is no shared cache.}
           cache-exclude-content-types: *cache
           cache-exclude-paths: *cache

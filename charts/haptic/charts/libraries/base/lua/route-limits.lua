@@ -3,10 +3,11 @@
 local R = Routes
 local CONNECTION_COUNTER = 3
 
--- All routes of one object share a limit.
+-- All routes of one object, or of one scope, share a limit.
 local function client_key(context, step)
   local txn, key = context.txn, R.expand(context, step.key)
   local client = key ~= "" and "=" .. key or txn:get_var("txn.policy_client") or txn.sf:src()
+  if step.scope ~= "" then return "scope/" .. step.scope .. "/" .. client end
   return txn:get_var("txn.route_id"):match(".*/") .. client
 end
 
@@ -51,4 +52,19 @@ function R.request.rate_limit(context, step)
   -- Another thread may have counted meanwhile.
   local count = increment(txn, step.table, current) or R.fail("limit_table_full", 503)
   return count > allowed and { status = step.status }
+end
+
+-- Takes from the budget of all pods. Without a verdict, the pod counts alone or fails the request.
+function R.request.shared_rate_limit(context, step)
+  local txn = context.txn
+  if R.is_listed(txn, step.exempt) then return end
+  local key = ("%s %d %d %d %s"):format(step.name, step.period, step.limit, step.burst, client_key(context, step))
+  local fields = "x-key: %s\r\nx-algorithm: %s\r\nx-requests: %d\r\nx-period: %d\r\nx-burst: %d\r\n"
+  fields = fields:format(R.sha256(txn, key):sub(1, 32), step.method, step.limit, step.period, step.burst)
+  local verdict = R.catch(function() return R.internal_check("/limit", fields).fields["x-verdict"] end)
+  if verdict == "allow" then return end
+  if verdict == "deny" then return { status = step.status } end
+  txn:set_var("txn.rate_limit_degraded", "true")
+  if step.strict then R.fail("rate_limit_degraded", 503) end
+  return R.request.rate_limit(context, step)
 end

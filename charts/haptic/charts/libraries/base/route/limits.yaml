@@ -22,6 +22,14 @@ templateSnippets:
           Status int
           // The number of clients to track, if more than the default.
           Clients int
+          // Objects with the same scope share a limit. By default each object has its own.
+          Scope string
+          // One budget for all pods, if the shared store is enabled. The next two fields apply only there.
+          Shared bool
+          // "token-bucket", the default, or "gcra".
+          Algorithm string
+          // The requests that may arrive at once. The default is Requests.
+          Burst int
         }
 
         // Declares all tables of a namespace, so that only its first limit reloads. Returns the one for the period.
@@ -48,11 +56,21 @@ templateSnippets:
         var LimitStep = func(limit Limit) string {
           limit.Period = min(limit.Period, 12 * day)
           table := tableFor(limit)
+          step, fields := "connection_limit", []any{limit.Key, limit.Exempt, limit.Requests, limit.Status}
           if limit.Period > 0 {
-            window := []any{limit.Name, table, limit.Period}
-            return Filter("rate_limit", append(window, limit.Key, limit.Exempt, limit.Requests, limit.Status)...)
+            step, fields = "rate_limit", append([]any{limit.Name, table, limit.Period}, fields...)
           }
-          return Filter("connection_limit", limit.Key, limit.Exempt, limit.Requests, limit.Status)
+          if limit.Period > 0 and limit.Shared and extraContext.sharedRateLimit.enabled {
+            if limit.Burst == 0 {
+              limit.Burst = limit.Requests
+            }
+            step = "shared_rate_limit"
+            fields = append(fields, limit.Algorithm, limit.Burst, extraContext.sharedRateLimit.failClosed)
+          }
+          if limit.Scope != "" {
+            fields = append(fields, limit.Scope)
+          }
+          return Filter(step, fields...)
         }
       %%}
 

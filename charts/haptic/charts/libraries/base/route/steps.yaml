@@ -50,8 +50,9 @@ templateSnippets:
       require_content_type   g  types
       client_certificate     g  ca mode subject error_page forward:bool
       passthrough            g
-      connection_limit       pg key exempt limit:int status:int
-      rate_limit             g  name table period:int key exempt limit:int status:int
+      connection_limit       pg key exempt limit:int status:int scope
+      rate_limit             g  name table period:int key exempt limit:int status:int scope
+      shared_rate_limit      g  name table period:int key exempt limit:int status:int method burst:int strict:bool scope
       allow                  g  list
       basic_auth             g  list realm
       api_key                g  list header parameter identity

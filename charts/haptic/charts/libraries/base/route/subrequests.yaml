@@ -72,6 +72,7 @@ templateSnippets:
           bind {{ InternalSocket("check") }}
           maxconn {{ CheckLimit }}
           http-request return status 204 if { path /password } { http_auth(haptic-passwords) }
+      {{ render "route-checks-shared-limits" -}}
       {{ incremental_ranked_fragments("routes", "route-rules/checks") }}
           .if version_before(3.2)
       {{ incremental_ranked_fragments("routes", "route-rules/counters") }}

@@ -205,6 +205,8 @@ validationTests:
               haproxy-haptic.org/rate-limit-size: '2k'
               haproxy-haptic.org/rate-limit-status-code: '403'
               haproxy-haptic.org/rate-limit-allowlist: '10.2.0.0/16'
+              haproxy-haptic.org/rate-limit-algorithm: gcra
+              haproxy-haptic.org/rate-limit-burst: '5'
               haproxy-haptic.org/auth-type: basic
               haproxy-haptic.org/auth-secret: credentials
               haproxy-haptic.org/auth-realm: r

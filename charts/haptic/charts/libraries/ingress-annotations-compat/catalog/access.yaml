@@ -28,6 +28,12 @@ templatingSettings:
         doc: Requests per period and client.
       rate-limit-period: {type: duration, security: true, doc: The default is 1s. A bare number is milliseconds.}
       rate-limit-burst-multiplier: {type: weight, doc: Multiplies both the limit and its period.}
+      rate-limit-algorithm:
+        values: [token-bucket, gcra]
+        doc: Shares the rate limits among all pods if `rateLimit.shared` is enabled. Otherwise each pod counts alone.
+      rate-limit-burst:
+        type: number
+        doc: Requests that a shared limit admits at once. The default is the limit. Implies `token-bucket`.
       rate-limit-connections: {type: number, security: true, doc: Concurrent requests per client.}
       rate-limit-key:
         type: template

@@ -1,0 +1,59 @@
+{{/* The checked values of rateLimit.shared. With --reuse-values from an older chart, they lack their defaults. */}}
+{{- define "haptic.rateLimitValues" -}}
+{{- $defaults := (.Files.Get "files/defaults.yaml" | fromYaml).rateLimit.shared -}}
+{{- $values := mustMergeOverwrite $defaults (deepCopy .Values.rateLimit.shared) -}}
+{{- $store := $values.managedStore -}}
+{{- if $values.externalStore.urls -}}
+  {{- if not (regexMatch "^(redis|valkey)s?://([^:@/]+@)?[^@/?]+(/[0-9]*)?$" (first $values.externalStore.urls)) -}}
+    {{- fail "rateLimit.shared.externalStore.urls needs the form redis://[USER@]HOST[:PORT][/DB]. Put a password in rateLimit.shared.existingSecret." -}}
+  {{- end -}}
+{{- else if not $store.enabled -}}
+  {{- fail "rateLimit.shared has no store. Set externalStore.urls or managedStore.enabled." -}}
+{{- else if ge (int $store.sentinel.quorum) (int $store.replicas) -}}
+  {{- fail "rateLimit.shared.managedStore.sentinel.quorum must be below replicas, or the loss of a pod causes no failover." -}}
+{{- end -}}
+{{- toYaml $values -}}
+{{- end -}}
+
+{{/* A StatefulSet's name is limited to 52 characters. */}}
+{{- define "haptic.valkeyName" -}}
+{{ include "haptic.fullname" . | trunc 45 | trimSuffix "-" }}-valkey
+{{- end -}}
+
+{{/* The host names of the first three Valkey pods. Scaling up changes no other pod. */}}
+{{- define "haptic.valkeyHosts" -}}
+{{- $name := include "haptic.valkeyName" . -}}
+{{- range until 3 }}{{ if . }} {{ end }}{{ $name }}-{{ . }}.{{ $name }}.{{ $.Release.Namespace }}.svc{{ end -}}
+{{- end -}}
+
+{{/* A native sidecar, so that it outlives HAProxy. It has no probe: a store outage must not take pods out of service. */}}
+{{- define "haptic.rateLimiter" -}}
+{{- if ((.Values.rateLimit).shared).enabled -}}
+{{- $values := include "haptic.rateLimitValues" . | fromYaml -}}
+{{- $secret := $values.existingSecret -}}
+- name: rate-limiter
+  restartPolicy: Always
+  image: {{ include "haptic.image" . }}
+  imagePullPolicy: {{ .Values.image.pullPolicy }}
+  args:
+    - rate-limiter
+    - --timeout={{ int $values.timeoutMs }}ms
+    {{- range $values.externalStore.urls }}
+    - {{ print "--store=" . | quote }}
+    {{- else }}
+    {{- $secret = $secret | default (include "haptic.valkeyName" .) }}
+    {{- range include "haptic.valkeyHosts" . | splitList " " }}
+    - --sentinel={{ . }}:{{ int $values.managedStore.sentinel.port }}
+    {{- end }}
+    {{- end }}
+  {{- with $secret }}
+  env:
+    - name: HAPTIC_STORE_PASSWORD
+      valueFrom: {secretKeyRef: {name: {{ quote . }}, key: password}}
+  {{- end }}
+  resources: {{ toJson $values.resources }}
+  securityContext: {{ toJson .Values.haproxy.securityContext }}
+  volumeMounts:
+    - {name: tree, mountPath: /etc/haproxy}
+{{- end -}}
+{{- end -}}

@@ -1,0 +1,61 @@
+/**
+ * The rate limiter's connection to Valkey. The store is used only in `ready`. In every other state requests are
+ * answered at once as degraded, so that a hanging store delays only the requests that were already waiting for it.
+ * Reads: nothing. Emits: nothing.
+ */
+import { assign, fromPromise, setup } from "xstate";
+
+type StoreEvent = { readonly type: "COMMAND.FAILED" } | { readonly type: "CONNECTION.CLOSED" };
+
+interface StoreContext {
+  /** Failures since the store was last ready. */
+  readonly failures: number;
+}
+
+const MAX_DOUBLINGS = 4;
+
+export const rateLimitStoreMachine = setup({
+  types: { context: {} as StoreContext, events: {} as StoreEvent },
+  actors: {
+    /** Opens a connection to the primary, through Sentinel if there is one. */
+    connect: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    /** Runs a write that changes no limit. */
+    probe: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+  },
+  actions: {
+    countFailure: assign({ failures: ({ context }) => Math.min(context.failures + 1, MAX_DOUBLINGS) }),
+    resetFailures: assign({ failures: 0 }),
+    disconnect: () => {},
+    reportReady: () => {},
+    reportUnavailable: () => {},
+  },
+  delays: {
+    connectTimeout: 5_000,
+    probeTimeout: 1_000,
+    backoff: ({ context }) => 125 * 2 ** context.failures,
+  },
+}).createMachine({
+  id: "rateLimitStore",
+  description: "Keeps one connection to the store, and bypasses the store while it fails.",
+  context: { failures: 0 },
+  initial: "connecting",
+  states: {
+    connecting: {
+      invoke: { id: "connect", src: "connect", onDone: "probing", onError: "unavailable" },
+      after: { connectTimeout: "unavailable" },
+    },
+    probing: {
+      description: "One slow response does not cost the connection.",
+      invoke: { id: "probe", src: "probe", onDone: "ready", onError: "unavailable" },
+      after: { probeTimeout: "unavailable" },
+    },
+    ready: {
+      entry: ["resetFailures", "reportReady"],
+      on: { "COMMAND.FAILED": "probing", "CONNECTION.CLOSED": "unavailable" },
+    },
+    unavailable: {
+      entry: ["countFailure", "disconnect", "reportUnavailable"],
+      after: { backoff: "connecting" },
+    },
+  },
+});

@@ -1,0 +1,64 @@
+/** `haptic rate-limiter`: the sidecar that keeps shared rate limits in Valkey. */
+import { pino } from "pino";
+import { UsageError } from "../errors.ts";
+import { runRateLimiter, type StoreOptions } from "../ratelimit/index.ts";
+import { defineCommand } from "./program/command.ts";
+import { milliseconds } from "./program/flags.ts";
+import { stopSignal } from "./program/signals.ts";
+
+const PASSWORD_VARIABLE = "HAPTIC_STORE_PASSWORD";
+const PRIMARY_NAME = "haptic";
+
+const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, "");
+
+/** The errors leave out the URL, which may contain a password. */
+function parseStore(text: string): StoreOptions["connection"] {
+  const url = URL.parse(text);
+  if (url === null || !/^(redis|valkey)s?:$/.test(url.protocol) || !url.hostname || !/^\/?\d*$/.test(url.pathname))
+    throw new UsageError("--store is not a Valkey URL", "use redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS");
+  if (url.password !== "") throw new UsageError("--store contains a password", `set ${PASSWORD_VARIABLE} instead`);
+  return {
+    host: hostOf(url),
+    port: Number(url.port || 6379),
+    db: Number(url.pathname.slice(1)),
+    ...(url.username !== "" && { username: decodeURIComponent(url.username) }),
+    // TLS allows no address as a server name.
+    ...(/^(redis|valkey)s:$/.test(url.protocol) && {
+      tls: /^[\d.]+$|^\[/.test(url.hostname) ? {} : { servername: url.hostname },
+    }),
+  };
+}
+
+function parseSentinel(text: string): { host: string; port: number } {
+  const url = URL.parse(`redis://${text}`);
+  if (!url?.port) throw new UsageError(`--sentinel: ${JSON.stringify(text)} is not HOST:PORT`);
+  return { host: hostOf(url), port: Number(url.port) };
+}
+
+export const command = defineCommand({
+  description: "Answer HAProxy's shared rate limit checks from Valkey, until SIGTERM, SIGUSR1 or SIGINT.",
+  flags: {
+    socket: {
+      value: "path",
+      default: "/etc/haproxy/haproxy-worker.sock.limiter",
+      help: "Socket on which HAProxy connects with SPOP",
+    },
+    store: { value: "url", help: "Valkey or Redis server: redis://[USER@]HOST[:PORT][/DB], or rediss:// for TLS" },
+    sentinel: { value: "host:port", multiple: true, help: `Sentinel that monitors the primary "${PRIMARY_NAME}"` },
+    timeout: { value: "duration", default: "50ms", parse: milliseconds, help: "Time to wait for the store" },
+  },
+  epilog: `Give either --store or --sentinel. ${PASSWORD_VARIABLE} holds the password of the store and its Sentinels.`,
+  async run({ socket, store, sentinel, timeout }) {
+    if ((store === undefined) === (sentinel.length === 0)) throw new UsageError("give either --store or --sentinel");
+    const password = process.env[PASSWORD_VARIABLE];
+    const connection = {
+      ...(store === undefined ? { name: PRIMARY_NAME, sentinels: sentinel.map(parseSentinel) } : parseStore(store)),
+      ...(password && { password, sentinelPassword: password }),
+    };
+    const log = pino({ level: process.env["LOG_LEVEL"]?.toLowerCase() ?? "info" });
+    const limiter = await runRateLimiter(socket, { connection, timeoutMs: timeout, log });
+    await stopSignal();
+    limiter.close();
+    return 0;
+  },
+});

@@ -1,0 +1,2 @@
+export { runRateLimiter } from "./limiter.ts";
+export type { StoreOptions } from "./store.ts";

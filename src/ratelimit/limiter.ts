@@ -1,0 +1,43 @@
+/** The SPOP agent that base/route/shared-limits.yaml calls. */
+import { once } from "node:events";
+import { rmSync } from "node:fs";
+import { createServer, type Socket } from "node:net";
+import { Buckets } from "./buckets.ts";
+import { type Arguments, serveSpop } from "./spop.ts";
+import { openStore, type StoreOptions } from "./store.ts";
+
+type Verdict = "allow" | "deny" | "degraded";
+
+async function decide(buckets: Buckets, message: Arguments): Promise<Verdict> {
+  const number = (name: string): number => Number(message.get(name));
+  const [requests, periodMs, burst] = [number("requests"), number("period"), number("burst")];
+  if (![requests, periodMs, burst].every((value) => value > 0)) return "deny";
+  const limit = { key: String(message.get("key")), requests, periodMs, burst };
+  try {
+    const isExact = message.get("algorithm") === "gcra";
+    return (await (isExact ? buckets.admitExactly(limit) : buckets.admitFromLease(limit))) ? "allow" : "deny";
+  } catch {
+    return "degraded";
+  }
+}
+
+export async function runRateLimiter(socketPath: string, options: StoreOptions): Promise<{ close(): void }> {
+  const server = createServer();
+  // A killed container leaves its socket file behind.
+  rmSync(socketPath, { force: true });
+  await once(server.listen(socketPath), "listening");
+  const store = openStore(options);
+  const buckets = new Buckets(store.take);
+  const sockets = new Set<Socket>();
+  server.on("connection", (socket) => {
+    sockets.add(socket.once("close", () => sockets.delete(socket)));
+    serveSpop(socket, (message) => decide(buckets, message));
+  });
+  return {
+    close(): void {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+      store.close();
+    },
+  };
+}

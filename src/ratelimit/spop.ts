@@ -1,0 +1,121 @@
+/** The agent's side of HAProxy's Stream Processing Offload Protocol 2.0, for messages whose result is one string. */
+import type { Socket } from "node:net";
+
+type Value = string | number | boolean | undefined;
+export type Arguments = ReadonlyMap<string, Value>;
+
+const FRAME = { haproxyHello: 1, notify: 3, agentHello: 101, agentDisconnect: 102, ack: 103 } as const;
+const TYPE = { null: 0, boolean: 1, uint32: 3, uint64: 5, string: 8, binary: 9 } as const;
+const MAX_FRAME_BYTES = 16_380;
+const FINAL_FRAGMENT = [0, 0, 0, 1];
+/** The action set-var, its number of arguments, and the transaction scope. */
+const SET_TRANSACTION_VARIABLE = [1, 3, 2];
+
+class Reader {
+  readonly #bytes: Buffer;
+  #offset = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#offset >= this.#bytes.length;
+  }
+
+  byte(): number {
+    return this.#bytes.readUInt8(this.#offset++);
+  }
+
+  varint(): number {
+    let value = this.byte();
+    for (let scale = 16, hasMore = value >= 240; hasMore; scale *= 128) {
+      const byte = this.byte();
+      value += byte * scale;
+      hasMore = byte >= 128;
+    }
+    return value;
+  }
+
+  string(): string {
+    const length = this.varint();
+    return this.#bytes.toString("latin1", this.#offset, (this.#offset += length));
+  }
+
+  value(): Value {
+    const header = this.byte();
+    const type = header & 15;
+    if (type === TYPE.null) return undefined;
+    if (type === TYPE.boolean) return header > 15;
+    if (type <= TYPE.uint64) return this.varint();
+    if (type === TYPE.string || type === TYPE.binary) return this.string();
+    throw new RangeError(`unsupported SPOP data type ${type}`);
+  }
+
+  pairs(count = Infinity): Arguments {
+    const pairs = new Map<string, Value>();
+    for (let i = 0; i < count && !this.isAtEnd; i++) pairs.set(this.string(), this.value());
+    return pairs;
+  }
+}
+
+function varint(value: number): number[] {
+  if (value < 240) return [value];
+  const bytes = [(value % 16) + 240];
+  let rest = Math.floor((value - 240) / 16);
+  for (; rest >= 128; rest = Math.floor((rest - 128) / 128)) bytes.push((rest % 128) + 128);
+  return [...bytes, rest];
+}
+
+const string = (text: string): number[] => [...varint(text.length), ...Buffer.from(text, "latin1")];
+
+const pairs = (values: Record<string, string | number>): number[] =>
+  Object.entries(values).flatMap(([name, value]) => [
+    ...string(name),
+    ...(typeof value === "string" ? [TYPE.string, ...string(value)] : [TYPE.uint32, ...varint(value)]),
+  ]);
+
+/** Serves one connection. The result of `decide`, which must not reject, becomes the variable `verdict`. */
+export function serveSpop(socket: Socket, decide: (message: Arguments) => Promise<string>): void {
+  function receive(reader: Reader): void {
+    const type = reader.byte();
+    for (let i = 0; i < FINAL_FRAGMENT.length; i++) reader.byte();
+    const streamAndFrame = [...varint(reader.varint()), ...varint(reader.varint())];
+    const reply = (replyType: number, payload: number[]): void => {
+      const frame = Buffer.from([0, 0, 0, 0, replyType, ...FINAL_FRAGMENT, ...streamAndFrame, ...payload]);
+      frame.writeUInt32BE(frame.length - 4);
+      if (socket.writable) socket.write(frame);
+    };
+    if (type === FRAME.haproxyHello) {
+      const size = Math.min(Number(reader.pairs().get("max-frame-size")), MAX_FRAME_BYTES);
+      reply(FRAME.agentHello, pairs({ version: "2.0", "max-frame-size": size, capabilities: "pipelining" }));
+    } else if (type === FRAME.notify) {
+      // The message's name.
+      reader.string();
+      void decide(reader.pairs(reader.byte())).then((verdict) =>
+        reply(FRAME.ack, [...SET_TRANSACTION_VARIABLE, ...pairs({ verdict })]),
+      );
+    } else {
+      reply(FRAME.agentDisconnect, pairs({ "status-code": 0, message: "" }));
+      socket.end();
+    }
+  }
+
+  let pending: Buffer = Buffer.alloc(0);
+  socket.on("error", () => socket.destroy());
+  socket.on("data", (chunk: Buffer) => {
+    pending = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
+    try {
+      while (pending.length >= 4) {
+        const length = pending.readUInt32BE();
+        if (length > MAX_FRAME_BYTES) throw new RangeError("the SPOP frame is too large");
+        if (pending.length < 4 + length) return;
+        receive(new Reader(pending.subarray(4, 4 + length)));
+        pending = pending.subarray(4 + length);
+      }
+    } catch {
+      // After a malformed frame, the start of the next one is unknown.
+      socket.destroy();
+    }
+  });
+}

@@ -1,0 +1,119 @@
+/** The shared budgets in Valkey. The state machine decides when to connect, so the client's own retries are off. */
+import { Redis, type RedisOptions } from "iovalkey";
+import type { Logger } from "pino";
+import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
+import { createActor, fromPromise } from "xstate";
+import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
+import type { Limit, TakeTokens } from "./buckets.ts";
+
+export interface StoreOptions {
+  readonly connection: Pick<
+    RedisOptions,
+    "host" | "port" | "db" | "tls" | "username" | "password" | "sentinels" | "sentinelPassword" | "name"
+  >;
+  readonly timeoutMs: number;
+  readonly log: Logger;
+}
+
+/** The generic cell rate algorithm. A key holds the time in microseconds, by the store's clock, when its budget is full. */
+const TAKE_SCRIPT = `
+local interval, burst, wanted = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
+local time = redis.call("TIME")
+local now = time[1] * 1000000 + time[2]
+local debt = math.max(0, tonumber(redis.call("GET", KEYS[1]) or 0) - now)
+local granted = math.min(wanted, burst - math.ceil(debt / interval))
+if granted <= 0 then return 0 end
+debt = debt + granted * interval
+redis.call("SET", KEYS[1], string.format("%.0f", now + debt), "PX", string.format("%.0f", math.ceil(debt / 1000)))
+return granted`;
+
+type Client = Redis & { take(key: string, interval: number, burst: number, count: number): Promise<number> };
+
+function withTimeout<T>(response: Promise<T>, timeoutMs: number): Promise<T> {
+  const expiry = timer(timeoutMs).pipe(
+    // After a pause of this process, timers run before sockets are read, although the response may have arrived.
+    delay(1),
+    mergeMap(() => throwError(() => new Error(`no response in ${timeoutMs} ms`))),
+  );
+  return firstValueFrom(race(response, expiry));
+}
+
+export function openStore({ connection, timeoutMs, log }: StoreOptions): { take: TakeTokens; close(): void } {
+  let client: Client | undefined;
+  let lastError: string | undefined;
+  let reported: string | undefined;
+
+  const disconnect = (): void => {
+    client?.removeAllListeners("end").disconnect();
+    client = undefined;
+  };
+  // Only the message: the client's errors carry their command, which may be AUTH with the password.
+  const recordError = (error: unknown): void => {
+    lastError ??= (error as Error).message;
+  };
+  const recordAndThrow = (error: unknown): never => {
+    recordError(error);
+    throw error;
+  };
+
+  async function connect(): Promise<void> {
+    lastError = undefined;
+    client = new Redis({
+      ...connection,
+      lazyConnect: true,
+      enableOfflineQueue: false,
+      retryStrategy: () => null,
+      sentinelRetryStrategy: () => null,
+      sentinelCommandTimeout: 1_000,
+      connectTimeout: 1_000,
+      disconnectTimeout: 100,
+      failoverDetector: true,
+      scripts: { take: { lua: TAKE_SCRIPT, numberOfKeys: 1 } },
+    }) as Client;
+    client.on("error", recordError).on("end", () => actor.send({ type: "CONNECTION.CLOSED" }));
+    await client.connect().catch(recordAndThrow);
+  }
+
+  const actor = createActor(
+    rateLimitStoreMachine.provide({
+      actors: {
+        connect: fromPromise(connect),
+        probe: fromPromise(async () => {
+          await client!.take("haptic:probe", 1, 1_000, 1).catch(recordAndThrow);
+        }),
+      },
+      actions: {
+        disconnect,
+        reportReady: () => {
+          if (reported !== "ready") log.info({ event: "rate_limit_store_ready" }, "The rate limit store is ready");
+          [reported, lastError] = ["ready", undefined];
+        },
+        reportUnavailable: () => {
+          const reason = lastError ?? "the connection closed or timed out";
+          if (reported !== reason)
+            log.warn({ event: "rate_limit_degraded", reason }, "The rate limit store is unavailable");
+          reported = reason;
+        },
+      },
+    }),
+  );
+  actor.start();
+
+  return {
+    async take({ key, requests, periodMs, burst }: Limit, count: number): Promise<number> {
+      if (!actor.getSnapshot().matches("ready")) throw new Error("the store is unavailable");
+      const interval = Math.ceil((periodMs * 1_000) / requests);
+      try {
+        return await withTimeout(client!.take(`haptic:limit:${key}`, interval, burst, count), timeoutMs);
+      } catch (error) {
+        recordError(error);
+        actor.send({ type: "COMMAND.FAILED" });
+        throw error;
+      }
+    },
+    close(): void {
+      actor.stop();
+      disconnect();
+    },
+  };
+}

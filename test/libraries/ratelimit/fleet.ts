@@ -1,0 +1,131 @@
+/** Two HAProxy pods with their rate limiters, and Valkey processes that start as they do in the chart's pods. */
+import { execFile, spawn } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { delimiter, join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { kubernetesFolder, programPath } from "../../parts/programs.ts";
+import { startBackend, workload } from "../harness/index.ts";
+import { serve } from "../harness/proxy.ts";
+import { clientOf, site, withEdge } from "../routes/site.ts";
+
+export const PASSWORD = 'a "pass\\word" $HOME';
+const root = resolve(import.meta.dirname, "../../..");
+const web = await startBackend("web");
+
+export async function eventually(what, check) {
+  for (let attempt = 0; attempt < 600; attempt++) {
+    if (await check()) return;
+    await sleep(100);
+  }
+  throw new Error(`timed out waiting until ${what}`);
+}
+
+const limit = (requests, algorithm, more = {}) => ({
+  "rate-limit-requests": String(requests),
+  "rate-limit-period": "24h",
+  "rate-limit-key": "$http_x_client",
+  ...(algorithm && { "rate-limit-algorithm": algorithm }),
+  ...more,
+});
+
+export async function startFleet({ version, failClosed = false, stores = 1 }) {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-limits-"));
+  const block = await takeAddresses();
+  const hosts = Array.from({ length: stores }, (_, i) => block.pod(i));
+  const children = [];
+  let output = "";
+  const kill = () => children.forEach((child) => child.kill("SIGKILL"));
+  process.on("exit", kill);
+  function start(program, args, env) {
+    const child = spawn(program, args, { cwd: mkdtempSync(join(folder, "pod-")), env: { ...process.env, ...env } });
+    for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
+    children.push(child);
+    return child;
+  }
+
+  const startValkey = (role, host = hosts[0]) =>
+    start("sh", [join(root, "charts/haptic/files/start-valkey.sh"), role], {
+      PATH: kubernetesFolder() + delimiter + process.env.PATH,
+      PASSWORD,
+      HOST: host,
+      BIND: host,
+      PEERS: hosts.join(" "),
+      PORT: "16379",
+      SENTINEL_PORT: "26379",
+      QUORUM: "2",
+      MAX_MEMORY: "96mb",
+    });
+  const cli = (host, port, command, password = PASSWORD) =>
+    promisify(execFile)(programPath("valkey-cli"), ["-h", host, "-p", String(port), ...command.split(" ")], {
+      env: password ? { REDISCLI_AUTH: password } : {},
+    }).then(
+      ({ stdout }) => stdout,
+      () => "",
+    );
+
+  const socket = (pod) => join(folder, `${pod}.sock`);
+  const store = stores > 1 ? hosts.map((host) => `--sentinel=${host}:26379`) : [`--store=redis://${hosts[0]}:16379`];
+  // The timeout is long, so that a busy machine does not look like an outage.
+  const startLimiter = (pod) =>
+    start(
+      process.execPath,
+      [join(root, "bin/haptic.mjs"), "rate-limiter", `--socket=${socket(pod)}.limiter`, "--timeout=2s", ...store],
+      { HAPTIC_STORE_PASSWORD: PASSWORD, HAPTIC_EXEC: "1" },
+    );
+
+  const extraContext = { sharedRateLimit: { enabled: true, failClosed, timeoutMs: 2_000 } };
+  const rendered = await withEdge({ version, extraContext })
+    .put(
+      workload(web),
+      ...site("exact", limit(100, "gcra")),
+      ...site("leased", limit(100, "token-bucket")),
+      ...site("small", limit(3, "gcra")),
+      ...site("burst", limit(100, undefined, { "rate-limit-burst": "5", "rate-limit-status-code": "403" })),
+      ...site("refills", limit(1, "token-bucket", { "rate-limit-period": "200ms" })),
+      ...site("local", limit(3)),
+    )
+    .render();
+  const proxies = [];
+  for (const pod of [0, 1]) proxies.push(await serve(rendered, { HAPTIC_WORKER_SOCKET: socket(pod) }));
+
+  let clients = 0;
+  /** Sends requests of one client, a new one by default, to the pods in turn. Counts the outcomes. */
+  async function count(name, requests, { api = "Ingress", client = `client-${++clients}`, parallel = 1 } = {}) {
+    const counts = {};
+    let sent = 0;
+    const send = async () => {
+      while (sent < requests) {
+        const get = clientOf({ proxy: proxies[sent++ % 2], rendered }, api);
+        const { outcome } = await get(name, { headers: { "x-client": client } });
+        counts[outcome] = (counts[outcome] ?? 0) + 1;
+      }
+    };
+    await Promise.all(Array.from({ length: parallel }, send));
+    return counts;
+  }
+
+  return {
+    hosts,
+    proxies,
+    startValkey,
+    startLimiter,
+    cli,
+    count,
+    output: () => output,
+    // Only pods that both use the store admit exactly three of eight.
+    untilShared: () =>
+      eventually("both pods share the limit", async () => {
+        const counts = await count("small", 8);
+        return counts.web === 3 && counts[429] === 5;
+      }).catch((error) => Promise.reject(new Error(`${error.message}\n${output}\n${proxies[0].stderr()}`))),
+    async close() {
+      kill();
+      await Promise.all(proxies.map((proxy) => proxy.close()));
+      block.release();
+      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    },
+  };
+}

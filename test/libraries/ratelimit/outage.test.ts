@@ -1,0 +1,80 @@
+// runner: tier full
+// runner: needs haproxy, valkey
+// runner: limit 240 s
+import { once } from "node:events";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { missingPrograms } from "../../parts/programs.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { eventually, startFleet } from "./fleet.ts";
+
+const version = "3.4";
+const missing = missingPrograms("valkey-server", "valkey-cli") ?? missingHaproxy(version);
+
+for (const [failClosed, degraded] of [
+  [true, { 503: 8 }],
+  [false, { web: 6, 429: 2 }],
+]) {
+  const test = needing(suite(`a hanging part with failClosed ${failClosed}`), missing);
+  let fleet, parts;
+  test.after(() => fleet?.close());
+
+  test("the fleet starts", async () => {
+    fleet = await startFleet({ version, failClosed });
+    parts = { store: [fleet.startValkey("server")], sidecar: [0, 1].map(fleet.startLimiter) };
+    await fleet.untilShared();
+  });
+
+  for (const name of ["store", "sidecar"]) {
+    test(`requests are answered while the ${name} hangs, and sharing resumes`, async () => {
+      for (const child of parts[name]) child.kill("SIGSTOP");
+      assert.equal(await fleet.count("small", 8, { parallel: 8 }), degraded);
+      assert.equal(await fleet.count("local", 2), { web: 2 });
+      for (const child of parts[name]) child.kill("SIGCONT");
+      await fleet.untilShared();
+    });
+  }
+  test.run();
+}
+
+const test = needing(suite("the managed store"), missing);
+let fleet, pods;
+test.after(() => fleet?.close());
+
+test("three pods form one primary, two replicas and a quorum", async () => {
+  fleet = await startFleet({ version, failClosed: true, stores: 3 });
+  pods = fleet.hosts.map((host) => ["server", "sentinel"].map((role) => fleet.startValkey(role, host)));
+  for (const pod of [0, 1]) fleet.startLimiter(pod);
+  for (const host of fleet.hosts)
+    await eventually("the Sentinels know all pods", async () =>
+      (await fleet.cli(host, 26379, "info sentinel")).includes("slaves=2,sentinels=3"),
+    );
+  await fleet.untilShared();
+});
+
+test("Valkey and Sentinel need the password", async () => {
+  for (const port of [16379, 26379]) assert.match(await fleet.cli(fleet.hosts[0], port, "ping", ""), "NOAUTH");
+});
+
+test("a used budget survives the loss of the primary's pod", async () => {
+  assert.equal(await fleet.count("small", 4, { client: "early" }), { web: 3, 429: 1 });
+  const offset = async (host) =>
+    Number(/master_repl_offset:(\d+)/.exec(await fleet.cli(host, 16379, "info replication"))?.[1]);
+  const written = await offset(fleet.hosts[0]);
+  for (const host of fleet.hosts) await eventually("it is replicated", async () => (await offset(host)) >= written);
+
+  await Promise.all(pods[0].map((child) => child.kill("SIGKILL") && once(child, "exit")));
+  assert.equal(await fleet.count("small", 2), { 503: 2 });
+  await fleet.untilShared();
+  assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
+});
+
+test("the former primary returns as a replica", async () => {
+  const [host] = fleet.hosts;
+  for (const role of ["server", "sentinel"]) fleet.startValkey(role, host);
+  await eventually("it replicates", async () => /^slave[^]*connected/.test(await fleet.cli(host, 16379, "role")));
+  await fleet.untilShared();
+});
+
+test.run();

@@ -1,0 +1,44 @@
+import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
+import { done, failed, modelTests, whenever } from "./harness.ts";
+
+const [commandFailed, closed] = [{ type: "COMMAND.FAILED" }, { type: "CONNECTION.CLOSED" }];
+
+modelTests({
+  machine: rateLimitStoreMachine,
+  input: undefined,
+  events: [
+    done("connect"),
+    failed("connect"),
+    done("probe"),
+    failed("probe"),
+    commandFailed,
+    closed,
+    { type: "xstate.after.connectTimeout.rateLimitStore.connecting" },
+    { type: "xstate.after.probeTimeout.rateLimitStore.probing" },
+    { type: "xstate.after.backoff.rateLimitStore.unavailable" },
+  ],
+  invariants: {
+    "a hanging store loses its connection": whenever("after probeTimeout", "does disconnect"),
+    "a failed connection is reported": whenever("failed connect", "does reportUnavailable"),
+    "a new connection is probed before it is used": whenever("done connect", "in probing"),
+  },
+  scenarios: {
+    "one slow response keeps the connection": [
+      done("connect"),
+      done("probe"),
+      [commandFailed, "probing", "starts probe"],
+      [done("probe"), "ready", "does reportReady"],
+    ],
+    "the backoff doubles until the store is ready": [
+      failed("connect"),
+      [250, "connecting", "starts connect"],
+      failed("connect"),
+      [499, "unavailable"],
+      [1, "connecting", "starts connect"],
+      done("connect"),
+      done("probe"),
+      closed,
+      [250, "connecting", "starts connect"],
+    ],
+  },
+});
