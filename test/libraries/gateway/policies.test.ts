@@ -96,6 +96,7 @@ const objects = [
   immutable("empty", { other: "key" }),
   opaque("mutable", { keys: "key" }),
   ["staff", "partners", "limited"].map((name) => site(name)),
+  httpRoute("limited-too", "limited-too.test", [rule("/", "web", uses("limited"))]),
   site("tuned", "pair"),
   httpRoute("sick", "sick.test", [rule("/", "sick", uses("path")), rule("/port", "web", uses("port"))]),
   policy("path", { backend: { healthCheck: { path: "/healthz", interval: "100ms" } } }),
@@ -254,6 +255,7 @@ trafficSuite(
 
     test("rateLimit", async ({ get, outcome }) => {
       assert.equal(await repeat(4, () => get("limited")), ["web", "web", "web", 429]);
+      assert.is(await outcome("limited-too"), 429);
       assert.is(await outcome("limited", { from: "127.0.1.1" }), "web");
     });
 

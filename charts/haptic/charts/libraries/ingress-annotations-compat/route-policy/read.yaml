@@ -130,6 +130,8 @@ templateSnippets:
             Requests: toint(s["rate-limit-requests"]),
             Period: toint(s["rate-limit-period"]),
             Status: 429,
+            Scope: policy.id,
+            Shared: true,
           })
         }
         authorization := render "annotation-policy-400-authorize" inherit_context
