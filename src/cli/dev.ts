@@ -4,6 +4,7 @@ import { resolve } from "node:path";
 import {
   type DevCluster,
   demoRoute,
+  describeTraffic,
   firstAnswer,
   introduction,
   type Outlet,
@@ -77,9 +78,12 @@ function outletOf(json: boolean): Outlet {
 async function traffic(cluster: DevCluster): Promise<string> {
   const host = demoRoute(cluster.session)?.host;
   if (host === undefined) return "HAProxy is ready";
-  const answers = cluster.session.pods.map(async ({ spec }) => `${await firstAnswer(spec, host)} through ${spec.name}`);
+  const answers = cluster.session.pods.map(async ({ spec }) => ({
+    pod: spec.name,
+    backend: await firstAnswer(spec, host),
+  }));
   try {
-    return `live traffic: ${host} is served by ${(await Promise.all(answers)).join(", ")}`;
+    return describeTraffic(host, await Promise.all(answers));
   } catch (error) {
     return `HAProxy is ready, but ${error instanceof Error ? error.message : String(error)};`;
   }

@@ -9,8 +9,8 @@ export {
   type LaneReport,
   type Target,
 } from "./smoke/load/index.ts";
-export { demoRoute, introduction } from "./console/banner.ts";
 export { createAuthority } from "./host/certificates.ts";
+export { demoRoute, describeTraffic, introduction } from "./console/banner.ts";
 export type { Outlet } from "./console/reporter.ts";
 export { firstAnswer, proveOnce, type Proof } from "./smoke/smoke-test.ts";
 export type { ContainerName } from "./workloads/haproxy-pods.ts";

@@ -47,6 +47,9 @@ const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
 /** Single failures are normal while a pod starts or stops, and get no Event. */
 const LASTING_APPLY_FAILURES = 3;
 
+/** An agent can be up before its HAProxy. With the backoff, this many failures take about ten seconds. */
+const STARTUP_APPLY_FAILURES = 6;
+
 const MISSING =
   "the configuration object does not exist; kubectl apply of it (with haptic dev: saving its file again) brings it back";
 
@@ -177,6 +180,7 @@ export class FaultReporter {
           faults.state(`pod:${id}`, []);
           this.#applyRecovered(id);
           this.#putOff.delete(id);
+          this.#startupFailures.delete(id);
         }
         for (const id of names.keys()) faults.state(`probe:${id}`, []);
         this.#podNames = names;
@@ -193,6 +197,7 @@ export class FaultReporter {
           { object: `Pod ${event.name}`, reason: "AgentUnreachable", message: event.message },
         ]);
       case "POD.FAILED":
+        if (this.#excuseStartup(event.pod, event.message)) return;
         this.#applyFailed(event.pod, event.message);
         return faults.state(`pod:${event.pod}`, [
           {
@@ -203,6 +208,7 @@ export class FaultReporter {
         ]);
       case "POD.APPLIED":
       case "POD.REVERTED":
+        this.#startupFailures.set(event.pod, STARTUP_APPLY_FAILURES);
         this.#applyRecovered(event.pod);
         return faults.state(`pod:${event.pod}`, []);
       case "DEPLOYMENT.COMPLETED":
@@ -239,6 +245,17 @@ export class FaultReporter {
         return faults.state("events", []);
       default:
     }
+  }
+
+  /** Applies that found no HAProxy yet, by pod. The first success uses up the allowance. */
+  readonly #startupFailures = new Map<string, number>();
+
+  /** Counts a failure against the pod's startup allowance. False if it is a fault. */
+  #excuseStartup(pod: string, message: string): boolean {
+    const failures = this.#startupFailures.get(pod) ?? 0;
+    if (failures >= STARTUP_APPLY_FAILURES || !message.includes("HAProxy is not running")) return false;
+    this.#startupFailures.set(pod, failures + 1);
+    return true;
   }
 
   /** Consecutive failed applies, by pod. */

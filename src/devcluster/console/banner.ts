@@ -82,10 +82,12 @@ function tries(session: DevSession, route: DemoRoute): string[] {
   const ask = `  curl -H 'Host: ${route.host}' ${front}`;
   const hello = `  curl -H 'Host: hello.localhost' ${front}`;
   const { object, collection } = helloObject(route, namespace);
+  const deployment = { apiVersion: "apps/v1", kind: "Deployment", name: route.service, namespace };
+  const ifScalable = (...lines: string[]): string[] => (session.api.objects.get(deployment) === undefined ? [] : lines);
   if (isOnPath("kubectl", session.options.environment["PATH"] ?? "")) {
     return [
       ask,
-      `  kubectl scale deployment ${route.service} --replicas=5`,
+      ...ifScalable(`  kubectl scale deployment ${route.service} --replicas=5`),
       route.by === "Ingress"
         ? `  kubectl create ingress hello --rule='hello.localhost/*=${route.service}:${route.port}'; sleep 1`
         : `  echo '${JSON.stringify(object)}' | kubectl apply -f -; sleep 1`,
@@ -95,12 +97,20 @@ function tries(session: DevSession, route: DemoRoute): string[] {
   const { url } = session.api;
   return [
     ask,
-    `  curl -X PATCH -H 'Content-Type: application/merge-patch+json' -d '{"spec":{"replicas":5}}' \\`,
-    `    ${url}/apis/apps/v1/namespaces/${namespace}/deployments/${route.service}/scale`,
+    ...ifScalable(
+      `  curl -X PATCH -H 'Content-Type: application/merge-patch+json' -d '{"spec":{"replicas":5}}' \\`,
+      `    ${url}/apis/apps/v1/namespaces/${namespace}/deployments/${route.service}/scale`,
+    ),
     `  curl -H 'Content-Type: application/json' -d '${JSON.stringify(object)}' \\`,
     `    ${url}/apis/${collection}; sleep 1`,
     hello,
   ];
+}
+
+/** `backend` is empty unless a sample backend answered: only those name themselves. */
+export function describeTraffic(host: string, answers: readonly { pod: string; backend: string }[]): string {
+  const paths = answers.map(({ pod, backend }) => (backend === "" ? `through ${pod}` : `by ${backend} through ${pod}`));
+  return `live traffic: ${host} is served ${paths.join(", ")}`;
 }
 
 /** The lines that a person sees when everything is up. */

@@ -52,4 +52,39 @@ test("repeated apply failures give one Warning Event on the configuration, which
   assert.is(records.ledger.next()?.reason, "Resolved");
 });
 
+test("a pod whose HAProxy is still starting is no fault, unless that lasts or it had started before", () => {
+  const faults = new FaultRegistry(
+    () => new Date(0),
+    () => {},
+  );
+  const subject = () => ({
+    apiVersion: "v1",
+    kind: "HAProxyTemplateConfig",
+    name: "main",
+    namespace: "default",
+    uid: "u",
+  });
+  const reporter = new FaultReporter({
+    faults,
+    configName: "main",
+    subject,
+    observedGeneration: () => 1,
+    isWatched: () => false,
+  });
+  const fail = (pod, message = "503 HAProxy is not running") =>
+    reporter.note({ type: "POD.FAILED", pod, planId: "p", message });
+  const faulty = () =>
+    faults
+      .list()
+      .map(({ object }) => object)
+      .sort();
+  for (let attempt = 0; attempt < 6; attempt++) fail("slow");
+  assert.equal([faulty(), reporter.ledger.hasWork], [[], false]);
+  fail("slow");
+  reporter.note({ type: "POD.APPLIED", pod: "crashed", planId: "p", mode: "reload" });
+  fail("crashed");
+  fail("full", "ENOSPC");
+  assert.equal(faulty(), ["Pod crashed", "Pod full", "Pod slow"]);
+});
+
 test.run();

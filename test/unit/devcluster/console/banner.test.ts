@@ -1,0 +1,34 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { describeTraffic, introduction } from "../../../../src/devcluster/console/banner.ts";
+
+const ingress = {
+  spec: { rules: [{ host: "a.localhost", http: { paths: [{ backend: { service: { name: "web" } } }] } }] },
+};
+
+const bannerWith = (kinds) =>
+  introduction({
+    api: {
+      url: "http://api",
+      objects: { list: () => [ingress], get: ({ kind }) => (kinds.includes(kind) ? {} : undefined) },
+    },
+    config: { name: "main", namespace: "default" },
+    haproxy: {},
+    pods: [{ spec: { name: "haproxy-1", address: "127.0.0.2", httpPort: 8080 } }],
+    controllers: [],
+    options: { environment: {} },
+  }).join("\n");
+
+test("the banner suggests scaling only a Deployment that exists", () => {
+  assert.match(bannerWith(["Service", "Deployment"]), "deployments/web/scale");
+  assert.not.match(bannerWith(["Service"]), /scale|replicas/);
+  assert.match(bannerWith(["Service"]), "Host: a.localhost");
+});
+
+test("a backend is named only if it named itself", () => {
+  const pod = "haproxy-1";
+  assert.is(describeTraffic("a", [{ pod, backend: "web-1" }]), "live traffic: a is served by web-1 through haproxy-1");
+  assert.is(describeTraffic("a", [{ pod, backend: "" }]), "live traffic: a is served through haproxy-1");
+});
+
+test.run();
