@@ -6,6 +6,7 @@ import { loadObjects } from "./input/loading.ts";
 import { listing } from "./output/errors.ts";
 import { say } from "./output/print.ts";
 import { findConfig, readClusterInputs, renderRelease } from "./preflight/release.ts";
+import { checkResources } from "./preflight/resources.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";
 import { clusterFlags, haproxyFlag, schemaDirFlag, strictFlag } from "./program/flags.ts";
 import { checkStrict, runTests } from "./validate/run-tests.ts";
@@ -20,6 +21,11 @@ const flagSpecs = {
     value: "path",
     multiple: true,
     help: "Check these rendered manifests instead of running helm; - is standard input",
+  },
+  resources: {
+    value: "path",
+    multiple: true,
+    help: "Also render with the objects in this file or directory, and fail if one would be quarantined",
   },
   ...connectionFlags,
   namespace: { ...connectionFlags.namespace, default: "haptic" },
@@ -58,7 +64,7 @@ export const command = defineCommand({
     "Render the Helm chart, compile its templates against the cluster's schemas and run their validation tests.",
   flags: flagSpecs,
   epilog:
-    "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template or a test failed; 2 usage error.",
+    "It changes nothing in the cluster. Exit codes: 0 passed; 1 the values, a template, a test or a resource failed; 2 usage error.",
   async run(flags) {
     const { namespace, "schema-dir": schemaDirs, "expect-chart-version": expected } = flags;
     const release = readRelease(flags);
@@ -69,7 +75,13 @@ export const command = defineCommand({
         : await withCluster({ ...flags, namespace: config.metadata.namespace ?? namespace }, (cluster) =>
             readClusterInputs(cluster, config, release),
           ).catch(suggestOffline);
-    const loaded = loadObjects(release, "the release", { namespace, ...inputs });
+    const own = loadFiles(flags.resources);
+    const files = {
+      objects: [...release.objects, ...own.objects],
+      problems: own.problems,
+      notes: [...release.notes, ...own.notes],
+    };
+    const loaded = loadObjects(files, "the release", { namespace, ...inputs });
     process.stderr.write(listing(loaded.warnings));
     // Only a warning: the CRD may be installed together with the release.
     for (const alias of loaded.resolution.missing)
@@ -85,6 +97,7 @@ export const command = defineCommand({
         ? "The templates compile. They have no validation tests.\n"
         : formatSummary(result, false),
     );
-    return checkStrict(flags.strict, warnings, result) && result.failedTests === 0 ? 0 : 1;
+    const areResourcesValid = flags.resources.length === 0 || (await checkResources(loaded, flags));
+    return checkStrict(flags.strict, warnings, result) && areResourcesValid && result.failedTests === 0 ? 0 : 1;
   },
 });

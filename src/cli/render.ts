@@ -3,19 +3,12 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
 import { HaproxyNotFoundError, UsageError } from "../errors.ts";
-import {
-  capabilitiesOf,
-  type CheckVerdict,
-  createChecker,
-  createSpawner,
-  type LocatedHaproxy,
-  locateHaproxy,
-} from "../haproxy/index.ts";
+import { capabilitiesOf, type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { joinBlocks } from "../plan/index.ts";
-import type { PlanFile } from "../plan/types.ts";
 import { findErrorOrigins, previewTemplate, type RenderContext, traceOrigins } from "../render/index.ts";
 import { Profile } from "../templating/index.ts";
 import { listObjects, type Output, selectOutputs } from "./render/outputs.ts";
+import { check } from "./render/check.ts";
 import { printReport } from "./render/report.ts";
 import { haproxyFlag, libraryFlag, outputFlag, schemaDirFlag } from "./program/flags.ts";
 import { compile } from "./input/compile.ts";
@@ -80,17 +73,6 @@ async function findHaproxy(wanted: string | undefined): Promise<LocatedHaproxy |
     if (wanted !== undefined || !(error instanceof HaproxyNotFoundError)) throw error;
     say(`not checked: ${error.message}`);
     return undefined;
-  }
-}
-
-async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promise<CheckVerdict> {
-  const spawner = createSpawner();
-  const checker = createChecker({ binary: haproxy.path, spawner, nice: 0 });
-  try {
-    return await checker.check(files, new AbortController().signal);
-  } finally {
-    await checker.close();
-    await spawner.close();
   }
 }
 

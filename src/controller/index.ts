@@ -7,3 +7,4 @@ export { diffOptionsOf, MAX_OPS, type PodState, podStateOf } from "./deploy/appl
 export { agentReload } from "./deploy/reload-reasons.ts";
 export { readResourceSchemas } from "./config/resource-schemas.ts";
 export type { AgentConnect, AgentPort, ApplyAnswer, ApplyPart } from "./agents/port.ts";
+export { QuarantineStore } from "./isolation/quarantine-store.ts";

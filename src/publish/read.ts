@@ -3,7 +3,7 @@ import { promisify } from "node:util";
 import { zstdDecompress } from "node:zlib";
 import type { HAProxyCfg } from "../config/index.ts";
 import { KubeError, PublishError } from "../errors.ts";
-import type { KubeClient } from "../kube/types.ts";
+import { ignoreNotFound, type KubeClient } from "../kube/index.ts";
 import { cutBytes, type FileKind, type PlanFile, planFile, sha256 } from "../plan/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { readBundle, type StoredFile } from "./bundles.ts";
@@ -102,4 +102,19 @@ export async function readPublished(
   }
   config ??= verify(await readResource(cfg), "config", false);
   return { planId: annotations[PLAN_ANNOTATION] ?? "", files: [config, ...files] };
+}
+
+/** The published certificates with their keys. A Secret that a newer publication has removed is skipped. */
+export async function readPublishedCertificates(
+  kube: KubeClient,
+  cfg: HAProxyCfg,
+  signal: AbortSignal,
+): Promise<StoredFile[]> {
+  const target = { apiVersion: "v1", resource: "secrets", namespace: cfg.metadata.namespace ?? "" };
+  const files: StoredFile[] = [];
+  for (const { name } of cfg.status?.auxiliaryFiles?.sslCertificates ?? []) {
+    const secret = await ignoreNotFound(kube.get(target, name, signal));
+    if (secret !== undefined) files.push(...(await readSecret(secret)));
+  }
+  return files;
 }

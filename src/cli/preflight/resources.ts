@@ -1,0 +1,48 @@
+/** `haptic preflight --resources`: renders the release with the user's objects and validates the result. */
+import { PODS_ALIAS } from "../../config/index.ts";
+import { capabilitiesOf, locateHaproxy } from "../../haproxy/index.ts";
+import { compile } from "../input/compile.ts";
+import { httpSources } from "../input/http.ts";
+import type { Loaded } from "../input/loading.ts";
+import { loadStores } from "../input/resources.ts";
+import { say } from "../output/print.ts";
+import { check } from "../render/check.ts";
+import { printReport } from "../render/report.ts";
+
+/** False if an object would be quarantined or HAProxy rejects the output; with `strict`, also if an object would get an Event. */
+export async function checkResources(
+  loaded: Loaded,
+  { haproxy: wanted, strict }: { readonly haproxy: string | undefined; readonly strict: boolean },
+): Promise<boolean> {
+  const haproxy = await locateHaproxy({ wanted, environment: process.env, say });
+  const { stores, notes, warnings } = loadStores(loaded);
+  const snapshot = stores.snapshot();
+  const httpNotes: string[] = [];
+  const outcome = await (await compile(loaded)).createService().render(
+    {
+      snapshot,
+      haproxyPods: snapshot.alias(PODS_ALIAS),
+      capabilities: capabilitiesOf(haproxy.version, haproxy.features),
+      renderMode: "reconcile",
+      external: httpSources(false, (note) => httpNotes.push(note)),
+    },
+    new AbortController().signal,
+  );
+  const { result } = outcome;
+  const exitCode = printReport({
+    form: "text",
+    outcome,
+    verdict: result && (await check([...result.plan.files.values()], haproxy)),
+    warnings: warnings.filter((warning) => !loaded.warnings.includes(warning)),
+    // The release's own Deployments and roles are among the objects.
+    notes: [...notes.filter((note) => !note.includes("not watched by the configuration")), ...httpNotes],
+    files: [],
+    objects: [],
+    errorOrigins: [],
+    profile: undefined,
+    directory: undefined,
+    single: false,
+    explained: undefined,
+  });
+  return exitCode === 0 && !(strict && (result?.events.length ?? 0) > 0);
+}

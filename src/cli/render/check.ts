@@ -1,0 +1,14 @@
+/** Runs `haproxy -c` once on rendered files. */
+import { type CheckVerdict, createChecker, createSpawner, type LocatedHaproxy } from "../../haproxy/index.ts";
+import type { PlanFile } from "../../plan/types.ts";
+
+export async function check(files: readonly PlanFile[], haproxy: LocatedHaproxy): Promise<CheckVerdict> {
+  const spawner = createSpawner();
+  const checker = createChecker({ binary: haproxy.path, spawner, nice: 0 });
+  try {
+    return await checker.check(files, new AbortController().signal);
+  } finally {
+    await checker.close();
+    await spawner.close();
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * The chart with its defaults on a real kube-apiserver. A controller and an HAProxy pod run as processes, with the release's
+ * service account and certificates. There is no node, so this file writes the Pods and the EndpointSlice that Kubernetes would.
+ */
+import { execFile } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { parse } from "yaml";
+import { ProcessSupervisor } from "../../../src/devcluster/host/process-supervisor.ts";
+import { hapticCommand } from "../../../src/devcluster/host/self-command.ts";
+import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
+import { chart, helm } from "../../cluster/chart/render.ts";
+import { startRealPlane } from "../../cluster/kube/real-plane.ts";
+import { programPath } from "../../parts/index.ts";
+import { testHaproxy } from "../../support/parts.ts";
+import { PodKeeper } from "./pods.ts";
+
+const PODS = { apiVersion: "v1", resource: "pods", namespace: "edge" };
+
+export class InstalledRelease {
+  folder = mkdtempSync(join(tmpdir(), "haptic-release-"));
+  supervisor = new ProcessSupervisor(this.folder);
+  log = [];
+  /** While false, the HAProxy pod keeps its last status. */
+  reportsPodStatus = true;
+
+  /** `prefix` is the first three numbers of the loopback addresses. */
+  async start(prefix, values) {
+    this.plane = await startRealPlane(`${prefix}.1`);
+    this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));
+    const install = ["install", "haptic", chart, "--namespace=edge", "--create-namespace", "--no-hooks"];
+    await helm([...install, `--kubeconfig=${this.plane.kubeconfig}`], values);
+    await this.kubectl("create serviceaccount default");
+    await this.#startHaproxy(`${prefix}.2`);
+    await this.#startController();
+  }
+
+  async kubectl(command, ...args) {
+    const options = [`--kubeconfig=${this.plane.kubeconfig}`, `--cache-dir=${this.folder}/cache`, "--namespace=edge"];
+    return (await promisify(execFile)(programPath("kubectl"), [...options, ...command.split(" "), ...args])).stdout;
+  }
+
+  async #template(name) {
+    return JSON.parse(await this.kubectl(`get deployment ${name} -o json`)).spec.template;
+  }
+
+  async #mount(name) {
+    const directory = join(this.folder, name);
+    mkdirSync(directory);
+    const { data } = await this.client.get({ ...PODS, resource: "secrets" }, name);
+    for (const [key, value] of Object.entries(data)) writeFileSync(join(directory, key), atob(value));
+    return directory;
+  }
+
+  async #startHaproxy(address) {
+    const { metadata, spec } = await this.#template("haptic-haproxy");
+    const client = {
+      create: (target, pod) => this.client.create(target, { ...pod, spec }),
+      mergePatch: async (...args) => this.reportsPodStatus && this.client.mergePatch(...args),
+    };
+    this.haproxy = new PodKeeper(
+      {
+        name: "haproxy-1",
+        namespace: "edge",
+        labels: metadata.labels,
+        address,
+        folder: join(this.folder, "haproxy-1"),
+        haproxy: testHaproxy("3.4"),
+        haproxyVersion: "3.4",
+        tlsFolder: await this.#mount("haptic-agent-tls"),
+        controllerName: "haptic-controller.edge.svc",
+        httpPort: 8080,
+        environment: {},
+      },
+      {
+        keeper: this.supervisor,
+        client,
+        node: "test",
+        now: () => new Date(),
+        onLine: (...line) => this.log.push(line.join(" ")),
+      },
+    );
+    await this.haproxy.start();
+  }
+
+  async #startController() {
+    const { metadata, spec } = await this.#template("haptic-controller");
+    for (const name of ["controller-1", "controller-2"]) {
+      await this.client.create(PODS, { apiVersion: "v1", kind: "Pod", metadata: { ...metadata, name }, spec });
+      const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
+      await this.client.mergePatch(PODS, name, { status }, { subresource: "status" });
+    }
+    // Nothing connects to this documentation address. Tests label their objects as the release's own, which the webhook skips.
+    await this.client.create(
+      { apiVersion: "discovery.k8s.io/v1", resource: "endpointslices", namespace: "edge" },
+      {
+        apiVersion: "discovery.k8s.io/v1",
+        kind: "EndpointSlice",
+        metadata: { name: "haptic-webhook", labels: { "kubernetes.io/service-name": "haptic-webhook" } },
+        addressType: "IPv4",
+        endpoints: [{ addresses: ["192.0.2.1"], conditions: { ready: true } }],
+      },
+    );
+    const [command, ...args] = hapticCommand([
+      "run",
+      "--crd-name=haptic",
+      "-n",
+      "edge",
+      `--kubeconfig=${this.kubeconfigWith((await this.kubectl("create token haptic")).trim(), "controller")}`,
+      `--agent-tls-dir=${await this.#mount("haptic-controller-tls")}`,
+      `--haproxy=${testHaproxy("3.4")}`,
+      "--metrics-port=0",
+    ]);
+    const environment = { ...process.env, POD_NAME: "controller-1" };
+    this.controller = this.supervisor.start({
+      command,
+      args,
+      channel: true,
+      environment,
+      onLine: (line) => this.log.push(line),
+    });
+  }
+
+  /** Writes a kubeconfig for a bearer token and returns its path. */
+  kubeconfigWith(token, name) {
+    const config = parse(readFileSync(this.plane.kubeconfig, "utf8"));
+    config.users[0].user = { token };
+    const path = join(this.folder, `${name}.kubeconfig`);
+    writeFileSync(path, JSON.stringify(config));
+    return path;
+  }
+
+  async close() {
+    await this.controller?.end(5_000);
+    await this.haproxy?.close();
+    await this.client?.close();
+    await this.plane?.close();
+    await this.supervisor.clear(5_000);
+  }
+}
