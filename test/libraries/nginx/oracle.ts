@@ -9,7 +9,7 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { findNginx, missingNginx } from "../../parts/nginx.ts";
 import { needing } from "../../support/skip.ts";
-import { Libraries, send, trafficSuite } from "../harness/index.ts";
+import { issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
 import { nginxServers } from "./oracle-config.ts";
 
 /** Starts NGINX on a loopback address of its own. It fails with NGINX's message if the configuration is rejected. */
@@ -73,6 +73,9 @@ export function observe({ status, headers, echo, body }, { ignore = [], include 
   };
 }
 
+/** HAProxy 3.0 warns about an HTTPS port without any certificate. */
+export const defaultCertificate = secret("default-certificate", await issue(["default"]));
+
 /** ingress-nginx's own defaults, as `migrate-check` suggests them. */
 const DEFAULTS = { sslRedirect: { enabled: true, code: 308 } };
 
@@ -84,6 +87,7 @@ const DEFAULTS = { sslRedirect: { enabled: true, code: 308 } };
 export function oracleSuite(name, objects, define, extraContext = {}) {
   const build = (version) =>
     new Libraries({ libraries: ["nginx-ingress"], version, extraContext: { ...DEFAULTS, ...extraContext } }).put(
+      defaultCertificate,
       ...objects,
     );
   trafficSuite(name, build, (base) => {

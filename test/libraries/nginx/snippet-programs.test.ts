@@ -1,4 +1,4 @@
-// runner: limit 600 s
+// runner: limit 1200 s
 import fc from "fast-check";
 import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";

@@ -1,7 +1,7 @@
 import * as assert from "uvu/assert";
 import { nginx, site } from "../annotations/fixtures.ts";
 import { assertRoutes, ingress, Libraries, startBackend, trafficSuite, workload } from "../harness/index.ts";
-import { oracleSuite } from "./oracle.ts";
+import { defaultCertificate, oracleSuite } from "./oracle.ts";
 
 const web = workload(await startBackend("web"));
 const auth = await startBackend("auth", {
@@ -116,6 +116,7 @@ const unsupported = [
 const otherWeb = workload(await startBackend("other/web"));
 const build = (version) =>
   new Libraries({ libraries: ["nginx-ingress"], version, extraContext }).put(
+    defaultCertificate,
     web,
     otherWeb,
     workload(auth),
