@@ -187,7 +187,7 @@ function server(cluster, host, ingresses, address) {
     cluster.resolve(first("server-snippet") ?? ""),
     first("app-root") && `if ($uri = /) { return 302 $scheme://$http_host${first("app-root")}; }`,
     ...locations,
-    !taken.has('"/"') && "location / { return 404; }",
+    !taken.has('"/"') && "location / { try_files /none =404; }",
     "}",
     first("from-to-www-redirect") === "true" &&
       `server { listen ${address}:8080; server_name ${host.startsWith("www.") ? host.slice(4) : `www.${host}`};
