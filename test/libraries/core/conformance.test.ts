@@ -10,7 +10,7 @@ import {
   service,
   serviceBackend,
   startBackend,
-  trafficSuite,
+  explainedSuite,
   workload,
 } from "../harness/index.ts";
 
@@ -69,7 +69,7 @@ const scenarios = {
   "slash.test/foo": 404,
 };
 
-trafficSuite(
+explainedSuite(
   "Ingress conformance",
   (version) => new Libraries({ version }).put(...objects),
   (test) => {
@@ -106,7 +106,7 @@ const fallback = ingress(
   { defaultBackend: serviceBackend("fallback"), tls: [{ hosts: ["foo.bar.test"], secretName: "tls" }] },
 );
 
-trafficSuite(
+explainedSuite(
   "default backend",
   (version) => new Libraries({ version }).put(workloads, secret("tls", identity), fallback),
   (test) => {

@@ -32,6 +32,9 @@ interface Options {
   readonly handle?: (echo: Echo, response: ServerResponse) => unknown;
 }
 
+/** The names of all started backends, by `address:port`. */
+export const backendNames = new Map<string, string>();
+
 export async function startBackend(
   name: string,
   { address = "127.0.0.1", h2c, tls, handle }: Options = {},
@@ -55,7 +58,9 @@ export async function startBackend(
     });
   });
   await once(server.listen(0, address).unref(), "listening");
-  return { name, address, port: (server.address() as AddressInfo).port, server, requests };
+  const { port } = server.address() as AddressInfo;
+  backendNames.set(`${address}:${port}`, name);
+  return { name, address, port, server, requests };
 }
 
 /** Responds to every query with the A record 127.0.0.1. */

@@ -4,6 +4,7 @@ import { explain } from "../../../src/cli/explain/explanation.ts";
 import { listOwnedListeners } from "../../../src/cli/explain/listeners.ts";
 import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
 import { testHaproxy } from "../../support/parts.ts";
+import { backendNames } from "./backend.ts";
 import { type Proxy, serve } from "./proxy.ts";
 import type { Rendered } from "./render.ts";
 
@@ -39,15 +40,20 @@ export async function serveExplained(rendered: Rendered, environment?: Record<st
     // A random choice of backend cannot be predicted.
     if (conditions.some((text) => text.includes("divides its traffic"))) return response;
     const { echo } = response;
-    const service = echo?.service.includes("/") ? echo.service : `default/${echo?.service}`;
+    const pods = backend?.endpoints.map(({ address }) => backendNames.get(address)) ?? [];
+    const pod = pods.includes(echo?.service) ? echo?.service : pods;
     // A pod that does not answer in time was reached too.
     if (response.status === 504) assert.is(outcome, "forwarded");
     else
       assert.equal(
-        [status, forwarded && [backend.source, forwarded.host, forwarded.target], certificate?.names[0]],
+        [status, forwarded && [pod, forwarded.host, forwarded.target], certificate?.names[0]],
         echo === undefined
           ? [response.status, undefined, response.certificate]
-          : [undefined, [`Service ${service}`, echo.headers.host, echo.url], response.certificate],
+          : [
+              undefined,
+              [echo.service, echo.headers.host, echo.url.replace(/^https?:\/\/[^/]*/i, "")],
+              response.certificate,
+            ],
         `explain disagrees about ${JSON.stringify(options).slice(0, 300)}`,
       );
     return response;

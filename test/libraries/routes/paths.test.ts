@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { closedFormOf } from "../../../src/stores/index.ts";
 import { haproxyIngress, haproxytech, native, nginx, repeat } from "../annotations/fixtures.ts";
 import { filter, podPort, route, routeProblems, rule } from "../gateway/objects.ts";
-import { ingress, issue, reasons, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, issue, reasons, secret, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { clientOf, httpRoute, onBothApis, outcomes, site, withEdge } from "./site.ts";
 
 const backends = await Promise.all(["web", "api", "old/web", "new/web"].map((name) => startBackend(name)));
@@ -76,7 +76,7 @@ const objects = [
 
 const url = ({ outcome, echo }) => echo?.url ?? outcome;
 
-trafficSuite(
+explainedSuite(
   "paths",
   (version) => withEdge({ version, libraries: ["nginx-ingress", "haproxytech", "haproxy-ingress"] }).put(...objects),
   (test) => {
@@ -201,7 +201,7 @@ trafficSuite(
 );
 
 const certificate = secret("new/stolen", await issue(["shop.test"]));
-trafficSuite(
+explainedSuite(
   "reserved hosts",
   (version) =>
     withEdge({ version, extraContext: { reserveHosts: true } }).put(
