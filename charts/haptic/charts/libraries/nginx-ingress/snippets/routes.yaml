@@ -84,8 +84,15 @@ templateSnippets:
       {%- import "util-route-filters" for Filter -%}
       {%%-
         namespace, record := tostring(ingress.metadata.namespace), options.nginxServer
-        server := CompileSnippet(tostring(record.text), "server", namespace, nil)
-        own := CompileSnippet(tostring(s["configuration-snippet"]), "location", namespace, server.Names)
+        // All paths share the programs. Compiling them for each can exceed the work budget of an Ingress.
+        cacheKey := "nginx-programs " + toJSON([]any{record.text, s["configuration-snippet"]})
+        if isNil(a.cache[cacheKey]) {
+          first := CompileSnippet(tostring(record.text), "server", namespace, nil)
+          second := CompileSnippet(tostring(s["configuration-snippet"]), "location", namespace, first.Names)
+          a.cache[cacheKey] = []Program{first, second}
+        }
+        var programs []Program = a.cache[cacheKey]
+        server, own := programs[0], programs[1]
 
         report := func(setting string, program Program) {
           key := "nginx.ingress.kubernetes.io/" + setting
