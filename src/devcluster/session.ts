@@ -16,9 +16,10 @@ import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.
 import { createAuthority, writeIdentity } from "./host/certificates.ts";
 import { DevPod } from "./workloads/haproxy-pods.ts";
 import { controllerNames, DevController } from "./workloads/controller-processes.ts";
-import { ProcessSupervisor } from "./host/process-supervisor.ts";
+import { type ProcessSpec, ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
+import { startSharedLimits } from "./workloads/shared-limits.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
 export interface DevOptions {
@@ -234,6 +235,25 @@ export class DevSession {
       await pod.createObject();
       this.pods.push(pod);
     }
+    startSharedLimits(config["spec"] as object, {
+      folder: this.folder,
+      address: this.#there(this.#addresses).api,
+      pods: this.pods,
+      environment: this.options.environment,
+      say: (line) => this.#listener.say(line),
+      start: (source, spec) => this.#startService(source, spec),
+    });
+  }
+
+  /** Starts a process that the cluster can do without. clear() ends it. */
+  #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
+    const { ended } = this.#there(this.#keeper).start({
+      ...spec,
+      onLine: (line) => this.#listener.output(source, line),
+    });
+    void ended.then((how) => {
+      if (!this.#clearing) this.#listener.say(`${source} ended with ${how}. Restart haptic dev to run it again.`);
+    });
   }
 
   pod(name: string): DevPod {
