@@ -67,7 +67,12 @@ test("a used budget survives the loss of the primary's pod", async () => {
   await Promise.all(pods[0].map((child) => child.kill("SIGKILL") && once(child, "exit")));
   assert.equal(await fleet.count("small", 2), { 503: 2 });
   await fleet.untilShared();
-  assert.equal(await fleet.count("small", 2, { client: "early" }), { 429: 2 });
+  // Each Sentinel announces the new primary, and a late announcement makes a sidecar reconnect once more.
+  await eventually("both pods reject the client", async () => {
+    const counts = await fleet.count("small", 2, { client: "early" });
+    assert.is(counts.web, undefined);
+    return counts[429] === 2;
+  });
 });
 
 test("the former primary returns as a replica", async () => {
