@@ -195,6 +195,8 @@ export type WatcherEmitted =
       readonly alias: string;
       readonly count: number;
       readonly revision: number;
+      /** The first few changed objects, such as `Ingress default/hello`. A relist names none. */
+      readonly objects?: readonly string[];
     }
   | {
       readonly type: "WATCH.FAULTED";

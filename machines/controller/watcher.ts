@@ -16,6 +16,7 @@ import type { WatcherEmitted } from "./events.ts";
 export interface Tally {
   readonly count: number;
   readonly revision: number;
+  readonly objects?: readonly string[];
 }
 
 export interface WatcherInput {

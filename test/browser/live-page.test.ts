@@ -202,8 +202,8 @@ test("--inspect sends the relay a loadable definition of each actor before its e
 test("a change of a Service is followed across the page, from watcher to pods", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
-  await page.locator("#lives li", { hasText: "services" }).first().waitFor({ timeout: 10_000 });
-  const inForce = page.locator('#lives li[data-state="in force"]', { hasText: "endpointSlices" }).first();
+  await page.locator("#lives li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
+  const inForce = page.locator('#lives li[data-state="in force"]', { hasText: "EndpointSlice default/api" }).first();
   await inForce.waitFor({ timeout: 10_000 });
   await inForce.locator(".mode").nth(1).waitFor();
   const id = await inForce.getAttribute("data-id");
@@ -243,6 +243,8 @@ test("components and edges light as events pass, and states that last no time ar
     new MutationObserver((changes) => {
       for (const { target } of changes) {
         const name = target.dataset.component ?? target.dataset.id ?? target.dataset.edge;
+        // A render that overlaps a frame is shown as the current state instead.
+        if (target.classList.contains("on")) window.seen.add("passed " + name);
         for (const kind of ["lit", "passed", "taken"])
           if (target.classList.contains(kind + "-a") || target.classList.contains(kind + "-b")) window.seen.add(kind + " " + name);
       }
@@ -365,7 +367,7 @@ test("the leader is killed: the other's components light as soon as it has the L
   await other.locator('[data-component="coordinator"]:not(.absent)').waitFor();
   scale(5);
   await other
-    .locator('#lives li[data-state="in force"]', { hasText: "endpointSlices" })
+    .locator('#lives li[data-state="in force"]', { hasText: "EndpointSlice default/web" })
     .first()
     .waitFor({ timeout: 10_000 });
   assert.ok(

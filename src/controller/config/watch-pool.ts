@@ -10,7 +10,7 @@ import type { Tally, WatcherEvent } from "../../../machines/controller/watcher.t
 import { type Clock, readObjects, sleep } from "../../kube/index.ts";
 import type { KubeClient, WatchOptions } from "../../kube/types.ts";
 import { CFG_LABEL } from "../../publish/index.ts";
-import { ObjectStore, OnDemandStore, storeKey, streamKey } from "../../stores/index.ts";
+import { type KubeObject, objectId, ObjectStore, OnDemandStore, storeKey, streamKey } from "../../stores/index.ts";
 import type { Shared } from "../../stores/index.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
@@ -137,6 +137,8 @@ function isRefusal(error: Error): boolean {
 }
 
 const READ_RETRY_MS = 2_000;
+/** How many changed objects an event names. */
+const NAMED_OBJECTS = 3;
 
 /** Lets the API server filter when all stores of a stream share a selector that has the same meaning there. */
 function serverSideSelector(requests: readonly WatchRequest[]): WatchOptions {
@@ -174,6 +176,7 @@ function openWatch(
   const holders = new Map<string, number>();
   let stores = [...byKey.values()];
   let count = 0;
+  const named = new Set<string>();
   /** The chart was told that there is something, and has not taken it yet. */
   let told = false;
   let isSynced = false;
@@ -184,8 +187,9 @@ function openWatch(
     settle = resolve;
   });
   const take = (): Tally => {
-    const tally = { count, revision: stores.reduce((sum, { revision }) => sum + revision, 0) };
+    const tally = { count, revision: stores.reduce((sum, { revision }) => sum + revision, 0), objects: [...named] };
     count = 0;
+    named.clear();
     told = false;
     return tally;
   };
@@ -198,8 +202,10 @@ function openWatch(
       sendBack(event);
     };
     let listed = false;
-    const changed = (changes: number): void => {
+    const changed = (changes: number, object?: KubeObject): void => {
       count += changes;
+      if (changes > 0 && object !== undefined && named.size < NAMED_OBJECTS)
+        named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}`);
       if (changes === 0 || !isSynced || told) return;
       told = true;
       tell({ type: "STREAM.DIRTY" });
@@ -235,11 +241,17 @@ function openWatch(
               tell({ type: "STREAM.SYNCED" });
               break;
             case "DELETED":
-              changed(most((store) => Number(store.remove(signal.object))));
+              changed(
+                most((store) => Number(store.remove(signal.object))),
+                signal.object,
+              );
               break;
             case "ADDED":
             case "MODIFIED":
-              changed(most((store) => Number(store.upsert(signal.object))));
+              changed(
+                most((store) => Number(store.upsert(signal.object))),
+                signal.object,
+              );
               break;
             case "BOOKMARK":
               break;
@@ -260,7 +272,7 @@ function openWatch(
   const machine = onBus(watcherMachine.provide({ actors: { stream: reading } }), [], bus, registry, {
     name: `watcher:${alias}`,
   });
-  const actor = createActor(machine, { clock, input: { watch: id, alias, windowMs, take } });
+  const actor = createActor(machine, { id: `watcher:${alias}`, clock, input: { watch: id, alias, windowMs, take } });
   actor.start();
   return {
     id,

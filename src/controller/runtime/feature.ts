@@ -46,7 +46,7 @@ export function supervise(
           actors: { component: logic },
           actions: { reportFailure: (_, { message }) => onFailure(name, message) },
         }),
-        { clock, input: { input } },
+        { id: `supervisor:${name}`, clock, input: { input } },
       ).start(),
     );
     return () => {

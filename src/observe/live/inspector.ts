@@ -21,6 +21,12 @@ function definitionOf(actor: AnyActorRef): string {
   });
 }
 
+/** An actor with a generated id, such as `x:7`, or with the supervisor's id for its child is named after its machine. */
+function nameOf(actor: AnyActorRef): string {
+  const { logic } = actor as unknown as { readonly logic?: { readonly id?: string } };
+  return actor.id === actor.sessionId || actor.id === "component" ? (logic?.id ?? actor.id) : actor.id;
+}
+
 /** XState announces an actor before its snapshot is readable. */
 function presentOf(actor: AnyActorRef): unknown {
   try {
@@ -50,7 +56,7 @@ export function messageOf(event: InspectionEvent, number: number, epochMs: numbe
       return {
         ...common,
         type: event.type,
-        name: actor.id,
+        name: nameOf(actor),
         parentId: parent?.sessionId,
         definition: definitionOf(actor),
         snapshot: snapshotOf(presentOf(actor)),
@@ -78,9 +84,12 @@ export function messageOf(event: InspectionEvent, number: number, epochMs: numbe
 
 const findRoot = (actor: AnyActorRef): AnyActorRef => (actor._parent === undefined ? actor : findRoot(actor._parent));
 
-/** Streams to an open socket until it closes. Each actor is announced once, after its parent and before its events. */
-export function streamInspection(socket: WebSocket, feed: LiveFeed): void {
-  const announced = new WeakSet<AnyActorRef>();
+/**
+ * Streams to an open socket until it closes. Each actor is announced after its parent and before its events.
+ * Returns a function that announces all actors again.
+ */
+export function streamInspection(socket: WebSocket, feed: LiveFeed): () => void {
+  let announced = new WeakSet<AnyActorRef>();
   let count = 0;
   const send = (event: InspectionEvent): void => {
     if (socket.readyState !== socket.OPEN) return;
@@ -103,6 +112,10 @@ export function streamInspection(socket: WebSocket, feed: LiveFeed): void {
   for (const actor of feed.actors()) announce(actor);
   socket.on("close", unsubscribe);
   socket.on("error", () => socket.terminate());
+  return () => {
+    announced = new WeakSet();
+    for (const actor of feed.actors()) announce(actor);
+  };
 }
 
 /** Accepts inspection clients at `path`. Returns a function that closes all connections. */

@@ -44,6 +44,8 @@ export interface RenderTrace {
   readonly reasons: readonly string[];
   /** Alias → changes that were told of it. */
   readonly changes: Readonly<Record<string, number>>;
+  /** The first of the changed objects, such as `Ingress default/hello`. */
+  readonly objects: readonly string[];
   /** Triggers of other ids that this render answered too. */
   readonly merged: number;
   readonly renderBeganMs: number;
@@ -74,6 +76,7 @@ interface Trigger {
   readonly at: number;
   readonly reasons: Set<string>;
   readonly changes: Map<string, number>;
+  readonly objects: Set<string>;
 }
 
 export interface Times {
@@ -94,6 +97,7 @@ export interface ApplyNote {
 }
 
 const UNANSWERED = 256;
+const NAMED_OBJECTS = 3;
 
 export class RenderTraces {
   readonly #times: Times;
@@ -130,7 +134,8 @@ export class RenderTraces {
   note(event: BusEvent, id: string): void {
     switch (event.type) {
       case "RESOURCES.CHANGED": {
-        const { changes } = this.#trigger(id);
+        const { changes, objects } = this.#trigger(id);
+        for (const name of event.objects ?? []) if (objects.size < NAMED_OBJECTS) objects.add(name);
         changes.set(event.alias, (changes.get(event.alias) ?? 0) + event.count);
         return;
       }
@@ -224,6 +229,7 @@ export class RenderTraces {
       state: "rendering",
       reasons: [...new Set(triggers.flatMap((trigger) => [...trigger.reasons]))],
       changes: Object.fromEntries(changes),
+      objects: [...new Set(triggers.flatMap((trigger) => [...trigger.objects]))].slice(0, NAMED_OBJECTS),
       merged: merged.length,
       renderBeganMs: this.#times.now() - began,
       renderedMs: undefined,
@@ -276,6 +282,7 @@ export class RenderTraces {
       at: this.#times.wallClock(),
       reasons: new Set<string>(),
       changes: new Map<string, number>(),
+      objects: new Set<string>(),
     };
     this.#triggers.set(id, trigger);
     // Changes that nobody renders (while following, or of HAProxy's own pods) are forgotten in their turn.

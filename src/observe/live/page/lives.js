@@ -3,7 +3,7 @@ import { make, ms, short } from "./dom.js";
 
 /**
  * @typedef {{ pod: string, mode: string, ok: boolean, tookMs?: number, atMs: number, reasons: string[] }} PodOutcome
- * @typedef {{ id: string, at: number, state: string, reasons: string[], changes: Record<string, number>, merged: number,
+ * @typedef {{ id: string, at: number, state: string, reasons: string[], changes: Record<string, number>, objects: string[], merged: number,
  *   renderBeganMs: number, renderedMs?: number, releasedMs?: number, judgedMs?: number, passed?: boolean, scheduledMs?: number,
  *   completedMs?: number, seq: number, planId: string, deployment: number,
  *   figures?: { cacheState: string, components: number, executed: number }, pods: PodOutcome[] }} Life
@@ -32,9 +32,14 @@ const STATE_LABELS = /** @type {Record<string, string>} */ ({
 /** @param {Life} life */
 export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
-/** The triggers of a render: `services ×2, drift check`. @param {Life} life */
+/** The triggers of a render: `Ingress default/hello and 2 more changes, drift check`. After a relist, only the resources are known. @param {Life} life */
 export function cause(life) {
-  const changes = Object.entries(life.changes).map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`));
+  const counts = Object.entries(life.changes);
+  const more = counts.reduce((sum, [, count]) => sum + count, 0) - life.objects.length;
+  const changes =
+    life.objects.length === 0
+      ? counts.map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`))
+      : [life.objects.join(", ") + (more > 0 ? ` and ${more} more ${more === 1 ? "change" : "changes"}` : "")];
   const reasons = life.reasons.map((reason) => WORDS[reason] ?? reason).filter((word) => word !== "");
   const all = [...reasons, ...changes];
   return all.length === 0 ? "a change" : all.join(", ");

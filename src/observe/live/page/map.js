@@ -1,6 +1,7 @@
 /** Draws the component map and lights what an event passes. */
 import { flash, leaves, makeSvg } from "./dom.js";
 import { edges, nodes } from "./map-data.js";
+import { describeStates } from "./state-labels.js";
 
 /** @typedef {import("./map-data.js").MapNode} MapNode */
 /** @typedef {{ name: string, machine: string, parent: string, states: string[], passed: string[], edges: string[], steps: number, heard: string[] }} Actor */
@@ -147,7 +148,12 @@ export class ComponentMap {
       const running = actors.filter((actor) => actor.machine === id);
       drawn.box.classList.toggle("absent", running.length === 0);
       drawn.box.dataset["states"] = running.flatMap((actor) => leaves(actor.states)).join(" ");
-      drawn.state.textContent = summary(running);
+      drawn.state.textContent = cut(
+        describeStates(
+          id,
+          running.map((actor) => leaves(actor.states)),
+        ),
+      );
     }
   }
 
@@ -171,21 +177,6 @@ export class ComponentMap {
     }
     for (const element of lit) flash(element, "lit");
   }
-}
-
-/** The state of one actor, the first region's states of several with their numbers. @param {readonly Actor[]} running */
-function summary(running) {
-  if (running.length === 0) return "not running";
-  const states = running.map((actor) => leaves(actor.states).map((leaf) => leaf.split(".").at(-1) ?? ""));
-  const [only = []] = states;
-  if (running.length === 1) {
-    const telling = only.filter((state) => state !== "running");
-    return cut((telling.length > 2 ? telling.slice(0, 2) : telling).join(" · ") || "running");
-  }
-  /** @type {Map<string, number>} */
-  const counts = new Map();
-  for (const [first = ""] of states) counts.set(first, (counts.get(first) ?? 0) + 1);
-  return cut([...counts].map(([state, count]) => `${count} ${state}`).join(", "));
 }
 
 /** @param {string} text */

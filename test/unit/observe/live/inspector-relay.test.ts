@@ -1,3 +1,4 @@
+import { createWebSocketReceiver } from "@statelyai/inspect";
 import { Subject } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
@@ -15,13 +16,8 @@ const lamp = createMachine({
   states: { off: { on: { SWITCH: "on" } }, on: {} },
 });
 
-test("a relay that starts later gets definitions, transitions and real times, but no data", async () => {
-  const relay = await reserveRelay();
-  const room = createActor(createMachine({ invoke: { id: "lamp", src: lamp, input: SECRET } }), { id: "room" }).start();
-  const child = room.getSnapshot().children.lamp;
-  const actors = Object.entries({ child, room });
-  const ticks = new Subject<void>();
-  const feed = new LiveFeed({
+const createFeed = (actors, ticks) =>
+  new LiveFeed({
     history: new EventHistory(),
     lives: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
     wallClock: Date.now,
@@ -30,6 +26,14 @@ test("a relay that starts later gets definitions, transitions and real times, bu
     panels: () => ({}),
     ticks,
   });
+
+test("a relay that starts later gets definitions, transitions and real times, but no data", async () => {
+  const relay = await reserveRelay();
+  const room = createActor(createMachine({ invoke: { id: "lamp", src: lamp, input: SECRET } }), { id: "room" }).start();
+  const child = room.getSnapshot().children.lamp;
+  const actors = Object.entries({ child, room });
+  const ticks = new Subject<void>();
+  const feed = createFeed(actors, ticks);
   const logged = [];
   const record = (fields) => void logged.push(fields);
   const startedAt = Date.now();
@@ -68,6 +72,33 @@ test("a relay that starts later gets definitions, transitions and real times, bu
     stop();
   }
   await until("inspection stops", () => feed.actors().length === 0);
+});
+
+test("a client that joins after the relay's buffer has overflowed gets the definitions, with named actors", async () => {
+  const relay = await reserveRelay();
+  const { messages, stop } = relay.start();
+  const supervisor = createActor(createMachine({ id: "supervisor", invoke: { id: "component", src: lamp } })).start();
+  const child = supervisor.getSnapshot().children.component;
+  const feed = createFeed(Object.entries({ child, supervisor }), new Subject());
+  const repeats = new Subject<void>();
+  const disconnect = connectInspector(relay.url, feed, { info() {}, warn() {} }, repeats);
+  const late = [];
+  const names = () => late.filter(({ type }) => type === "@xstate.actor").map(({ name }) => name);
+  try {
+    await until("both actors are announced", () => messages.length === 2);
+    for (let sent = 0; sent < 100; sent++) child.send({ type: "SWITCH" });
+    await until("the events arrive", () => messages.length === 202);
+    createWebSocketReceiver({ server: relay.url }).subscribe((message) => void late.push(message));
+    await until("the buffer is replayed", () => late.length === 200);
+    assert.equal(names(), []);
+    repeats.next();
+    await until("the definitions arrive", () => late.length === 202);
+    assert.equal(names(), ["supervisor", "lamp"]);
+    assert.is(late.at(-1).snapshot.value, "on");
+  } finally {
+    disconnect();
+    stop();
+  }
 });
 
 test("--inspect accepts only WebSocket URLs", () => {

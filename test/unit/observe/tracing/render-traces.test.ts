@@ -62,6 +62,7 @@ test("a life tells each step in milliseconds after its trigger, and how every po
     state: "in force",
     reasons: ["resource_change"],
     changes: { services: 2 },
+    objects: [],
     merged: 0,
     renderBeganMs: 1,
     renderedMs: 4,

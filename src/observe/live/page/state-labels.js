@@ -1,0 +1,83 @@
+/** What the component map calls each state. The statecharts keep their own names. */
+
+/** By `MACHINE.STATE`, which covers the states inside it too. An empty label hides a state that tells an operator nothing. */
+const BY_PATH = /** @type {Record<string, string>} */ ({
+  "admission.detached": "off",
+  "admission.serving.isolation.searching": "finding a bad object",
+  "apiMonitor.waiting": "idle",
+  "configLoader.following.current": "up to date",
+  "configLoader.following.holding": "waiting for a library",
+  "configLoader.following.waiting": "loading",
+  "controller.configuration.accepted": "",
+  "controller.configuration.trying": "validating",
+  "controller.configuration.refused": "edit rejected",
+  "controller.configuration.stale": "retrying an edit",
+  "controller.configuration.untried": "retrying an edit",
+  "controller.configuration.waiting": "",
+  "controller.serving.iteration": "serving",
+  "controller.serving.nothing": "no configuration",
+  "controller.term.following.warming": "standby",
+  "controller.term.leading": "",
+  "discovery.following": "watching pods",
+  "discovery.meeting": "contacting pods",
+  "driftMonitor.waiting": "idle",
+  "eventRecorder.repeater": "",
+  "fastLane.expediting": "deploying",
+  "httpContent.downloads": "idle",
+  "isolator.inputs": "",
+  "isolator.work.searching": "finding a bad object",
+  "isolator.work.background.sweeping": "retrying",
+  "leaderElection.electing.following": "standby",
+  "leaderElection.electing.leading": "leader",
+  "leaderElection.electing.standingDown": "stepping down",
+  "podApply.blob": "",
+  "podApply.promotion": "",
+  "podApply.work.deposed": "not the leader",
+  "podProbe.admitted": "connected",
+  "podProbe.waiting": "unreachable",
+  "reconciler.beginning": "starting",
+  "renderGate.holding": "render rejected",
+  "renderGate.pinned": "deployments paused",
+  "rolloutMonitor.converged": "all pods current",
+  "watcher.live.quiet": "watching",
+  "watcher.live.refractory": "watching",
+});
+
+/** By the name of the innermost state. */
+const BY_NAME = /** @type {Record<string, string>} */ ({
+  backingOff: "waiting to retry",
+  broken: "failed",
+  choosing: "idle",
+  deciding: "idle",
+  judged: "idle",
+  looking: "reading",
+  pausing: "idle",
+  resting: "idle",
+  rollingOut: "rolling out",
+  running: "",
+  settling: "batching",
+});
+
+/** @param {string} id The full id of a leaf state. */
+function labelOf(id) {
+  const path = Object.keys(BY_PATH).find((prefix) => `${id}.`.startsWith(`${prefix}.`));
+  const name = id.slice(id.lastIndexOf(".") + 1);
+  return (path === undefined ? BY_NAME[name] : BY_PATH[path]) ?? name;
+}
+
+/** One label for the parallel regions of an actor: those that are busy, or else "idle". @param {readonly string[]} leaves */
+function describeActor(leaves) {
+  const labels = new Set(leaves.map(labelOf));
+  const busy = [...labels].filter((label) => label !== "" && label !== "idle");
+  return busy.slice(0, 2).join(", ") || (labels.has("idle") ? "idle" : "running");
+}
+
+/**
+ * `watching`, or with counts for several actors: `8 watching, 1 failed`.
+ * @param {string} machine @param {readonly (readonly string[])[]} actors The leaf states of each actor.
+ */
+export function describeStates(machine, actors) {
+  const labels = actors.map((leaves) => describeActor(leaves.map((leaf) => `${machine}.${leaf}`)));
+  if (labels.length <= 1) return labels[0] ?? "not running";
+  return [...new Set(labels)].map((label) => `${labels.filter((each) => each === label).length} ${label}`).join(", ");
+}

@@ -1,0 +1,41 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { RenderTraces } from "../../../../src/observe/index.ts";
+import { cause } from "../../../../src/observe/live/page/lives.js";
+import { describeStates } from "../../../../src/observe/live/page/state-labels.js";
+
+function causeOf(...changes) {
+  const traces = new RenderTraces({ now: () => 0, wallClock: () => 0 });
+  const ids = changes.map((_, index) => `c${index}`);
+  for (const [index, change] of changes.entries()) traces.note({ type: "RESOURCES.CHANGED", ...change }, ids[index]);
+  traces.renderBegan(ids[0], ids.slice(1));
+  return cause(traces.list()[0]);
+}
+
+test("a render names its first objects and counts the rest", () => {
+  const hello = { alias: "ingresses", count: 1, objects: ["Ingress default/hello"] };
+  assert.is(causeOf(hello), "Ingress default/hello");
+  assert.is(
+    causeOf(hello, { alias: "services", count: 9, objects: ["Service a/a", "Service a/b", "Service a/c"] }),
+    "Ingress default/hello, Service a/a, Service a/b and 7 more changes",
+  );
+  assert.is(causeOf({ alias: "services", count: 2, objects: [] }), "services ×2");
+});
+
+test("components describe their states in an operator's terms", () => {
+  const serving = ["features.running", "serving.iteration", "term.leading"];
+  for (const [machine, actors, label] of [
+    ["controller", [[...serving, "configuration.accepted"]], "serving"],
+    ["controller", [["configuration.refused", ...serving]], "edit rejected, serving"],
+    ["admission", [["serving.queue.idle", "serving.isolation.idle"]], "idle"],
+    ["admission", [["serving.queue.reviewing", "serving.isolation.idle"]], "reviewing"],
+    ["watcher", [["live.quiet"], ["live.refractory.dirty"], ["broken"]], "2 watching, 1 failed"],
+    ["leaderElection", [["electing.leading.held.resting"]], "leader"],
+    ["renderGate", [["open.resting"]], "idle"],
+    ["renderGate", [["pinned.idle"]], "deployments paused"],
+    ["warmer", [], "not running"],
+  ])
+    assert.is(describeStates(machine, actors), label);
+});
+
+test.run();
