@@ -125,10 +125,13 @@ core.register_action("nginx_response", { "http-after-res" }, function(txn)
   for _, directive in ipairs(state.is_proxied and innermost(state, "proxy_hide_header") or {}) do
     txn.http:res_del_header(directive.args[1])
   end
+  -- Changes are applied afterwards, so a wildcard must also see the headers that earlier directives set.
+  local names = state.more[1] and txn.http:res_get_headers()
   for _, header in ipairs(state.more) do
     if header.option == "" or R.has_word(header.option, status) then
       R.on_response(txn, header.value == "" and "remove" or "set", header.name, header.value)
-      for name in pairs(header.name:sub(-1) == "*" and txn.http:res_get_headers() or {}) do
+      if header.value ~= "" then names[header.name:lower()] = true end
+      for name in pairs(header.name:sub(-1) == "*" and names or {}) do
         if R.matches_header(header.name, name) and not R.is_framing(name) then R.on_response(txn, "remove", name) end
       end
     end
