@@ -216,6 +216,23 @@ spec:
                       type: string
                       description: The default is 1s.
                       pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                    burst:
+                      type: integer
+                      description: Requests that a shared limit admits at once. The default is requests.
+                      minimum: 1
+                      maximum: 999999999
+                    algorithm:
+                      type: string
+                      description: How a shared limit counts. The default is token-bucket.
+                      enum:
+                        - token-bucket
+                        - gcra
+                    key:
+                      type: string
+                      description: Identifies a client. The default is ip.
+                      enum:
+                        - ip
+                        - consumer
                 request:
                   type: object
                   description: What a request must look like.

@@ -97,6 +97,9 @@ const objects = [
   opaque("mutable", { keys: "key" }),
   ["staff", "partners", "limited"].map((name) => site(name)),
   httpRoute("limited-too", "limited-too.test", [rule("/", "web", uses("limited"))]),
+  immutable("consumers", { keys: "a:acme\nb:acme\nc" }),
+  policy("quota", { ...apiKey("consumers"), rateLimit: { requests: 2, period: "1d", key: "consumer" } }),
+  site("quota"),
   site("tuned", "pair"),
   httpRoute("sick", "sick.test", [rule("/", "sick", uses("path")), rule("/port", "web", uses("port"))]),
   policy("path", { backend: { healthCheck: { path: "/healthz", interval: "100ms" } } }),
@@ -257,6 +260,9 @@ trafficSuite(
       assert.equal(await repeat(4, () => get("limited")), ["web", "web", "web", 429]);
       assert.is(await outcome("limited-too"), 429);
       assert.is(await outcome("limited", { from: "127.0.1.1" }), "web");
+      const results = [];
+      for (const key of "xxxabacc") results.push(await outcome("quota", { headers: { "x-api-key": key } }));
+      assert.equal(results, [401, 401, 401, "web", "web", 429, "web", "web"]);
     });
 
     test("balancing, compression and the PROXY protocol", async ({ get }) => {

@@ -107,7 +107,7 @@ function R.check.basic_auth(context, step)
   local cost, hash = (look_up(txn, step.list, user) or ""):match("^(%d+),(.+)")
   if hash and #password <= MAX_PASSWORD_BYTES then
     local valid = is_valid(txn, R.decode(hash), tonumber(cost), password)
-    if valid then return end
+    if valid then return R.identify(txn, "user " .. user) end
     if valid == nil then return { status = 429, reason = "hashing_budget", headers = { { "retry-after", "5" } } } end
   end
   return R.challenge('Basic realm="' .. step.realm:gsub('["\\]', "\\%0") .. '"')
@@ -118,6 +118,7 @@ function R.check.api_key(context, step)
   local key = txn.f:req_fhdr(step.header) or step.parameter ~= "" and R.decode_query(txn.sf:url_param(step.parameter))
   local entry = look_up(txn, step.list, key)
   if not entry then return R.challenge("ApiKey") end
+  R.identify(txn, entry == "=" and "key " .. key or "consumer " .. entry)
   if step.identity ~= "" and entry ~= "=" then
     table.insert(context.identity, { step.identity, R.decode(entry:sub(2)) })
   end

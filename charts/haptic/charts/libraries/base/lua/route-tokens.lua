@@ -61,6 +61,8 @@ function R.check.jwt(context, step)
   if not token then return R.challenge("Bearer") end
   local claims = verified_claims(step.keys .. R.sha256(txn, token), txn, step, token)
   if not claims or not satisfies(claims, step) then return R.challenge('Bearer error="invalid_token"') end
+  local subject = claim(claims, "sub")
+  R.identify(txn, subject and "subject " .. subject.text or "token " .. token, not subject)
   for name, header in step.forwarded:gmatch("(%S+):(%S+)") do
     local node = claim(claims, name)
     if node then table.insert(context.identity, { header, node.text }) end

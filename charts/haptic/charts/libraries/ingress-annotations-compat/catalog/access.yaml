@@ -38,7 +38,7 @@ templatingSettings:
       rate-limit-key:
         type: template
         security: true
-        doc: "Identifies a client, such as `$http_x_tenant`. The default is its address."
+        doc: "Identifies a client: `ip` (default), the authenticated `consumer`, or text such as `$http_x_tenant`."
       rate-limit-size:
         type: size
         doc: "Clients tracked per namespace, from the default of 100k up to 1m. The largest value in the namespace

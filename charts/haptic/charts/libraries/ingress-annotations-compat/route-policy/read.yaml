@@ -34,6 +34,9 @@ templateSnippets:
           "authentication.jwt.forwardClaims": "jwt-forward-claims",
           "rateLimit.requests": "rate-limit-requests",
           "rateLimit.period": "rate-limit-period",
+          "rateLimit.burst": "rate-limit-burst",
+          "rateLimit.algorithm": "rate-limit-algorithm",
+          "rateLimit.key": "rate-limit-key",
           "request.allowedMethods": "allowed-methods",
           "request.requiredHeaders": "require-headers",
           "request.contentTypes": "require-content-type",
@@ -96,6 +99,9 @@ templateSnippets:
           if not sections {
             return nil, "spec has no settings. Add one or delete the policy"
           }
+          if policy.spec.rateLimit.key == "consumer" and not policy.spec.authentication {
+            return nil, "spec.rateLimit.key is consumer. Add spec.authentication"
+          }
           return sections, ""
         }
       %%}
@@ -105,7 +111,6 @@ templateSnippets:
     template: |
       {%- import "util-address-lists" for AddressList -%}
       {%- import "util-names" for AgeRank -%}
-      {%- import "util-route-limits" for Limit, LimitStep -%}
       {%%-
         s := merge(policy.sections[""], nil)
         settings, sources, cache := s, map[string]any{}, map[string]any{}
@@ -118,24 +123,18 @@ templateSnippets:
           }
         }
         a["object"], a["kind"], a["settings"], a["sources"], a["cache"] = object, object.kind, s, sources, cache
+        a["limitScope"] = policy.id
+        if s["rate-limit-requests"] {
+          s["rate-limit-algorithm"] = fallback(s["rate-limit-algorithm"], "token-bucket")
+        }
         var ingress, path any = object, nil
         rank, route := AgeRank(object), map[string]any{}
 
         access := render "annotation-policy-200-access" inherit_context
-        limit := ""
-        if s["rate-limit-requests"] {
-          limit = LimitStep(Limit{
-            Name: "policy-" + sha256(policy.id)[:16],
-            Namespace: split(policy.id, "/")[0],
-            Requests: toint(s["rate-limit-requests"]),
-            Period: toint(s["rate-limit-period"]),
-            Status: 429,
-            Scope: policy.id,
-            Shared: true,
-          })
-        }
+        limits := render "annotation-policy-300-rate-limits" inherit_context
         authorization := render "annotation-policy-400-authorize" inherit_context
-        show access, limit, authorization
+        consumerLimits := render "annotation-policy-420-consumer-limits" inherit_context
+        show access, limits, authorization, consumerLimits
       -%%}
 
   route-inputs-610-route-policies:
