@@ -96,9 +96,24 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 256
+                    configMapRef:
+                      type: object
+                      description: An immutable ConfigMap in the policy's namespace. It has the lists allow and deny as YAML, in place of these fields.
+                      required:
+                        - name
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        key:
+                          type: string
+                          description: The default is source-address.yaml.
+                          minLength: 1
+                          maxLength: 253
                 authentication:
                   type: object
-                  description: Every method must pass. Otherwise the client gets 401.
+                  description: A client without valid credentials gets 401.
                   minProperties: 1
                   properties:
                     basic:
@@ -120,6 +135,12 @@ spec:
                         realm:
                           type: string
                           description: Realm of the challenge.
+                        format:
+                          type: string
+                          description: auth-map reads one entry for each user instead of an htpasswd file.
+                          enum:
+                            - auth-file
+                            - auth-map
                     apiKey:
                       type: object
                       description: API keys.
@@ -142,6 +163,9 @@ spec:
                         consumerHeader:
                           type: string
                           description: Sends the consumer's name to pods in place of the client's header.
+                        queryParameter:
+                          type: string
+                          description: May carry the key instead of the header.
                     jwt:
                       type: object
                       description: Bearer tokens.
@@ -201,11 +225,53 @@ spec:
                                 type: string
                               header:
                                 type: string
+                        allowedGroups:
+                          type: array
+                          description: Tokens with none of these groups get 403.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            maxLength: 256
+                            pattern: ^\S(.*\S)?$
+                        groupsClaim:
+                          type: string
+                          description: Has a group or a list of them. The default is groups.
+                        resourceMetadata:
+                          type: object
+                          description: Publishes OAuth resource metadata (RFC 9728) and names it in the challenge.
+                          required:
+                            - configMapRef
+                          properties:
+                            configMapRef:
+                              type: object
+                              description: An immutable ConfigMap in the policy's namespace. It has a JSON object of up to 8 KiB.
+                              required:
+                                - name
+                              properties:
+                                name:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                key:
+                                  type: string
+                                  description: The default is metadata.json.
+                                  minLength: 1
+                                  maxLength: 253
+                            path:
+                              type: string
+                              description: The default is /.well-known/oauth-protected-resource.
+                              maxLength: 256
+                    satisfy:
+                      type: string
+                      description: Whether this policy's allow list and methods must all pass, which is the default, or just one.
+                      enum:
+                        - all
+                        - any
                 rateLimit:
                   type: object
-                  description: Requests per client address. Further requests get 429.
-                  required:
-                    - requests
+                  description: Each client has one budget for all rules that use the policy.
+                  minProperties: 1
                   properties:
                     requests:
                       type: integer
@@ -229,10 +295,32 @@ spec:
                         - gcra
                     key:
                       type: string
-                      description: Identifies a client. The default is ip.
-                      enum:
-                        - ip
-                        - consumer
+                      description: Identifies a client. Use ip, which is the default, consumer, or text such as $http_x_tenant.
+                      maxLength: 256
+                    concurrentRequests:
+                      type: integer
+                      description: Concurrent requests per client and HAProxy pod.
+                      minimum: 1
+                      maximum: 999999999
+                    exempt:
+                      type: array
+                      description: Addresses or CIDRs without limits.
+                      minItems: 1
+                      maxItems: 128
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    statusCode:
+                      type: integer
+                      description: The default is 429.
+                      minimum: 200
+                      maximum: 599
+                    maxClients:
+                      type: integer
+                      description: Clients that a pod tracks for the namespace. The default is 102400.
+                      minimum: 102400
+                      maximum: 1048576
                 request:
                   type: object
                   description: What a request must look like.
@@ -269,6 +357,38 @@ spec:
                       type: string
                       description: Such as 10m. A larger Content-Length gets 413.
                       pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                waf:
+                  type: object
+                  description: Sends requests to the SPOP agent of the spoa-hub library.
+                  required:
+                    - policy
+                  properties:
+                    policy:
+                      type: string
+                      description: A policy of the catalog, or else of extraContext.spoaHub.policies.
+                      minLength: 1
+                      maxLength: 63
+                    catalogRef:
+                      type: object
+                      description: An immutable ConfigMap in the policy's namespace. It maps policy names to rules for the agent.
+                      required:
+                        - name
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        key:
+                          type: string
+                          description: The default is policies.yaml.
+                          minLength: 1
+                          maxLength: 253
+                    mode:
+                      type: string
+                      description: The default is deny. detect only logs the verdict.
+                      enum:
+                        - deny
+                        - detect
                 rewrites:
                   type: array
                   description: Rewrites the path with regular expressions.
@@ -289,6 +409,157 @@ spec:
                         description: The new path. $1 to $9 are the groups of the pattern.
                         pattern: ^\S+$
                         maxLength: 1024
+                responseRewrites:
+                  type: object
+                  description: Changes headers of the pod's response.
+                  minProperties: 1
+                  properties:
+                    cookieDomain:
+                      type: object
+                      description: Replaces the Domain of cookies.
+                      required:
+                        - from
+                        - to
+                      properties:
+                        from:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        to:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                    cookiePath:
+                      type: object
+                      description: Replaces the start of the Path of cookies.
+                      required:
+                        - from
+                        - to
+                      properties:
+                        from:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        to:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                    location:
+                      type: object
+                      description: Replaces the start of the Location header.
+                      required:
+                        - from
+                        - to
+                      properties:
+                        from:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                        to:
+                          type: string
+                          minLength: 1
+                          maxLength: 1024
+                forwardedFor:
+                  type: string
+                  description: How X-Forwarded-For is set. All but add keep what the client sent.
+                  enum:
+                    - add
+                    - update
+                    - ignore
+                    - ifmissing
+                requestID:
+                  type: object
+                  description: Sends a random ID to pods.
+                  properties:
+                    header:
+                      type: string
+                      description: The default is X-Request-ID.
+                    acceptInbound:
+                      type: boolean
+                      description: Keeps the client's ID.
+                hsts:
+                  type: object
+                  description: Sends Strict-Transport-Security on HTTPS listeners.
+                  properties:
+                    maxAgeSeconds:
+                      type: integer
+                      description: The default is extraContext.hsts.maxAge.
+                      minimum: 0
+                      maximum: 999999999
+                    includeSubdomains:
+                      type: boolean
+                      description: Adds includeSubDomains.
+                    preload:
+                      type: boolean
+                      description: Adds preload.
+                accessLog:
+                  type: object
+                  description: What is logged for a request.
+                  minProperties: 1
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: The default is true.
+                    capture:
+                      type: array
+                      description: Values for the field capture, such as hdr(NAME), cookie(NAME) or url_param(NAME).
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    captureLength:
+                      type: integer
+                      description: Bytes per value. The default is 128.
+                      minimum: 1
+                      maximum: 999999
+                fixedResponse:
+                  type: object
+                  description: Responds after the guards, without contacting a pod.
+                  properties:
+                    statusCode:
+                      type: integer
+                      description: The default is 503.
+                      minimum: 200
+                      maximum: 599
+                    body:
+                      type: string
+                      description: The default is a standard page.
+                      minLength: 1
+                      maxLength: 6000
+                    contentType:
+                      type: string
+                      description: The default is text/plain.
+                errorPages:
+                  type: object
+                  description: Replaces error responses.
+                  minProperties: 1
+                  properties:
+                    service:
+                      type: object
+                      description: A Service in the policy's namespace. It provides the pages, and serves requests while a backend has no ready pod.
+                      required:
+                        - name
+                      properties:
+                        name:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        port:
+                          type: integer
+                          description: The default is the first.
+                          minimum: 1
+                          maximum: 65535
+                    statusCodes:
+                      type: array
+                      description: The responses to replace. Without a Service, they get a plain page.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: integer
+                        minimum: 400
+                        maximum: 599
                 backend:
                   type: object
                   description: How HAProxy uses the pods. A more specific policy replaces each of these fields as a whole.
@@ -308,6 +579,8 @@ spec:
                       enum:
                         - v1
                         - v2
+                        - v2-ssl
+                        - v2-ssl-cn
                     timeouts:
                       type: object
                       description: The rule's own timeouts take precedence.
@@ -320,6 +593,22 @@ spec:
                         queue:
                           type: string
                           description: Time to wait for a free connection.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        connect:
+                          type: string
+                          description: Time to connect to a pod.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        serverFin:
+                          type: string
+                          description: Idle time of a half-closed connection to a pod.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        tunnel:
+                          type: string
+                          description: Idle time of a WebSocket.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        check:
+                          type: string
+                          description: Time to wait for a health check response.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                     healthCheck:
                       type: object
@@ -338,6 +627,22 @@ spec:
                           type: string
                           description: Time between checks.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        enabled:
+                          type: boolean
+                          description: Any other field turns the checks on.
+                        address:
+                          type: string
+                          description: IPv4 address to check instead of the pod's.
+                        rise:
+                          type: integer
+                          description: Successes until a pod is used.
+                          minimum: 1
+                          maximum: 999999
+                        fall:
+                          type: integer
+                          description: Failures until a pod is left out.
+                          minimum: 1
+                          maximum: 999999
                     compression:
                       type: object
                       description: Response compression.
@@ -361,6 +666,178 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 256
+                    hashKey:
+                      type: string
+                      description: Balances by a consistent hash of text such as $cookie_user, in place of loadBalancing.
+                    initialWeight:
+                      type: integer
+                      description: Weight of each pod, which agent checks scale.
+                      minimum: 0
+                      maximum: 256
+                    maxTotalConnections:
+                      type: integer
+                      description: Concurrent requests per pod, divided among the HAProxy pods, in place of maxConnections.
+                      minimum: 1
+                      maximum: 999999999
+                    maxQueue:
+                      type: integer
+                      description: Queued requests per pod.
+                      minimum: 1
+                      maximum: 999999999
+                    fullConnections:
+                      type: integer
+                      description: HAProxy's fullconn.
+                      minimum: 1
+                      maximum: 999999
+                    abortOnClose:
+                      type: boolean
+                      description: Drops a queued request when its client leaves.
+                    standalone:
+                      type: boolean
+                      description: Gives each rule a backend of its own, so that rules share no connection limit.
+                    websocketProtocol:
+                      type: string
+                      description: Protocol for WebSockets to pods that use HTTP/2. The default is h1.
+                      enum:
+                        - h1
+                        - h2
+                    connectionHeader:
+                      type: string
+                      description: Connection header sent to pods.
+                      enum:
+                        - close
+                        - keep-alive
+                        - upgrade
+                    requestBuffering:
+                      type: boolean
+                      description: Waits for the start of a body of known length before connecting to a pod.
+                    retry:
+                      type: object
+                      description: The rule's own retry takes precedence.
+                      minProperties: 1
+                      properties:
+                        attempts:
+                          type: integer
+                          description: Further attempts after a failure.
+                          minimum: 0
+                          maximum: 256
+                        conditions:
+                          type: array
+                          description: HAProxy's retry-on conditions, such as conn-failure or "503".
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                    agentCheck:
+                      type: object
+                      description: HAProxy agent checks.
+                      required:
+                        - port
+                      properties:
+                        port:
+                          type: integer
+                          description: Port of the agent.
+                          minimum: 1
+                          maximum: 65535
+                        address:
+                          type: string
+                          description: IPv4 address of the agent. The default is the pod's.
+                        interval:
+                          type: string
+                          description: Time between checks.
+                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
+                        send:
+                          type: string
+                          description: Text sent to the agent.
+                    affinity:
+                      type: object
+                      description: Keeps a client on one pod with a cookie. The rule's own sessionPersistence takes precedence.
+                      properties:
+                        cookieName:
+                          type: string
+                          description: The default is INGRESSCOOKIE.
+                        strategy:
+                          type: string
+                          description: Whether HAProxy adds the cookie, which is the default, or changes the application's.
+                          enum:
+                            - insert
+                            - rewrite
+                            - prefix
+                        dynamic:
+                          type: boolean
+                          description: If false, the value is the pod's name instead of a hash.
+                        keywords:
+                          type: array
+                          description: Replaces HAProxy's cookie keywords indirect, nocache and httponly.
+                          minItems: 1
+                          maxItems: 32
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                        preserve:
+                          type: boolean
+                          description: Keeps a cookie that the application sets itself.
+                        domain:
+                          type: string
+                          description: Domain attribute.
+                        path:
+                          type: string
+                          description: Path attribute.
+                        maxAgeSeconds:
+                          type: integer
+                          description: Max-Age attribute.
+                          minimum: 1
+                          maximum: 999999999
+                        sameSite:
+                          type: string
+                          description: SameSite attribute. None implies Secure.
+                          enum:
+                            - None
+                            - Lax
+                            - Strict
+                        secure:
+                          type: boolean
+                          description: Secure attribute.
+                    tls:
+                      type: object
+                      description: What is offered to pods that use TLS. A BackendTLSPolicy turns TLS on and verifies them.
+                      minProperties: 1
+                      properties:
+                        ciphers:
+                          type: string
+                          description: OpenSSL cipher list up to TLS 1.2.
+                        cipherSuites:
+                          type: string
+                          description: TLS 1.3 cipher suites.
+                        versions:
+                          type: array
+                          description: The lowest and highest version, such as TLSv1.2.
+                          minItems: 1
+                          maxItems: 4
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 256
+                    bandwidth:
+                      type: object
+                      description: Limits for each request.
+                      minProperties: 1
+                      properties:
+                        download:
+                          type: string
+                          description: Bytes per second for a response, such as 1m.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                        downloadThreshold:
+                          type: string
+                          description: Responses up to this Content-Length are not slowed down.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
+                        upload:
+                          type: string
+                          description: Bytes per second for a request body.
+                          pattern: ^[1-9][0-9]{0,7}[kmg]?$
             status:
               type: object
               properties:

@@ -204,6 +204,8 @@ templatingSettings:
           jwt-audience: {}
           jwt-required-claims: {}
           jwt-forward-claims: {}
+          jwt-allowed-groups: {}
+          jwt-groups-claim: {}
 
           timeout-http-request: &frontend {status: unsupported, note: Set extraContext.timeouts.}
           timeout-keep-alive: *frontend

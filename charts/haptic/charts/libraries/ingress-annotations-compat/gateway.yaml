@@ -71,7 +71,8 @@ templateSnippets:
       {%%-
         key := split(attachment.Gateway.key, "/")
         var gateway any = resources.gateways.GetSingle(key[1], key[2])
-        if object.metadata.annotations or gateway.metadata.annotations or extraContext.routeDefaults {
+        hasAnnotations := object.metadata.annotations or gateway.metadata.annotations or extraContext.routeDefaults
+        if hasAnnotations or route.settings or route.wafs {
           _ = render "annotation-gateway-route" inherit_context
         }
       -%%}
@@ -116,10 +117,15 @@ templateSnippets:
           dropUnsupported(options[attachment.Gateway.key])
         }
         var a map[string]any = options[attachment.Gateway.key]
+        // The settings of policies replace those of annotations.
+        if route.settings {
+          a = merge(a, nil)
+          a["settings"], a["sources"] = merge(a.settings, route.settings), merge(a.sources, route.sources)
+        }
         var s, settings map[string]any = a.settings, a.settings
         var ingress, path, canary any = object, nil, nil
         rank, canaryKey := AgeRank(object), ""
-        if s {
+        if s or route.wafs {
           route["policy"] = render_glob "annotation-policy-*" inherit_context
         }
         route["closed"] = route.closed or a.closed

@@ -29,22 +29,37 @@ templatingSettings:
             note: Only SecRuleEngine is translated. Move rules to the agent.
 
 templateSnippets:
-  # The policy is part of the route's map entry, so both change in one operation.
+  # The policy is part of the route's map entry, so both change in one operation. A request is inspected once: by the
+  # first policy that is enforced, of those in `route.wafs` and then the annotations'.
   annotation-policy-015-waf:
     template: |
       {%- import "util-annotations" for Flag, Invalid -%}
       {%%-
+        requested := toSlice(route.wafs)
         implied := s["waf-engine"] or s["waf-core-rules"] or s["waf-mode"]
-        if not (s["waf-policy"] or fallback(s.waf, implied)) {
+        if s["waf-policy"] or fallback(s.waf, implied) {
+          policy := tostring(s["waf-policy"] | fallback(extraContext.spoaHub.defaultPolicy))
+          if keys(extraContext.spoaHub.policies) not contains policy {
+            Invalid(a, "waf-policy", "the policy does not exist. Use a key of extraContext.spoaHub.policies")
+            return
+          }
+          requested = append(requested, map[string]any{"name": policy, "detects": s["waf-mode"] == "detect"})
+        }
+        if not requested {
           return
         }
-        policy := tostring(s["waf-policy"] | fallback(extraContext.spoaHub.defaultPolicy))
-        if keys(extraContext.spoaHub.policies) not contains policy {
-          Invalid(a, "waf-policy", "the policy does not exist. Use a key of extraContext.spoaHub.policies")
-          return
-        }
-        Flag(route, "waf=" + policy + "=")
-        if s["waf-mode"] == "detect" {
+        enforced := requested | reject(each => each.detects == true)
+        chosen := append(enforced, requested...)[0]
+        Flag(route, "waf=" + chosen.name + "=")
+        if chosen.detects {
           Flag(route, "waf-detect")
+        }
+        // Waiting for the body would stall a stream.
+        if chosen.source and ingress.kind == "GRPCRoute" {
+          Flag(route, "waf-no-body")
+        }
+        if enforced | filter(each => each.name != chosen.name) {
+          problem := "Only the WAF policy of " + chosen.source + " inspects requests. Remove the others."
+          recordEvent(ingress, "WAFPolicyOverridden", problem)
         }
       -%%}

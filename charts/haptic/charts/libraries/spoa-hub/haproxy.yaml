@@ -52,6 +52,8 @@ templateSnippets:
           http-request {{ action }}{{ condition }}
       {% end %}
           http-request set-var(txn.waf_detect) bool(true) if { var(txn.route_flags) -m sub ,waf-detect, } !waf_selected
+          acl waf_streams var(txn.route_flags) -m sub ,waf-no-body,
+          http-request set-var(txn.waf_no_body) bool(true) if waf_streams !waf_selected
           http-request set-var(txn.waf_policy,ifnotset) var(txn.route_flags),field(2,=) if waf_requested
 
   # This runs before rewrites and authentication, so the agent sees what the client sent.
@@ -60,9 +62,16 @@ templateSnippets:
       {% hub := extraContext.spoaHub %}
           filter spoe engine spoa-hub config {{ pathResolver.GetPath("spoe.conf", "file") }}
           acl waf_fail_open always_false
-          acl waf_skip_body always_false
+          acl waf_skip_body var(txn.waf_no_body) -m found
           acl waf_detect var(txn.waf_detect) -m found
           acl waf_agent_down nbsrv(spoa_hub) eq 0
+      {# Only the policies of catalogs have a slash. #}
+      {% if hub.allowCatalogs and hub.failOpen %}
+          acl waf_fail_open var(txn.waf_policy) -m sub /
+      {% end %}
+      {% if hub.allowCatalogs and not hub.inspectBody %}
+          acl waf_skip_body var(txn.waf_policy) -m sub /
+      {% end %}
       {% for name, policy := range hub.policies %}
           {% if merge(hub, policy).failOpen %}
           acl waf_fail_open var(txn.waf_policy) -m str {{ name }}

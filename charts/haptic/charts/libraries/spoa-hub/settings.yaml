@@ -13,6 +13,8 @@ templatingSettings:
       defaultPolicy: default
       # Policies by "*", KIND, KIND/NAMESPACE or KIND/NAMESPACE/NAME. The longest key wins; "" exempts.
       routes: {}
+      # Lets the author of an HAProxyRoutePolicy send rules to the agent with waf.catalogRef.
+      allowCatalogs: false
       # The agent's own files, deployed as general/spoa-hub-NAME.
       files: {}
       # The agent's interface. These are the names that Coraza SPOA uses.

@@ -4,7 +4,7 @@
 
 local R = Routes
 local MAX_READINGS, MAX_DECODINGS = 24, 2
-local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["waf-detect"] = true }
+local UNGUARDING_FLAGS = { hsts = true, nginx = true, silent = true, ["waf-detect"] = true, ["waf-no-body"] = true }
 local CLOSED_BACKENDS = { internal_error = true, service_unavailable = true }
 
 local function drop_parameters(path) return (path:gsub(";[^/]*", "")) end

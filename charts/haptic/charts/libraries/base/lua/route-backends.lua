@@ -13,6 +13,15 @@ function request.respond(_, step)
   return { status = step.status, body = step.body ~= "" and step.body or nil, headers = headers }
 end
 
+function request.document(context, step)
+  local txn = context.txn
+  if txn:get_var("txn.path") ~= step.path then return end
+  if not R.has_word("GET HEAD", txn.sf:method()) then
+    return { status = 405, headers = { { "allow", "GET, HEAD" } } }
+  end
+  return { status = 200, body = step.body, headers = { { "content-type", step.content_type } } }
+end
+
 -- Each choice has `width` fields: its weight first, and its chain last. Returns the position of one.
 local function choose(step, width)
   local remaining = math.random(step.total)

@@ -39,9 +39,10 @@ end
 
 local function is_text(node, text) return node and node.type == "string" and node.text == text end
 
-local function has_audience(node, audience)
+-- Whether the claim is the text, or a list that has it.
+local function includes(node, text)
   for _, member in ipairs(node and node.type == "array" and node.members or { node }) do
-    if is_text(member, audience) then return true end
+    if is_text(member, text) then return true end
   end
   return false
 end
@@ -52,15 +53,35 @@ local function satisfies(claims, step)
   end
   return is_current(claims)
     and (step.issuer == "" or is_text(claims.members.iss, step.issuer))
-    and (step.audience == "" or has_audience(claims.members.aud, step.audience))
+    and (step.audience == "" or includes(claims.members.aud, step.audience))
+end
+
+local function has_group(claims, step)
+  for _, group in ipairs(step.groups) do
+    if includes(claim(claims, step.claim), group) then return true end
+  end
+  return #step.groups == 0
+end
+
+-- RFC 6750 defines the error codes, and RFC 9728 the link to the metadata.
+local function challenge(context, step, code)
+  local parameters = { code and 'error="' .. code .. '"' }
+  if step.metadata ~= "" then
+    local url = R.encode(R.expand(context, "$scheme://$http_host") .. step.metadata, '["\\%c ]')
+    table.insert(parameters, 'resource_metadata="' .. url .. '"')
+  end
+  return R.challenge(#parameters == 0 and "Bearer" or "Bearer " .. table.concat(parameters, ", "))
 end
 
 function R.check.jwt(context, step)
   local txn = context.txn
   local token = R.authorization(txn, "bearer")
-  if not token then return R.challenge("Bearer") end
+  if not token then return challenge(context, step) end
   local claims = verified_claims(step.keys .. R.sha256(txn, token), txn, step, token)
-  if not claims or not satisfies(claims, step) then return R.challenge('Bearer error="invalid_token"') end
+  if not claims or not satisfies(claims, step) then return challenge(context, step, "invalid_token") end
+  if not has_group(claims, step) then
+    return { status = 403, headers = challenge(context, step, "insufficient_scope").headers }
+  end
   local subject = claim(claims, "sub")
   R.identify(txn, subject and "subject " .. subject.text or "token " .. token, not subject)
   for name, header in step.forwarded:gmatch("(%S+):(%S+)") do

@@ -107,6 +107,11 @@ templateSnippets:
           RequiredClaims []string
           // As CLAIM:HEADER.
           ForwardedClaims []string
+          // If there are any, the claim must have one of them.
+          Groups []string
+          GroupsClaim string
+          // The challenge names the OAuth resource metadata at this path.
+          MetadataPath string
         }
 
         var JWTStep = func(jwt JWT) string {
@@ -120,7 +125,12 @@ templateSnippets:
           }
           forwarded, required := join(jwt.ForwardedClaims, " "), join(jwt.RequiredClaims, " ")
           headers := regexp(`\S+:`).ReplaceAll(forwarded, "")
-          return Filter("jwt", jwt.Algorithm, join(ids, " "), jwt.Issuer, jwt.Audience, required, forwarded, headers)
+          fields := []any{jwt.Algorithm, join(ids, " "), jwt.Issuer, jwt.Audience, required, forwarded, headers}
+          fields = append(fields, jwt.MetadataPath, jwt.GroupsClaim)
+          for group in jwt.Groups {
+            fields = append(fields, group)
+          }
+          return Filter("jwt", fields...)
         }
       %%}
 

@@ -16,6 +16,7 @@ templateSnippets:
       hash_key               -  key
       mirror                 -  backend numerator:int denominator:int
       respond                g  status:int body content_type
+      document               -  path body content_type
       error_pages            -  backend statuses service
       set_request_header     -  name value
       add_request_header     -  name value
@@ -56,7 +57,7 @@ templateSnippets:
       allow                  g  list
       basic_auth             g  list realm
       api_key                g  list header parameter identity
-      jwt                    g  algorithm keys issuer audience required forwarded identity
+      jwt                    g  algorithm keys issuer audience required forwarded identity metadata claim groups:rest
       external_auth          g  backend method authority path signin forwarded identity relayed headers:rest
       strict_auth            g  backend method authority path signin forwarded identity relayed headers:rest
       authorize              g  satisfy

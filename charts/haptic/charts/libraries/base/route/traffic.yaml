@@ -142,6 +142,11 @@ templateSnippets:
           return Filter("respond", response.Status, response.Body, response.ContentType)
         }
 
+        // Serves a fixed body at one path, and lets other requests continue.
+        var DocumentStep = func(path string, body string, contentType string) string {
+          return Filter("document", path, body, contentType)
+        }
+
         type Choice struct { Weight int; Backend, Steps string }
 
         var SplitStep = func(choices []Choice) string {

@@ -160,11 +160,22 @@ templateSnippets:
           {% if relay.http2 %}
           {% server += " proto h2" %}
           {% end %}
+          {% client := relay.options.client %}
+          {% if client %}
+          {% server += " send-proxy-v2" %}
+          {% end %}
+          {% if client.hashKey %}
+          {% server += " set-proxy-v2-tlv-fmt(0xE0) %[" + client.hashKey + ",sha1,hex]" %}
+          {% end %}
 
       frontend {{ relay.name }}-next from haptic-base
           mode {{ relay.nextMode }}
-          bind {{ InternalSocket(relay.name) }}
+          bind {{ InternalSocket(relay.name) }}{% if client %} accept-proxy{% end %}
+          {% if client.hashKey %}
+          tcp-request content set-var(txn.hash_key,ifnotempty) fc_pp_tlv(0xE0)
+          {% end %}
           use_backend %[str({{ relay.next }})]
 
-      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": []string{server}})) }}
+      {% body := append(toStringSlice(relay.options.body), server) %}
+      {{ Backend(relay.name, []any{}, merge(relay.options, map[string]any{"body": body})) }}
       {% end %}

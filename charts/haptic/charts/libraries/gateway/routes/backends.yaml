@@ -113,7 +113,8 @@ templateSnippets:
           return flags
         }
 
-        // Returns a backend with these options that forwards to `next` through an internal socket.
+        // Returns a backend with these options that forwards to `next` through an internal socket. With
+        // `options.client`, it passes on the client's address, and the sample `client.hashKey` as txn.hash_key.
         var relay = func(next string, nextMode string, http2 bool, options map[string]any) string {
           request := map[string]any{"next": next, "nextMode": nextMode, "http2": http2, "options": options}
           name := "gateway-relay-" + sha256(toJSON(request))[:24]
@@ -122,13 +123,14 @@ templateSnippets:
         }
 
         // Each gateway-backend-* snippet sees the route's `object`, the Service's `svcName` and the `settings` that
-        // gateway-route-* snippets have chosen, and changes `serverOpts`.
-        var withSettings = func(object any, svcName string, settings any, options map[string]any) map[string]any {
-          if not settings {
-            return options
+        // gateway-route-* snippets have chosen, and changes `serverOpts`. `hop` is "" for a backend of its
+        // own, and "deadline" for the relay that limits all attempts together. Checking subjectAltNames takes the
+        // relay "http" and the backend "tcp", which has the pods.
+        var withSettings = func(object any, svcName string, rule any, hop string, options any) map[string]any {
+          settings, serverOpts := rule.backendSettings, merge(options, nil)
+          if settings {
+            _ = render_glob "gateway-backend-*" inherit_context
           }
-          serverOpts := merge(options, nil)
-          _ = render_glob "gateway-backend-*" inherit_context
           return serverOpts
         }
 
@@ -157,17 +159,13 @@ templateSnippets:
 
           name := ""
           if policy := tlsPolicy(attachment, target, port.Name); not policy {
-            name = use(withSettings(route, target.Name, rule.backendSettings, options))
+            name = use(withSettings(route, target.Name, rule, "", options))
           } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {
             return ErrorBackend(route)
           } else if flags := tlsFlags(policy, attachment.Gateway, http2); not policy.names {
             secured := merge(options, map[string]any{"protocol": "http", "flags": flags})
-            name = use(withSettings(route, target.Name, rule.backendSettings, secured))
+            name = use(withSettings(route, target.Name, rule, "", secured))
           } else {
-            if rule.backendSettings {
-              problem := "The Service " + target.Name + " is served without the rule's backend settings, because "
-              recordEvent(route, "UnsupportedField", problem + "its BackendTLSPolicy has subjectAltNames")
-            }
             verify := []string{
               "filter lua.gateway_withhold",
               "tcp-response content lua.gateway_verify_san " + policy.names,
@@ -176,10 +174,12 @@ templateSnippets:
             if http2 {
               options["profile"] = append(toStringSlice(options.profile), SchemeRules(true)...)
             }
-            name = relay(use(map[string]any{"mode": "tcp", "flags": flags, "body": verify}), "tcp", http2, options)
+            pods := withSettings(route, target.Name, rule, "tcp", map[string]any{"flags": flags, "body": verify})
+            pods["mode"] = "tcp"
+            name = relay(use(pods), "tcp", http2, withSettings(route, target.Name, rule, "http", options))
           }
           if deadline := DeadlineOptions(rule); deadline {
-            return relay(name, "http", http2, deadline)
+            return relay(name, "http", http2, withSettings(route, target.Name, rule, "deadline", deadline))
           }
           return name
         }

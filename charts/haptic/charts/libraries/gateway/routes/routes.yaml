@@ -8,7 +8,7 @@ templateSnippets:
       {%- import "util-gateway-conflicts" for IsValid -%}
       {%- import "util-gateway-filters" for RuleAction -%}
       {%- import "util-gateway-hostnames" for HostEntry -%}
-      {%- import "util-gateway-matches" for PublishMatch, ReadMatches -%}
+      {%- import "util-gateway-matches" for Match, PublishMatch, ReadMatches -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
       {%- import "util-gateway-validate" -%}
       {%- import "util-names" for AgeRank -%}
@@ -21,8 +21,9 @@ templateSnippets:
 
         // Each gateway-route-* snippet sees the route's `object`, its `attachment` and the scratch map `options`, and
         // changes `route`: it may add flags, set policy to steps that run before the filters, or set closed.
-        // backendSettings go to the gateway-backend-* snippets. The rule stays invalid until a snippet has found the
-        // policy that policyName names.
+        // firstSteps run before CORS, and lastSteps after the filters. documents are further exact paths, which the
+        // steps answer themselves. backendSettings go to the gateway-backend-* snippets. The rule stays invalid until
+        // a snippet has found the policy that policyName names.
         var policyOf = func(attachment Attachment, id string, rule any, options map[string]any) map[string]any {
           name, invalid := PolicyReference(rule)
           object := attachment.Route
@@ -75,12 +76,17 @@ templateSnippets:
                 if len(action.Steps) + len(match.Conditions) > maxEncodedLength {
                   invalid = tooLarge
                 } else {
-                  steps := action.CORS + tostring(policy.policy) + action.Steps
+                  steps := tostring(policy.firstSteps) + action.CORS + tostring(policy.policy) + action.Steps
+                  steps += tostring(policy.lastSteps)
                   translated = Route{id, action.Backend, toStringSlice(policy.flags), steps}
                 }
               }
               if not IsStreamRoute(route) {
                 PublishMatch(attachment, position, match, EncodeRoute(translated))
+                for path in toStringSlice(policy.documents) {
+                  translated.Backend = "service_unavailable"
+                  PublishMatch(attachment, position, &Match{Marker: "=", Path: path}, EncodeRoute(translated))
+                }
                 continue
               }
               for _, hostname := range attachment.Hostnames {

@@ -236,6 +236,8 @@ validationTests:
               haproxy-haptic.org/jwt-audience: a
               haproxy-haptic.org/jwt-required-claims: exp
               haproxy-haptic.org/jwt-forward-claims: 'sub:X-U'
+              haproxy-haptic.org/jwt-allowed-groups: staff
+              haproxy-haptic.org/jwt-groups-claim: roles
           spec: {tls: [{secretName: credentials}], rules: [{host: access.test, http: *root}]}
         - metadata:
             namespace: haptic-test
@@ -281,7 +283,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*basic_auth,[-\w]+,r!.*POST,auth.test,%2fa,%2fs[^,]*,X-R,X-S,X-F,'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,i,a,exp,sub%3aX-U,'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,i,a,exp,sub%3aX-U,X-U,,roles,staff!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
       - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

@@ -55,6 +55,16 @@ templateSnippets:
         default:
           add("flags", "sni str(" + name + ")")
         }
+        _ = render "annotation-tls-parameters" inherit_context
+        // A check has no client whose name it could repeat.
+        if s.check and s["backend-verify-host"] and []string{"host", "sni"} contains tostring(s["backend-sni"]) {
+          add("flags", "check-sni " + s["backend-verify-host"])
+        }
+      -%%}
+
+  annotation-tls-parameters:
+    template: |
+      {%%-
         for name in []string{"verify-host", "ciphers", "ciphersuites"} {
           if value := s["backend-" + name]; value {
             add("flags", replace(name, "-", "") + " " + value)
@@ -62,9 +72,5 @@ templateSnippets:
         }
         if versions := sort_strings(s["backend-ssl-protocols"]) | map(version => (version + ".0")[:7]); versions {
           add("flags", "ssl-min-ver " + versions[0] + " ssl-max-ver " + versions[len(versions)-1])
-        }
-        // A check has no client whose name it could repeat.
-        if s.check and s["backend-verify-host"] and []string{"host", "sni"} contains tostring(s["backend-sni"]) {
-          add("flags", "check-sni " + s["backend-verify-host"])
         }
       -%%}

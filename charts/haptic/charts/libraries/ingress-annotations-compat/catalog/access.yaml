@@ -138,3 +138,9 @@ templatingSettings:
       jwt-audience: {type: text, security: true, needs: jwt-secret, doc: "Required in `aud`."}
       jwt-required-claims: {type: tokens, security: true, needs: jwt-secret, doc: Claims that must be present.}
       jwt-forward-claims: {type: claims, security: true, needs: jwt-secret, doc: Sends claims to pods as headers.}
+      jwt-allowed-groups: {type: groups, security: true, needs: jwt-secret, doc: Tokens with none of them get 403.}
+      jwt-groups-claim:
+        type: claim
+        security: true
+        needs: jwt-allowed-groups
+        doc: "Claim with a group or a list of them. The default is `groups`."

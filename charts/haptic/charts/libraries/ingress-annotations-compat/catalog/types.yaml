@@ -26,6 +26,8 @@ templatingSettings:
         separator: '[\n|]'
         expected: "Name: value pairs, separated by line breaks or vertical bars"
       claims: {pattern: '\w[-.\w]*:\w[-.\w]*', separator: '[,\s]+', expected: "a list of claim:Header pairs"}
+      claim: {pattern: '[!-~]+', expected: the name of a claim}
+      groups: {pattern: ".+", separator: '\n', expected: a group name on each line}
       media-types: {pattern: '[-.+\w]+/[-.+\w]+', separator: '[,\s]+', expected: a list of media types}
       host: {pattern: '[-.\w]+', expected: a DNS name}
       hosts: {pattern: '[-.\w*]+', separator: '[,\s]+', expected: a list of DNS names}

@@ -43,22 +43,34 @@ templateSnippets:
         show BasicAuthStep(list, s["auth-realm"] | fallback("Authentication Required"))
       -%%}
 
+  util-api-keys:
+    template: |
+      {%%
+        // Returns the consumer of each key, and whether a key has several. Its first one counts.
+        var ParseAPIKeys = func(text string) (map[string]string, bool) {
+          consumers, isAmbiguous := map[string]string{}, false
+          for _, line := range regexp(`(?m)^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`).FindAllSubmatch(text, -1) {
+            if consumers not contains line[1] {
+              consumers[line[1]] = strip(line[2])
+            }
+            isAmbiguous = isAmbiguous or consumers[line[1]] != strip(line[2])
+          }
+          return consumers, isAmbiguous
+        }
+      %%}
+
   annotation-auth-200-api-key:
     template: |
       {%- import "util-annotation-references" for CredentialsOf, SecretData, UnusableSecret -%}
       {%- import "util-annotations" for Once -%}
+      {%- import "util-api-keys" for ParseAPIKeys -%}
       {%- import "util-route-credentials" for APIKey, APIKeyList, APIKeyStep -%}
       {%%-
         if not s["api-key-secret"] {
           return
         }
         list := Once(a, "api-key-secret", func() string {
-          consumers, format := map[string]string{}, regexp(`(?m)^[ \t]*([^#:\s][^:\s]*)(?::([ -~]{0,256}))?\s*$`)
-          for _, line := range format.FindAllSubmatch(SecretData(a, "api-key-secret")["keys"], -1) {
-            if consumers not contains line[1] {
-              consumers[line[1]] = strip(line[2])
-            }
-          }
+          consumers, _ := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"])
           if not consumers {
             UnusableSecret(a, "api-key-secret", "keys")
           }
@@ -92,5 +104,8 @@ templateSnippets:
           Audience: s["jwt-audience"],
           RequiredClaims: toStringSlice(s["jwt-required-claims"]),
           ForwardedClaims: toStringSlice(s["jwt-forward-claims"]),
+          Groups: toStringSlice(s["jwt-allowed-groups"]),
+          GroupsClaim: s["jwt-groups-claim"] | fallback("groups"),
+          MetadataPath: a.metadataPath,
         })
       -%%}

@@ -23,6 +23,7 @@ templateSnippets:
   route-policy-rule:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
     template: |
+      {%- import "util-gateway" for ObjectKey -%}
       {%- import "util-gateway-backends" for IsStreamRoute -%}
       {%- import "util-route-policy-targets" for TargetingPolicies -%}
       {%%-
@@ -38,100 +39,131 @@ templateSnippets:
           shared.Publish("route-policy-users/" + own[0], attachment.Gateway.key, attachment.Gateway.key)
         }
 
-        guards, sections, applied := "", map[string]any{}, map[string]bool{}
+        // TLS and TCP routes take only the address lists. Returns why the route cannot have this policy, or "".
+        restrictToKind := func(policy map[string]any) string {
+          if object.kind == "GRPCRoute" and policy.sections.cache and own contains policy.id {
+            return "cache cannot be used on a GRPCRoute"
+          }
+          if not IsStreamRoute(object) {
+            return ""
+          }
+          names, lists := keys(policy.guards), map[string]any{}
+          if policy.waf or names | filter(name => regex_search(name, `-secret$|^rate-limit-`)) {
+            return "authentication, rateLimit and waf cannot be enforced on a " + object.kind
+          }
+          for name in names | filter(each => hasSuffix(each, "-source-range")) {
+            lists[name] = policy.guards[name]
+          }
+          policy["guards"], policy["sections"] = lists, nil
+          return ""
+        }
+
+        addGuards := func(policy map[string]any, isInherited bool) {
+          // All rules of the route share the steps.
+          if isNil(options["policy " + policy.id]) {
+            a := map[string]any{}
+            _ = render "route-policy-guards" inherit_context
+            options["policy " + policy.id] = a
+          }
+          built := options["policy " + policy.id]
+          route["firstSteps"] = tostring(route.firstSteps) + built.addresses
+          route["guards"] = tostring(route.guards) + built.steps
+          route["closed"] = route.closed or built.closed
+          route["inheritsGuards"] = route.inheritsGuards or isInherited and (policy.guards or policy.waf)
+          route["limitsConcurrency"] = route.limitsConcurrency or policy.guards["rate-limit-connections"]
+          if path := policy.document.path; path {
+            route["documents"] = append(toStringSlice(route.documents), path)
+          }
+          if policy.waf {
+            route["wafs"] = append(toSlice(route.wafs), policy.waf)
+          }
+        }
+
+        // Returns false if the policy closes the rule.
+        apply := func(policy map[string]any) bool {
+          problem := tostring(policy.problem.message)
+          if problem == "" {
+            problem = restrictToKind(policy)
+          }
+          if problem == "" and route.limitsConcurrency and policy.guards["rate-limit-connections"] {
+            problem = "another policy of this rule already limits concurrent requests"
+          }
+          if problem == "" {
+            addGuards(policy, wide contains policy.id or narrow contains policy.id)
+          } else {
+            problem = "HAProxyRoutePolicy " + policy.id + ": " + problem
+            if not policy.problem {
+              shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
+            }
+          }
+          if own contains policy.id {
+            route["invalid"], route["unresolved"] = problem, policy.unresolved
+          } else if problem != "" {
+            route["closed"] = true
+            recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.")
+          }
+          return problem == ""
+        }
+
+        // The policy that provides each section. Within a level, the oldest wins.
+        providers, applied, ids := map[string]any{}, map[string]any{}, []string{}
         for _, level := range [][]string{wide, narrow, own} {
-          // Within a level, the oldest policy wins a section.
-          levelSections := map[string]any{}
+          levelProviders := map[string]any{}
           for _, id := range level {
-            found, exists := shared.Select("route-inputs", "route-policies", id)
-            if not exists {
-              continue
-            }
-            policy := merge(found, nil)
-            problem := tostring(policy.problem.message)
-            if IsStreamRoute(object) and problem == "" {
-              names := keys(policy.sections[""])
-              if names | filter(name => regex_search(name, `-secret$|^rate-limit-`)) {
-                problem = "authentication and rateLimit cannot be enforced on a " + object.kind
+            if found, exists := shared.Select("route-inputs", "route-policies", id); exists and ids not contains id {
+              if policy := merge(found, nil); apply(policy) {
+                applied[id] = policy
               }
-              lists := map[string]any{}
-              for name in names | filter(each => hasSuffix(each, "-source-range")) {
-                lists[name] = policy.sections[""][name]
-              }
-              policy["sections"] = map[string]any{"": lists}
             }
-            if problem != "" {
-              problem = "HAProxyRoutePolicy " + id + ": " + problem
+            ids = append(ids, id)
+            for section in keys(applied[id].sections) {
+              levelProviders[section] = fallback(levelProviders[section], id)
             }
-
-            if own contains id {
-              route["invalid"], route["unresolved"] = problem, policy.unresolved
-            } else if problem != "" {
-              route["closed"] = true
-              recordEvent(object, "InvalidRoutePolicy", problem + ". The route returns 503.")
-            }
-            if problem == "" and not applied[id] {
-              a := map[string]any{}
-              steps := render "route-policy-guards" inherit_context
-              guards += steps
-              route["inheritsGuards"] = route.inheritsGuards or steps != "" and (wide contains id or narrow contains id)
-              route["closed"], applied[id] = route.closed or a.closed, true
-            }
-            levelSections = merge(policy.sections, levelSections)
           }
-          sections = merge(sections, levelSections)
+          providers = merge(providers, levelProviders)
         }
 
-        route["guards"], route["policy"], route["rewrites"] = guards, guards, sections.rewrites
-        for name, settings := range sections {
-          if hasPrefix(name, "backend.") {
-            route["backendSettings"] = merge(route.backendSettings, settings)
+        // The rule's own fields take precedence. A Gateway's cache and HSTS settings skip what they cannot apply to.
+        isSkipped := map[string]bool{
+          "backend.retry": not isNil(rule.retry),
+          "backend.affinity": not isNil(rule.sessionPersistence),
+          "cache": object.kind != "HTTPRoute",
+          "hsts": attachment.Listener.mode != "HTTPS",
+        }
+        route["policy"] = route.guards
+        for section, id := range providers {
+          settings := applied[id].sections[section]
+          if section == "errorPages" {
+            route["errorPages"] = map[string]any{"policy": id, "settings": settings}
+          } else if not isSkipped[section] {
+            route["settings"] = merge(route.settings, settings)
+            for setting in keys(settings) {
+              source := map[string]any{"key": "spec." + section, "layer": "HAProxyRoutePolicy " + id}
+              route["sources"] = merge(route.sources, map[string]any{setting: source})
+            }
+            if hasPrefix(section, "backend.") {
+              owner := map[string]any{"timeoutPolicy": providers["backend.timeouts"], "ruleID": route.id}
+              route["backendSettings"] = route.backendSettings | merge(settings) | merge(owner)
+            }
           }
         }
       -%%}
 
-  # After CORS, and before the first annotation that could answer another request.
-  annotation-policy-190-route-policies:
+  # These steps follow the choice among backendRefs. The Service is in the policy's namespace.
+  gateway-route-600-policy-error-pages:
     template: |
       {%%-
-        if route.inheritsGuards and s["src-ip-header"] and not a.sources["src-ip-header"].layer {
-          _ = render "route-policy-reject-client-header" inherit_context
+        if not route.errorPages {
+          return
         }
-        show tostring(route.guards)
-      -%%}
-
-  # The header replaces the client's address for all steps, so a route could bypass its Gateway's guards with it.
-  route-policy-reject-client-header:
-    template: |
-      {%- import "util-annotations" for Invalid -%}
-      {%- Invalid(a, "src-ip-header", "an HAProxyRoutePolicy guards the Gateway. Set it on the Gateway instead") -%}
-
-  gateway-route-600-policy-rewrites:
-    template: |
-      {%%-
-        if s := route.rewrites; s {
-          var path any
-          steps := render "annotation-policy-700-rewrites" inherit_context
-          route["policy"] = tostring(route.policy) + steps
+        s, id := merge(route.errorPages.settings, nil), tostring(route.errorPages.policy)
+        source := map[string]any{"key": "spec.errorPages", "layer": "HAProxyRoutePolicy " + id}
+        sources := map[string]any{"default-backend": source, "custom-errors": source}
+        a := map[string]any{"object": object, "settings": s, "sources": sources}
+        var ingress any = map[string]any{"metadata": map[string]any{"namespace": split(id, "/")[0]}}
+        var path any
+        if refs := toSlice(rule.backendRefs); refs {
+          path = map[string]any{"backend": map[string]any{"service": refs[0]}}
         }
-      -%%}
-
-  gateway-backend-500-settings:
-    template: |
-      {%%-
-        s := merge(settings, map[string]any{"backend-verify": len(toSlice(serverOpts.flags)) > 0})
-        var ingress, path any = object, nil
-        add := func(option string, text string) {
-          serverOpts[option] = append(toSlice(serverOpts[option]), text)
-        }
-        ruleTimeouts := serverOpts.settings
-        serverOpts["settings"] = map[string]any{}
-        _ = render "annotation-backend-100-timeouts" inherit_context
-        _ = render "annotation-backend-300-balancing" inherit_context
-        _ = render "annotation-backend-400-health-checks" inherit_context
-        _ = render "annotation-backend-500-affinity" inherit_context
-        _ = render "annotation-backend-600-bodies" inherit_context
-        serverOpts["settings"] = merge(serverOpts.settings, ruleTimeouts)
-        // An owner has one backend for all its timeouts, but the rules of a route may differ.
-        delete(serverOpts, "owner")
+        route["lastSteps"] = render "annotation-policy-560-default-backend" inherit_context
       -%%}

@@ -12,6 +12,11 @@ templateSnippets:
         id := object.metadata.namespace + "/" + object.metadata.name
         policy, _ := shared.Select("route-inputs", "route-policies", id)
 
+        conflicts := shared.SelectValues("routes", "route-policy-conflicts/" + id)
+        if conflicts and renderSubject.mode == "admission" {
+          fail(conflicts[0] + ". A route that uses the policy would return 503.")
+        }
+
         entries := map[string]any{}
         addEntry := func(gateway string, listener string, problem any, precedence []string) {
           parts := split(gateway, "/")

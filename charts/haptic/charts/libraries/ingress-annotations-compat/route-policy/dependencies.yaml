@@ -1,0 +1,140 @@
+# Secrets and ConfigMaps must be immutable, so that admission sees every change to a policy's behavior.
+templateSnippets:
+  util-route-policy-config-maps:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%%
+        var ConfigMapProblem = func(field string, ref any, problem string) any {
+          return Problem("InvalidConfigMapRef", "spec." + field + ": the ConfigMap " + toJSON(ref.name) + " " + problem)
+        }
+
+        // Returns the text of the entry that `ref` names, or else the problem.
+        var ConfigMapEntry = func(namespace string, field string, ref any, defaultKey string) (string, any) {
+          var configMap any = resources.configMaps.GetSingle(namespace, tostring(ref.name))
+          key := tostring(fallback(ref.key, defaultKey))
+          switch {
+          case isNil(configMap):
+            return "", ConfigMapProblem(field, ref, "does not exist. Create it first")
+          case configMap.immutable != true:
+            return "", ConfigMapProblem(field, ref, "is mutable. Set immutable: true")
+          case not configMap.data[key]:
+            return "", ConfigMapProblem(field, ref, "has no entry " + toJSON(key))
+          }
+          return tostring(configMap.data[key]), nil
+        }
+      %%}
+
+  # Each route-policy-read-* snippet sees the policy's `object`, and adds to `policy`, which all its routes get.
+  # It sets `policy.unresolved` for an unusable dependency, and `policy.problem` for any other error.
+  route-policy-read-100-addresses:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-names" for IsCIDR -%}
+      {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%%-
+        const field, maxAddresses = "sourceAddress.configMapRef", 1024
+        ref := object.spec.sourceAddress.configMapRef
+        if not ref or policy.unresolved {
+          return
+        }
+        text, problem := ConfigMapEntry(object.metadata.namespace, field, ref, "source-address.yaml")
+        if problem {
+          policy["unresolved"] = problem
+          return
+        }
+        document, _ := parse_yaml(text)
+        lists, isUsable := document.(map[string]any)
+        for name, value := range lists {
+          isList := regex_search(toJSON(value), `^\["[^"]+"(,"[^"]+")*\]$`)
+          isUsable = isUsable and isList and (name == "allow" or name == "deny") and len(value) <= maxAddresses
+          if isUsable {
+            isUsable = not (toStringSlice(value) | reject(each => IsCIDR(trimPrefix(each, "!"))))
+            policy.guards[name + "list-source-range"] = value
+          }
+        }
+        if not isUsable or not lists {
+          expected := sprintf("allow, deny or both, each with 1 to %d addresses or CIDRs", maxAddresses)
+          policy["unresolved"] = ConfigMapProblem(field, ref, "is malformed. Use YAML with the lists " + expected)
+        }
+      -%%}
+
+  route-policy-read-200-resource-metadata:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%%-
+        const field, maxBytes = "authentication.jwt.resourceMetadata", 8192
+        metadata := object.spec.authentication.jwt.resourceMetadata
+        if isNil(metadata) or policy.unresolved {
+          return
+        }
+        path := tostring(fallback(metadata.path, "/.well-known/oauth-protected-resource"))
+        if not regex_search(path, `^(/\.?[-~\w][-.~\w]*)+$`) {
+          policy["problem"] = Problem("Invalid", "spec." + field + ".path is invalid. Use a plain path")
+          return
+        }
+        text, problem := ConfigMapEntry(object.metadata.namespace, field, metadata.configMapRef, "metadata.json")
+        parsed, _ := parse_json(text)
+        document, _ := parsed.(map[string]any)
+        if not problem and (len(text) > maxBytes or not regex_search(toJSON(document.resource), `^".+"$`)) {
+          expected := sprintf("a JSON object of up to %d bytes with the member resource", maxBytes)
+          problem = ConfigMapProblem(field, metadata.configMapRef, "is malformed. Use " + expected)
+        }
+        policy["unresolved"] = problem
+        policy["document"] = map[string]any{"path": path, "body": toJSON(document)}
+      -%%}
+
+  route-policy-read-300-credentials:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-annotation-references" for SecretData -%}
+      {%- import "util-api-keys" for ParseAPIKeys -%}
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-route-credentials" for VerificationKeys -%}
+      {%%-
+        isWeak := func(pem string) bool {
+          key, _ := public_key_info(pem)
+          return key.algorithm == "RSA" and toint(key.bits) < 2048
+        }
+        secretError := func(method string, name string) string {
+          var secret any = resources.secrets.GetSingle(object.metadata.namespace, name)
+          if isNil(secret) {
+            return "does not exist. Create it first"
+          } else if secret.immutable != true {
+            return "is mutable. Set immutable: true"
+          }
+          a := map[string]any{"settings": policy.guards}
+          if method == "apiKey" {
+            if _, isAmbiguous := ParseAPIKeys(SecretData(a, "api-key-secret")["keys"]); isAmbiguous {
+              return "has a key with two consumers. Give each consumer its own"
+            }
+          } else if method == "jwt" {
+            publicKeys := VerificationKeys(SecretData(a, "jwt-secret")["pubkey.pem"], policy.guards["jwt-algorithm"])
+            if publicKeys | filter(each => isWeak(each)) {
+              return "has a weak RSA key. Use at least 2048 bits"
+            }
+          }
+          return ""
+        }
+
+        for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each]) {
+          name := tostring(object.spec.authentication[method].secretRef.name)
+          if message := secretError(method, name); message != "" and not policy.unresolved {
+            subject := "spec.authentication." + method + ": the Secret " + toJSON(name)
+            policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + message)
+          }
+        }
+        if policy.unresolved or not object.spec.authentication {
+          return
+        }
+        // Only building the guards shows whether the credentials are usable. Routes build their own.
+        a := map[string]any{}
+        _ = render "route-policy-guards" inherit_context
+        if a.closed {
+          needs := "auth with password hashes, keys with API keys, or pubkey.pem with a key for the JWT algorithm"
+          message := "spec.authentication: a Secret is unusable. It needs " + needs
+          policy["unresolved"] = Problem("InvalidCredentialRef", message)
+        }
+      -%%}

@@ -1,0 +1,38 @@
+# The waf section of an HAProxyRoutePolicy. A catalog's file is named after its content, and a route names the file,
+# so rules and routes change together.
+templateSnippets:
+  route-policy-read-500-waf:
+    requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
+    template: |
+      {%- import "util-gateway" for Problem -%}
+      {%- import "util-route-policy-config-maps" for ConfigMapEntry, ConfigMapProblem -%}
+      {%%-
+        waf, hub, namespace := object.spec.waf, extraContext.spoaHub, tostring(object.metadata.namespace)
+        if isNil(waf) or policy.unresolved {
+          return
+        }
+        name := tostring(fallback(waf.policy, hub.defaultPolicy))
+        if not waf.catalogRef and keys(hub.policies) not contains name {
+          problem := "spec.waf.policy does not exist. Use a key of extraContext.spoaHub.policies, or add a catalogRef"
+          policy["unresolved"] = Problem("WAFPolicyNotFound", problem)
+        } else if waf.catalogRef and hub.allowCatalogs != true {
+          policy["problem"] = Problem("Invalid", "spec.waf.catalogRef needs extraContext.spoaHub.allowCatalogs")
+        } else if not regex_search(name, `^\w[-.\w]*$`) {
+          problem := "spec.waf.policy is invalid. Use letters, digits, dots, dashes and underscores"
+          policy["problem"] = Problem("Invalid", problem)
+        } else if waf.catalogRef {
+          text, problem := ConfigMapEntry(namespace, "waf.catalogRef", waf.catalogRef, "policies.yaml")
+          document, _ := parse_yaml(text)
+          if catalog, _ := document.(map[string]any); not problem and isNil(catalog[name]) {
+            expected := "a YAML mapping with the key " + toJSON(name)
+            problem = ConfigMapProblem("waf.catalogRef", waf.catalogRef, "is malformed. Use " + expected)
+          }
+          id := "catalog-" + namespace + "-" + sha256(text)[:32]
+          policy["unresolved"], name = problem, id + "/" + name
+          if not problem {
+            _ = fileRegistry.Register("file", "spoa-hub-" + id + ".yaml", text, false)
+          }
+        }
+        source := "HAProxyRoutePolicy " + policy.id
+        policy["waf"] = map[string]any{"name": name, "detects": waf.mode == "detect", "source": source}
+      -%%}
