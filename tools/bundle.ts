@@ -10,7 +10,11 @@ rmSync(dist, { recursive: true, force: true });
 
 const result = await build({
   absWorkingDir: root,
-  entryPoints: { main: "src/main.ts", "test-process": "src/validation/gate/test-process.ts" },
+  entryPoints: {
+    main: "src/main.ts",
+    "test-process": "src/validation/gate/test-process.ts",
+    "explain-process": "src/cli/routes/explain-process.ts",
+  },
   outdir: "dist",
   outExtension: { ".js": ".mjs" },
   bundle: true,

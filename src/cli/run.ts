@@ -11,6 +11,7 @@ import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";
 import { isLogLevel, LOG_LEVELS } from "../observe/index.ts";
 import { clusterFlags, haproxyFlag, inspectFlag, milliseconds, port } from "./program/flags.ts";
+import { LiveRoutes } from "./routes/live-routes.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -208,6 +209,7 @@ export const command = defineCommand({
       relativeBaseDir: flags["relative-base-dir"],
       ...(leaseTimes !== undefined && { leaseTimes }),
       ...(debugPort > 0 && { debugPort }),
+      routes: (current) => new LiveRoutes({ current, haproxy: haproxy.path }),
       inspectorUrl: flags.inspect,
       debugHost: flags["debug-address"],
       ...(metricsPort > 0 && { metricsPort }),

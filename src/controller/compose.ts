@@ -5,6 +5,7 @@ import { followElectionSettings } from "./leader/election.ts";
 import type { ControllerObserver } from "./telemetry/observer.ts";
 import type { ControllerPorts } from "./ports.ts";
 import { debugVariables } from "./telemetry/debug-vars.ts";
+import { type DeployedRender, followDeployedRender } from "./telemetry/deployed-render.ts";
 import { features } from "./features.ts";
 import { createRootActor } from "./root.ts";
 import { createServices } from "./services.ts";
@@ -13,6 +14,7 @@ export interface ControllerCore {
   readonly bus: Bus;
   readonly observation: ControllerObserver;
   readonly variables: Readonly<Record<string, () => unknown>>;
+  readonly deployedRender: () => DeployedRender | undefined;
   /** Present state of every actor: name → state value. */
   states(): Readonly<Record<string, unknown>>;
   faults(): readonly ActiveFault[];
@@ -50,12 +52,14 @@ export function createController(ports: ControllerPorts): ControllerCore {
   });
   const variables = { ...debugVariables(services) };
   for (const feature of enabled) Object.assign(variables, feature.variables);
+  const deployedRender = followDeployedRender(services);
   root.start();
 
   return {
     bus,
     observation,
     variables,
+    deployedRender,
     states: () => actors.states(),
     faults: () => faults.list(),
     health: () =>

@@ -9,7 +9,7 @@ import { systemClock } from "../kube/index.ts";
 import type { Clock } from "../kube/index.ts";
 import type { KubeClient } from "../kube/types.ts";
 import { connectInspector, LiveServer, startDebugServer, startMetricsServer } from "../observe/index.ts";
-import type { LogLevel, MetricsServer, ActiveFault } from "../observe/index.ts";
+import type { LogLevel, MetricsServer, ActiveFault, RouteSource } from "../observe/index.ts";
 import { connectAgents } from "./agents/connection.ts";
 import { followCredentials } from "./agents/credentials.ts";
 import type { Bus } from "./runtime/bus.ts";
@@ -43,6 +43,8 @@ export interface ControllerOptions {
   readonly debugPort?: number;
   /** Default 127.0.0.1. */
   readonly debugHost?: string;
+  /** Creates the data source of the live page's Routes view. */
+  readonly routes?: (current: ControllerCore["deployedRender"]) => RouteSource;
   /** Absent = no admission webhook. */
   readonly webhook?: WebhookOptions;
   /** WebSocket URL of a Stately Inspector relay. */
@@ -144,6 +146,8 @@ export async function startController(options: ControllerOptions): Promise<Contr
     closers.push(() => core.close());
     const webhookPort = await webhook?.listen();
     if (webhook !== undefined) closers.push(() => webhook.close());
+    const routes = options.routes?.(core.deployedRender);
+    if (routes !== undefined) closers.push(() => routes.close());
     const server =
       options.debugPort === undefined
         ? undefined
@@ -156,6 +160,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
             events: (limit, correlationId) => core.observation.events(limit, correlationId),
             ...(options.logLevel !== undefined && { logLevel: options.logLevel }),
             live: new LiveServer(core.observation.feed),
+            routes,
           });
     if (server !== undefined) closers.push(() => server.close());
     if (options.inspectorUrl !== undefined) {

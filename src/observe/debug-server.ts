@@ -7,6 +7,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { PastEvent } from "./tracing/event-history.ts";
 import type { LiveServer } from "./live/server.ts";
+import { answerRoutes, type RouteSource } from "./live/routes-api.ts";
 import { LOG_LEVELS, readLogLevel } from "./logging/log-level.ts";
 import type { LogLevel } from "./logging/log-level.ts";
 import { serveInspection } from "./live/inspector.ts";
@@ -26,6 +27,8 @@ export interface DebugServerOptions {
   /** `/debug/log-level`, GET and PUT. */
   readonly logLevel?: LogLevel;
   readonly live?: LiveServer;
+  /** `/live/api/`. */
+  readonly routes?: RouteSource | undefined;
 }
 
 export interface DebugServer {
@@ -103,7 +106,11 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const send = ([status, body]: Answer): void => {
-      response.writeHead(status, { "content-type": "application/json", "cache-control": "no-store" });
+      response.writeHead(status, {
+        "content-type": "application/json",
+        "cache-control": "no-store",
+        "x-content-type-options": "nosniff",
+      });
       response.end(`${JSON.stringify(body, undefined, 2)}\n`);
     };
     const url = URL.parse(request.url ?? "/", "http://localhost");
@@ -114,6 +121,10 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
         return send([403, { error: "available on loopback only; use kubectl port-forward" }]);
       if (!isLocalName(request.headers.host))
         return send([403, { error: "the Host header must be localhost or an IP address" }]);
+    }
+    if (pathname.startsWith("/live/api/")) {
+      const { status, body } = await answerRoutes(options.routes, url, request, response);
+      return send([status, body]);
     }
     if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined)
       return send(await setLevel(request, logLevel));

@@ -7,6 +7,8 @@ import type { LiveFeed } from "./feed.ts";
 /** Pages that may be attached at a time. */
 const MAX_PAGES = 16;
 
+const VIEWS: Readonly<Record<string, string>> = { "/live/": "index", "/live/routes": "routes" };
+
 const TYPES: Readonly<Record<string, string>> = {
   html: "text/html; charset=utf-8",
   css: "text/css; charset=utf-8",
@@ -61,7 +63,8 @@ export class LiveServer {
     }
     if (path === "/live/stream") return this.#stream(request, response);
     const [, name, extension] = /^\/live\/((?:charts\/)?[A-Za-z][A-Za-z-]*)\.(css|js|svg)$/.exec(path) ?? [];
-    const text = path === "/live/" ? this.#file("index", "html") : this.#file(name, extension);
+    const view = VIEWS[path];
+    const text = view === undefined ? this.#file(name, extension) : this.#file(view, "html");
     if (text === undefined) {
       response.writeHead(404, { "content-type": "text/plain", ...HEADERS }).end("not found\n");
       return;

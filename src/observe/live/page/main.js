@@ -4,6 +4,7 @@ import { byId, clock, make } from "./dom.js";
 import { cause, row, stateLabel } from "./lives.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
+import { toggleTheme } from "./theme.js";
 
 /**
  * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} Told
@@ -210,15 +211,6 @@ function togglePause() {
   if (!paused) return connect();
   stream?.close();
   say("paused", "busy");
-}
-
-function toggleTheme() {
-  const root = document.documentElement;
-  const dark =
-    root.dataset["theme"] === undefined
-      ? matchMedia("(prefers-color-scheme: dark)").matches
-      : root.dataset["theme"] === "dark";
-  root.dataset["theme"] = dark ? "light" : "dark";
 }
 
 function toggleAll() {

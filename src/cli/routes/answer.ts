@@ -1,0 +1,56 @@
+/** Reduces an explanation to what the debug port may show: the status, and facts that the route table has too. */
+import type { RenderPlan } from "../../plan/index.ts";
+import type { Cause } from "../explain/causes.ts";
+import type { Explanation } from "../explain/explanation.ts";
+import { labelStep } from "./policies.ts";
+import { healthOf, ownerOf } from "./table.ts";
+import type { ObjectWarnings } from "./warnings.ts";
+
+const MAX_OTHER_RULES = 10;
+
+function describeCause({ reason, message, fix }: Cause): Cause {
+  // The location can hold a token, and the route's guards may keep it from clients.
+  if (message.startsWith("HAProxy redirects"))
+    return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
+  if (reason === "address_denied")
+    return { reason, message, fix: "This page always uses 192.0.2.1. Try another with haptic explain --client." };
+  if (fix.includes(" -H"))
+    return { reason, message, fix: "This page never checks credentials. Send them with haptic explain -H." };
+  return { reason, message, fix: fix.replace("Events", "warnings") };
+}
+
+export function publicAnswer(explanation: Explanation, plan: RenderPlan, warnings: ObjectWarnings): object {
+  const { outcome, status, cause, conditions, listener, alsoServedBy, certificate, backend } = explanation;
+  const describeRule = ({ id = "", match, reason }: Explanation["lostRules"][number]) => ({
+    object: ownerOf(id, warnings) ?? id,
+    match,
+    reason,
+  });
+  const rule = explanation.rule && describeRule(explanation.rule);
+  const origin = plan.backends.get(backend?.name ?? "")?.origin;
+  const steps = explanation.steps
+    .map(({ name, answered }) => ({ name: labelStep(name), answered }))
+    .filter(({ name }) => name !== "");
+  return {
+    outcome,
+    status,
+    cause: cause && describeCause(cause),
+    conditions,
+    listener,
+    alsoServedBy: alsoServedBy.slice(0, MAX_OTHER_RULES),
+    certificate: certificate && { names: certificate.names, notAfter: certificate.notAfter },
+    rule: rule ?? (origin === undefined ? undefined : { object: origin }),
+    otherRules: explanation.lostRules.slice(0, MAX_OTHER_RULES).map(describeRule),
+    moreRules: Math.max(0, explanation.lostRules.length - MAX_OTHER_RULES),
+    steps,
+    backend:
+      backend && (healthOf(plan, backend.name) ?? (backend.endpoints.length > 0 ? countEndpoints(backend) : undefined)),
+    warnings: warnings.byObject.get(rule?.object ?? origin ?? "") ?? [],
+  };
+}
+
+const countEndpoints = ({ name, endpoints }: NonNullable<Explanation["backend"]>) => ({
+  name,
+  ready: endpoints.filter(({ state }) => state === "ready").length,
+  total: endpoints.length,
+});

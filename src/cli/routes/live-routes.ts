@@ -1,0 +1,157 @@
+/** The data of the live page's Routes view. Both kinds of request are computed on demand, within a share of the time. */
+import type { DeployedRender } from "../../controller/index.ts";
+import { UsageError } from "../../errors.ts";
+import { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "../../observe/index.ts";
+import type { RenderEffects } from "../../render/types.ts";
+import type { PortSettings } from "../explain/listeners.ts";
+import { parseRequest } from "../explain/request.ts";
+import { publicAnswer } from "./answer.ts";
+import type { Job } from "./messages.ts";
+import { listPublicFiles } from "./public-files.ts";
+import { runJob } from "./run-job.ts";
+import { buildTable, type RouteTable, searchTable } from "./table.ts";
+
+export interface LiveRoutesOptions {
+  readonly current: () => DeployedRender | undefined;
+  /** Path of the HAProxy binary. */
+  readonly haproxy: string;
+  readonly timeLimitMs?: number;
+  /** Wall-clock milliseconds. */
+  readonly now?: () => number;
+}
+
+interface Snapshot {
+  readonly render: DeployedRender;
+  readonly effects: RenderEffects | undefined;
+  readonly table: RouteTable;
+  readonly key: string;
+  /** It serves until then even if it is outdated. */
+  readonly keptUntil: number;
+}
+
+const TIME_LIMIT_MS = 30_000;
+/** On average, explanations run for at most this share of the time. One time limit's worth can be used at once. */
+const EXPLAIN_SHARE = 0.2;
+/** The same for rebuilding the table while plans keep changing. */
+const TABLE_SHARE = 0.1;
+const MAX_STALE_MS = 30_000;
+const IDLE_MS = 60_000;
+const HOUR_MS = 3_600_000;
+const MAX_URL_LENGTH = 2_048;
+const METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"];
+const CLIENT = "192.0.2.1";
+
+const NO_PLAN = failure(503, "This controller has not rendered a configuration yet.", "The overview shows its faults.");
+
+/** A request without headers, query or a choice of client, since each of them can be a credential. */
+function toProbe({ url, method }: ExplainQuery): Job["probe"] {
+  if (url.length > MAX_URL_LENGTH) throw new UsageError(`the URL has more than ${MAX_URL_LENGTH} characters`);
+  if (!METHODS.includes(method)) throw new UsageError(`the method must be one of ${METHODS.join(", ")}`);
+  const text = url.trim().replace(/[?#].*/s, "");
+  if (!text.isWellFormed()) throw new UsageError("the URL is invalid");
+  return parseRequest(text, { request: method, header: [], client: CLIENT });
+}
+
+/** Only the ports and owners of rendered objects, which may be Secrets. */
+function listPortOwners(effects: RenderEffects | undefined): Job["resources"] {
+  return (effects?.resources.values() ?? []).flatMap(({ object: { apiVersion, kind, metadata, spec }, ...rest }) => {
+    const { ports } = (spec ?? {}) as { ports?: unknown };
+    return ports === undefined ? [] : { ...rest, object: { apiVersion, kind, metadata, spec: { ports } } };
+  });
+}
+
+export class LiveRoutes implements RouteSource {
+  readonly #options: Required<LiveRoutesOptions>;
+  readonly #closed = new AbortController();
+  #snapshot: Snapshot | undefined;
+  #building: Promise<Snapshot> | undefined;
+  #release: NodeJS.Timeout | undefined;
+  #explaining: Promise<RouteReply> | undefined;
+  /** When the time that explanations have used is earned back. */
+  #repaidAt = 0;
+
+  constructor(options: LiveRoutesOptions) {
+    this.#options = { timeLimitMs: TIME_LIMIT_MS, now: Date.now, ...options };
+  }
+
+  async list(query: RouteQuery): Promise<RouteReply> {
+    const snapshot = await this.#load();
+    if (snapshot === undefined) return NO_PLAN;
+    const { plan, state } = snapshot.render;
+    return { status: 200, body: { plan: plan.id, state, ...searchTable(snapshot.table, query) } };
+  }
+
+  async explain(query: ExplainQuery, signal: AbortSignal): Promise<RouteReply> {
+    const { now, timeLimitMs } = this.#options;
+    let probe: Job["probe"];
+    try {
+      probe = toProbe(query);
+    } catch (error) {
+      if (!(error instanceof UsageError)) throw error;
+      return failure(400, `${error.message.replace(/^t/, "T")}.`, "Use a URL such as https://shop.example.com/cart.");
+    }
+    if (this.#explaining !== undefined) return failure(429, "Another explanation is running.", "Try again shortly.");
+    const began = now();
+    const waitMs = this.#repaidAt - began - timeLimitMs / EXPLAIN_SHARE;
+    if (waitMs > 0)
+      return failure(429, "Explanations have used up their time.", `Try again in ${Math.ceil(waitMs / 1_000)} s.`);
+    this.#explaining = this.#run(probe, signal).finally(() => {
+      this.#explaining = undefined;
+      this.#repaidAt = Math.max(this.#repaidAt, began) + (now() - began) / EXPLAIN_SHARE;
+    });
+    return this.#explaining;
+  }
+
+  async close(): Promise<void> {
+    this.#closed.abort();
+    await Promise.allSettled([this.#explaining, this.#building]);
+    clearTimeout(this.#release);
+  }
+
+  async #run(probe: Job["probe"], left: AbortSignal): Promise<RouteReply> {
+    const { haproxy, timeLimitMs } = this.#options;
+    const timeout = AbortSignal.timeout(timeLimitMs);
+    const snapshot = await this.#load();
+    if (snapshot === undefined) return NO_PLAN;
+    const { render, effects, table } = snapshot;
+    const { ports, publicPorts } = render.settings as PortSettings;
+    const job = { probe, haproxy, settings: { ports, publicPorts }, resources: listPortOwners(effects) };
+    const files = await listPublicFiles(render.plan, probe.hostname);
+    const result = await runJob(files, job, AbortSignal.any([left, timeout, this.#closed.signal]));
+    if (result === undefined)
+      return timeout.aborted
+        ? failure(504, `The explanation took more than ${timeLimitMs / 1_000} s.`, "Use haptic explain.")
+        : failure(500, "The process for the explanation ended early.", "Check the controller's memory limit.");
+    if ("error" in result) return failure(422, result.error, result.hint);
+    return { status: 200, body: publicAnswer(result.explanation, render.plan, table.warnings) };
+  }
+
+  async #load(): Promise<Snapshot | undefined> {
+    const { current, now } = this.#options;
+    const render = current();
+    if (render === undefined) return undefined;
+    // The snapshot would keep an old plan in memory.
+    this.#release ??= setTimeout(() => (this.#snapshot = undefined), IDLE_MS).unref();
+    this.#release.refresh();
+    // The hour, because certificates age.
+    const key = [render.plan.id, render.state, render.faults.length, Math.floor(now() / HOUR_MS)].join();
+    const known = this.#snapshot;
+    const isCurrent = known?.key === key && known.render.inputs === render.inputs;
+    if (known !== undefined && (isCurrent || now() < known.keptUntil)) return known;
+    this.#building ??= this.#build(render, key).finally(() => (this.#building = undefined));
+    return this.#building;
+  }
+
+  async #build(render: DeployedRender, key: string): Promise<Snapshot> {
+    const { now, timeLimitMs } = this.#options;
+    const began = now();
+    // If the effects cannot be loaded, the routes are still worth showing.
+    const effects = await render
+      .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
+      .catch(() => undefined);
+    const table = await buildTable(render, effects, began);
+    const keptUntil = began + Math.min(MAX_STALE_MS, (now() - began) / TABLE_SHARE);
+    this.#snapshot = { render, effects, table, key, keptUntil };
+    return this.#snapshot;
+  }
+}

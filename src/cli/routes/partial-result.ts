@@ -1,0 +1,23 @@
+/** Lets the functions of `haptic explain`, which expect a whole render, work on parts of one. */
+import type { RenderPlan } from "../../plan/index.ts";
+import type { RenderOutcome } from "../../render/index.ts";
+import type { RenderedResource, StatusPatch, TemplateEvent } from "../../render/types.ts";
+
+interface Effects {
+  readonly events?: readonly TemplateEvent[];
+  readonly statusPatches?: readonly StatusPatch[];
+  readonly resources?: readonly RenderedResource[];
+}
+
+/** Those functions read only the plan and the values of the effect tables. */
+export function partialOutcome(
+  plan: RenderPlan,
+  { events = [], statusPatches = [], resources = [] }: Effects,
+): RenderOutcome {
+  const effects = {
+    events: { values: () => events },
+    statusPatches: { values: () => statusPatches },
+    resources: { values: () => resources },
+  };
+  return { result: { plan, effects } as RenderOutcome["result"], problems: [], isolated: [] };
+}

@@ -1,0 +1,75 @@
+/** A plan's files without its secrets. A private HAProxy that runs them has no credential that could be tested. */
+import { generateKeyPairSync } from "node:crypto";
+import { joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
+import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
+
+export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {
+  readonly chunks: readonly Uint8Array[];
+}
+
+const PUBLIC_PEM = /-----BEGIN (CERTIFICATE|X509 CRL)-----[^-]+-----END \1-----/g;
+/** The sandbox gives a file with this text a throwaway certificate and key. */
+const KEY_PLACEHOLDER = "-----BEGIN PRIVATE KEY-----\n";
+
+/** Keeps certificates and revocation lists. Keys that verify tokens are replaced, because HAProxy needs one to start. */
+function withoutSecrets(file: PlanFile, verificationKey: () => string): string {
+  if (file.kind === "map") return "";
+  const text = joinBlocks(file.blocks).toString();
+  if (text.includes("PUBLIC KEY-----")) return verificationKey();
+  const kept = (text.match(PUBLIC_PEM) ?? []).map((block) => `${block}\n`).join("");
+  return text.includes("PRIVATE KEY-----") ? kept + KEY_PLACEHOLDER : kept;
+}
+
+/** Removes the users of userlists, and session ticket keys, whose file is emptied. */
+async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
+  let section = "";
+  await forEachSliced(blocks, ({ bytes }) => {
+    const text = Buffer.from(bytes).toString();
+    if (section !== "userlist" && !/userlist|tls-ticket-keys/.test(text)) return void chunks.push(bytes);
+    const lines = text.split("\n").map((line) => {
+      const keyword = /\S+/.exec(line)?.[0] ?? "";
+      if (sectionKeyword(keyword) !== undefined) section = keyword;
+      if (section !== "userlist" || keyword === "userlist") return line.replace(/\stls-ticket-keys\s+\S+/, "");
+      // Rules may name a group, so it stays, without its members.
+      return keyword === "group" ? line.replace(/\susers\s.*/, "") : keyword.startsWith(".") ? line : "";
+    });
+    return void chunks.push(Buffer.from(lines.join("\n")));
+  });
+  return chunks;
+}
+
+/** Certificates that `host` cannot get are left out, because each would need a new key. */
+export async function listPublicFiles(plan: RenderPlan, host: string): Promise<PublicFile[]> {
+  const all = [...plan.files.values()];
+  const wanted = new Set([...filtersFor(host), "*"]);
+  const [listed, needed] = [new Set<string>(), new Set<string>()];
+  const files: PublicFile[] = [];
+  for (const list of all.filter(({ kind }) => kind === "crtlist")) {
+    const lines: string[] = [];
+    await forEachSliced(entriesOf(list), ([path, rest]) => {
+      const filters = filtersOf(rest);
+      // The first line may be the default certificate.
+      const isNeeded = lines.length === 0 || filters.length === 0 || filters.some((filter) => wanted.has(filter));
+      (isNeeded ? needed : listed).add(baseName(path));
+      if (isNeeded) lines.push(`${path} ${rest}\n`);
+    });
+    files.push({ path: list.path, kind: list.kind, chunks: [Buffer.from(lines.join(""))] });
+  }
+
+  let key: string | undefined;
+  const verificationKey = (): string =>
+    (key ??= String(
+      generateKeyPairSync("ec", { namedCurve: "P-256" }).publicKey.export({ type: "spki", format: "pem" }),
+    ));
+  await forEachSliced(all, (file) => {
+    const { path, kind, secret, blocks } = file;
+    const name = baseName(path);
+    if (kind === "crtlist" || kind === "config" || (listed.has(name) && !needed.has(name))) return;
+    const chunks = secret ? [Buffer.from(withoutSecrets(file, verificationKey))] : blocks.map(({ bytes }) => bytes);
+    files.push({ path, kind, chunks });
+  });
+  for (const file of all.filter(({ kind }) => kind === "config"))
+    files.push({ path: file.path, kind: file.kind, chunks: await withoutUsers(file) });
+  return files;
+}

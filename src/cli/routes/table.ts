@@ -1,0 +1,154 @@
+/** The rows of the Routes view, built from one plan. */
+import type { DeployedRender } from "../../controller/index.ts";
+import type { RouteQuery } from "../../observe/index.ts";
+import type { RenderPlan } from "../../plan/index.ts";
+import type { RenderEffects } from "../../render/types.ts";
+import { decodeRoute, RouteData, type Step } from "../explain/route-data.ts";
+import { type HostCertificate, indexCertificates } from "./certificates.ts";
+import { listEntries, type RouteEntry } from "./entries.ts";
+import { forEachSliced } from "./plan-text.ts";
+import { describeCondition, listPolicies } from "./policies.ts";
+import { collectWarnings, type ObjectWarnings } from "./warnings.ts";
+
+export interface BackendHealth {
+  readonly name: string;
+  readonly ready: number;
+  readonly total: number;
+}
+
+export interface Row extends Pick<RouteEntry, "host" | "path"> {
+  /** `backend`: a backend of custom templates that no map leads to. `none`: an object with warnings and no route. */
+  readonly match: RouteEntry["match"] | "default" | "backend" | "none";
+  readonly conditions: readonly string[];
+  readonly port?: number | undefined;
+  readonly object: string;
+  readonly policies: readonly string[];
+  readonly certificate?: (HostCertificate & { readonly daysLeft: number }) | undefined;
+  readonly backends: readonly BackendHealth[];
+  /** The status with which HAProxy itself answers all requests. */
+  readonly answers?: number | undefined;
+  readonly warnings: readonly { readonly reason: string; readonly message: string }[];
+}
+
+export interface RouteTable {
+  readonly rows: readonly { readonly row: Row; readonly text: string; readonly hasProblem: boolean }[];
+  readonly isCustom: boolean;
+  readonly warnings: ObjectWarnings;
+}
+
+const PAGE_SIZE = 50;
+const MAX_WORDS = 8;
+const DAY_MS = 86_400_000;
+/** routes.js marks a certificate from the same day on. */
+const EXPIRY_WARNING_DAYS = 14;
+const ERROR_BACKENDS = new Map([
+  ["service_unavailable", 503],
+  ["internal_error", 500],
+]);
+
+/** Undefined if the templates did not declare the backend, or its servers. */
+export function healthOf(plan: RenderPlan, name: string): BackendHealth | undefined {
+  const record = plan.backends.get(name)?.record;
+  if (record === undefined || (record.servers.length === 0 && /^\s*server/m.test(record.body ?? ""))) return undefined;
+  const ready = record.servers.filter(({ disabled, weight }) => disabled !== true && weight !== 0).length;
+  return { name, ready, total: record.servers.length };
+}
+
+/** `Kind namespace/name` for a route id. */
+export function ownerOf(id: string, { kinds }: ObjectWarnings): string | undefined {
+  const [kind = "", namespace, name] = id.split("/");
+  return name === undefined ? undefined : `${kinds.get(kind) ?? kind} ${namespace ? `${namespace}/` : ""}${name}`;
+}
+
+function findDestination(plan: RenderPlan, backend: string, steps: readonly Step[]): Pick<Row, "backends" | "answers"> {
+  const reply = steps.find(({ name }) => /^(respond|redirect|redirect_url)$/.test(name));
+  if (reply !== undefined) return { backends: [], answers: Number(reply.fields["status"]) };
+  const choices = steps.flatMap(({ name, text }) => (/^(split|canary|backend)/.test(name) ? text.split(",") : []));
+  const backends = [...new Set([backend, ...choices])].flatMap((name) => healthOf(plan, name) ?? []);
+  return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
+}
+
+const hasProblem = ({ warnings, answers = 0, backends, certificate }: Row): boolean =>
+  warnings.length > 0 ||
+  answers >= 500 ||
+  backends.some(({ ready }) => ready === 0) ||
+  (certificate?.isFallback === false && certificate.daysLeft < EXPIRY_WARNING_DAYS);
+
+const searchText = ({ host, path, conditions, object, policies, backends, warnings }: Row): string =>
+  [host + path, ...conditions, object, ...policies]
+    .concat(backends.map(({ name }) => name))
+    .concat(warnings.map(({ reason, message }) => `${reason} ${message}`))
+    .join("\n")
+    .toLowerCase();
+
+const NO_ROUTE = { host: "", path: "", conditions: [], policies: [], backends: [] } as const;
+
+export async function buildTable(
+  render: DeployedRender,
+  effects: RenderEffects | undefined,
+  now: number,
+): Promise<RouteTable> {
+  const { plan } = render;
+  const data = new RouteData(plan);
+  const warnings = await collectWarnings(render, effects);
+  const findCertificate = await indexCertificates(plan);
+  const warningsOf = (object: string): Row["warnings"] => warnings.byObject.get(object) ?? [];
+  const rows: (RouteTable["rows"][number] & { order: string })[] = [];
+  const [objects, backends] = [new Set<string>(), new Set<string>()];
+  const add = (row: Row): void => {
+    // Objects that are not served come first, and routes for any host last.
+    const group = row.match === "none" ? 0 : row.host === "" ? 2 : 1;
+    const order = `${group}${row.host} ${row.path} ${row.object}`;
+    rows.push({ row, text: searchText(row), hasProblem: hasProblem(row), order });
+    objects.add(row.object);
+  };
+
+  await forEachSliced(await listEntries(plan, data), ({ host, path, match, conditions, listener, value }) => {
+    const isEncoded = value.startsWith("BACKEND:");
+    const { backend, id, chain } = isEncoded ? decodeRoute(value) : { backend: value, id: "", chain: "" };
+    const steps = data.steps(chain);
+    const object = ownerOf(id, warnings) ?? plan.backends.get(backend)?.origin ?? "";
+    const found = findCertificate(host, listener?.podPort);
+    backends.add(backend);
+    add({
+      host,
+      path,
+      match: id.endsWith("/default") ? "default" : match,
+      conditions: conditions.map(describeCondition),
+      port: listener?.port,
+      object,
+      policies: listPolicies(value.split(":", 4)[3] ?? "", steps),
+      certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
+      ...findDestination(plan, backend, steps),
+      warnings: warningsOf(object),
+    });
+  });
+  await forEachSliced(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
+    if (!backends.has(name))
+      add({ ...NO_ROUTE, match: "backend", object, ...findDestination(plan, name, []), warnings: warningsOf(object) });
+  });
+  await forEachSliced(warnings.byObject, ([object, own]) => {
+    if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", object, warnings: own });
+  });
+  rows.sort((a, b) => (a.order < b.order ? -1 : Number(a.order > b.order)));
+  return { rows, isCustom: !data.hasRouteModel, warnings };
+}
+
+/** One page of the rows that match. An offset beyond the end gives the last page. */
+export function searchTable({ rows, isCustom }: RouteTable, { search, onlyProblems, offset: wanted }: RouteQuery) {
+  // A pasted URL finds its routes.
+  const words = (search.toLowerCase().match(/\S+/g) ?? [])
+    .slice(0, MAX_WORDS)
+    .map((w) => w.replace(/^https?:\/\//, ""));
+  const found = rows.filter((each) => (each.hasProblem || !onlyProblems) && words.every((w) => each.text.includes(w)));
+  const offset = wanted < found.length ? wanted : Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1) * PAGE_SIZE;
+  return {
+    isCustom,
+    total: rows.length,
+    problems: rows.reduce((count, each) => count + Number(each.hasProblem), 0),
+    matches: found.length,
+    offset,
+    pageSize: PAGE_SIZE,
+    rows: found.slice(offset, offset + PAGE_SIZE).map(({ row }) => row),
+  };
+}

@@ -1,0 +1,47 @@
+/** Collects the warnings of all objects: Events, failed status conditions and the controller's faults. */
+import type { DeployedRender } from "../../controller/index.ts";
+import type { RenderEffects } from "../../render/types.ts";
+import { listWarnings, type Warning } from "../explain/objects.ts";
+import { partialOutcome } from "./partial-result.ts";
+import { forEachSliced } from "./plan-text.ts";
+
+export interface ObjectWarnings {
+  /** By `Kind namespace/name`. */
+  readonly byObject: ReadonlyMap<string, readonly Omit<Warning, "object">[]>;
+  /** Route ids have the kind in lower case. This maps it back. */
+  readonly kinds: ReadonlyMap<string, string>;
+}
+
+const MAX_PER_OBJECT = 10;
+const MAX_MESSAGE_LENGTH = 1_000;
+
+export async function collectWarnings(
+  { plan, faults }: DeployedRender,
+  effects: RenderEffects | undefined,
+): Promise<ObjectWarnings> {
+  const byObject = new Map<string, Omit<Warning, "object">[]>();
+  const kinds = new Map<string, string>();
+  const add = ({ object, reason, message: whole }: Warning): void => {
+    const [known, message] = [byObject.get(object) ?? [], whole.slice(0, MAX_MESSAGE_LENGTH)];
+    if (known.length < MAX_PER_OBJECT && !known.some((each) => each.message === message))
+      byObject.set(object, [...known, { reason, message }]);
+  };
+  const nameOf = ({ kind, namespace, name }: { kind: string; namespace: string; name: string }): string => {
+    kinds.set(kind.toLowerCase(), kind);
+    return `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
+  };
+  await forEachSliced(effects?.events.values() ?? [], (event) => add({ ...event, object: nameOf(event.object) }));
+  await forEachSliced(effects?.statusPatches.values() ?? [], (patch) => {
+    listWarnings(partialOutcome(plan, { statusPatches: [patch] }), new Set([nameOf(patch.object)])).forEach(add);
+  });
+  await forEachSliced(plan.backends.values(), ({ origin = "" }) => {
+    const [kind = ""] = origin.split(" ", 1);
+    kinds.set(kind.toLowerCase(), kind);
+  });
+  // Faults of pods, watches and the configuration belong to the overview.
+  await forEachSliced(faults, (fault) => {
+    const [kind = "", name] = fault.object.split(" ", 2);
+    if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);
+  });
+  return { byObject, kinds };
+}

@@ -1,0 +1,53 @@
+/** The plan that the live page's Routes view describes. Nothing is tracked for it but one plan id. */
+import type { Fault } from "../../observe/index.ts";
+import type { RenderPlan } from "../../plan/types.ts";
+import type { RenderEffects } from "../../render/types.ts";
+import type { ControllerServices } from "../services.ts";
+
+export interface DeployedRender {
+  readonly plan: RenderPlan;
+  /** `rendered`: no pod is known to have the plan, as on a standby. */
+  readonly state: "deployed" | "rendered";
+  /** `extraContext` of the active configuration. */
+  readonly settings: Readonly<Record<string, unknown>>;
+  readonly faults: readonly Fault[];
+  /** Another object whenever the render's inputs have changed. Warnings can change while the plan does not. */
+  readonly inputs: object | undefined;
+  /** Replays the render on a fork of its state. Undefined if it fails. */
+  loadEffects(signal: AbortSignal): Promise<RenderEffects | undefined>;
+}
+
+export function followDeployedRender(services: ControllerServices): () => DeployedRender | undefined {
+  const { bus, actors, faults, iterations, plans, sessions } = services;
+  let renderedId = "";
+  bus.observe("deployedRender", (event) => {
+    if (event.type === "PLAN.RENDERED" || event.type === "GRAPH.WARMED" || event.type === "ITERATION.ACCEPTED")
+      renderedId = event.planId || renderedId;
+  });
+
+  /** The plan that most pods have. Only the leader knows it. */
+  const findDeployed = (): RenderPlan | undefined => {
+    if (actors.state("coordinator") === undefined) return undefined;
+    return [...Map.groupBy(sessions.view(), ({ applied }) => applied)]
+      .sort(([, a], [, b]) => b.length - a.length)
+      .values()
+      .map(([id]) => plans.get(id))
+      .find((plan) => plan !== undefined);
+  };
+
+  return () => {
+    const { serving } = iterations;
+    const deployed = findDeployed();
+    const plan = deployed ?? plans.get(renderedId);
+    if (serving === undefined || plan === undefined) return undefined;
+    const context = serving.inputs.contextOf(plan) ?? serving.inputs.attempted;
+    return {
+      plan,
+      state: deployed === undefined ? "rendered" : "deployed",
+      settings: serving.config.assembled.spec.templatingSettings?.extraContext ?? {},
+      faults: faults.list(),
+      inputs: context,
+      loadEffects: async (signal) => context && (await serving.service.begin(context, signal)).outcome.result?.effects,
+    };
+  };
+}

@@ -1,0 +1,85 @@
+/** The requests of the Routes view. docs/reference/cluster-access.md explains their limits. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { json } from "node:stream/consumers";
+
+export interface RouteQuery {
+  /** Words that a route must all contain. */
+  readonly search: string;
+  readonly onlyProblems: boolean;
+  readonly offset: number;
+}
+
+export interface ExplainQuery {
+  readonly url: string;
+  readonly method: string;
+}
+
+export interface RouteReply {
+  readonly status: number;
+  /** `{ error, hint? }` unless the status is 200. */
+  readonly body: object;
+}
+
+/** Routes are a concept of the templates, so whoever starts the controller supplies this. */
+export interface RouteSource {
+  list(query: RouteQuery): Promise<RouteReply>;
+  explain(query: ExplainQuery, signal: AbortSignal): Promise<RouteReply>;
+  close(): Promise<void>;
+}
+
+const MAX_SEARCH_LENGTH = 200;
+const MAX_BODY_BYTES = 4_096;
+
+export const failure = (status: number, error: string, hint?: string): RouteReply => ({
+  status,
+  body: { error, hint },
+});
+
+async function list(source: RouteSource, query: URLSearchParams): Promise<RouteReply> {
+  const [search, offset] = [query.get("search") ?? "", Number(query.get("offset") ?? 0)];
+  if (search.length > MAX_SEARCH_LENGTH) return failure(400, `A search has at most ${MAX_SEARCH_LENGTH} characters.`);
+  if (!Number.isSafeInteger(offset) || offset < 0) return failure(400, "offset must be a whole number from 0.");
+  return source.list({ search, offset, onlyProblems: query.get("problems") === "true" });
+}
+
+async function readQuery(request: IncomingMessage): Promise<ExplainQuery | undefined> {
+  try {
+    const { url, method = "GET", ...others } = (await json(request)) as Record<string, unknown>;
+    const isValid = typeof url === "string" && typeof method === "string" && Object.keys(others).length === 0;
+    return isValid ? { url, method } : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+async function explain(source: RouteSource, request: IncomingMessage, response: ServerResponse): Promise<RouteReply> {
+  const { origin, host, "content-type": type, "content-length": length } = request.headers;
+  // The scheme is not compared, because a local proxy may add TLS.
+  if (host === undefined || URL.parse(origin ?? "")?.host !== host)
+    return failure(403, "Only the live page can ask for an explanation.", "Use haptic explain.");
+  // No form can send this type, and a script of another origin needs a preflight, which is never answered.
+  if (type !== "application/json") return failure(415, "The content type must be application/json.");
+  if (!(Number(length) <= MAX_BODY_BYTES))
+    return failure(413, `The request needs a Content-Length of at most ${MAX_BODY_BYTES} bytes.`);
+  const left = new AbortController();
+  response.once("close", () => left.abort());
+  const query = await readQuery(request);
+  if (query === undefined)
+    return failure(400, 'The body must be {"url": "…", "method": "…"}.', "To send headers, use haptic explain.");
+  return source.explain(query, left.signal);
+}
+
+/** Answers the paths below `/live/api/`. */
+export async function answerRoutes(
+  source: RouteSource | undefined,
+  { pathname, searchParams }: URL,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<RouteReply> {
+  // Another site could not read the answer, but it could cause the work.
+  if (/-site$/.test(request.headers["sec-fetch-site"] ?? "")) return failure(403, "Other sites cannot use this API.");
+  const method = { "/live/api/routes": "GET", "/live/api/explain": "POST" }[pathname];
+  if (source === undefined || method === undefined) return failure(404, `not found: ${pathname}`);
+  if (request.method !== method) return failure(405, `Use ${method}.`);
+  return method === "GET" ? list(source, searchParams) : explain(source, request, response);
+}
