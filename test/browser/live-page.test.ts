@@ -336,6 +336,27 @@ test("what is held is named, its message is shown only when somebody asks", asyn
   assert.equal(complaints, []);
 });
 
+test("the Routes view lists the routes of custom templates on both replicas, and explains one", async () => {
+  for (const [controller, state] of [
+    [follower, "as rendered here"],
+    [leader, "deployed"],
+  ] as const) {
+    const other = await open(1440, 1000, "light", controller);
+    await other.getByRole("link", { name: "Routes" }).click();
+    await other.locator("#plan", { hasText: state }).waitFor();
+    assert.ok(await other.locator("#custom").isVisible());
+    const row = other.locator("#routes tbody", { hasText: "default_web_" }).first();
+    assert.match(await row.innerText(), /localhost.*Ingress default\/.*\d of \d ready/s);
+    if (controller === leader) {
+      await row.locator("button").click();
+      await other.waitForSelector('#answer:not([data-state="running"])');
+      assert.match(await other.locator("#answer").innerText(), /reaches a pod.*default_web_/s);
+    }
+    assert.equal(complaints, []);
+    await other.close();
+  }
+});
+
 test("the leader is killed: the other's components light as soon as it has the Lease, and a change goes its way", async () => {
   const other = await open(1440, 1000, "light", follower);
   await other.locator("#chips", { hasText: `following ${leader.podName}` }).waitFor();

@@ -39,7 +39,7 @@ export interface RouteTable {
 const PAGE_SIZE = 50;
 const MAX_WORDS = 8;
 const DAY_MS = 86_400_000;
-/** routes.js marks a certificate from the same day on. */
+/** route-rows.js marks a certificate from the same day on. */
 const EXPIRY_WARNING_DAYS = 14;
 const ERROR_BACKENDS = new Map([
   ["service_unavailable", 503],
@@ -96,8 +96,8 @@ export async function buildTable(
   const rows: (RouteTable["rows"][number] & { order: string })[] = [];
   const [objects, backends] = [new Set<string>(), new Set<string>()];
   const add = (row: Row): void => {
-    // Objects that are not served come first, and routes for any host last.
-    const group = row.match === "none" ? 0 : row.host === "" ? 2 : 1;
+    // Routes for any host follow those with a host, and objects without a route come last.
+    const group = row.match === "none" ? 2 : Number(row.host === "");
     const order = `${group}${row.host} ${row.path} ${row.object}`;
     rows.push({ row, text: searchText(row), hasProblem: hasProblem(row), order });
     objects.add(row.object);

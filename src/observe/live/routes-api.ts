@@ -77,7 +77,8 @@ export async function answerRoutes(
   response: ServerResponse,
 ): Promise<RouteReply> {
   // Another site could not read the answer, but it could cause the work.
-  if (/-site$/.test(request.headers["sec-fetch-site"] ?? "")) return failure(403, "Other sites cannot use this API.");
+  if (request.headers["sec-fetch-site"]?.endsWith("-site") === true)
+    return failure(403, "Other sites cannot use this API.");
   const method = { "/live/api/routes": "GET", "/live/api/explain": "POST" }[pathname];
   if (source === undefined || method === undefined) return failure(404, `not found: ${pathname}`);
   if (request.method !== method) return failure(405, `Use ${method}.`);

@@ -1,5 +1,6 @@
 /** A render trace as a row: its triggers, a bar of its phases and each pod's result. */
 import { make, ms, short } from "./dom.js";
+import { modeLabel } from "./state-labels.js";
 
 /**
  * @typedef {{ pod: string, mode: string, ok: boolean, tookMs?: number, atMs: number, reasons: string[] }} PodOutcome
@@ -105,7 +106,7 @@ export function row(life, nameOf, onFollow) {
       "li",
       { class: pod.ok ? `mode ${pod.mode}` : "mode bad", title: pod.reasons.join("\n") },
       make("b", { text: nameOf(pod.pod) }),
-      ` ${pod.mode}${pod.tookMs === undefined ? "" : ` ${ms(pod.tookMs)}`}`,
+      ` ${modeLabel(pod.mode)}${pod.tookMs === undefined ? "" : ` ${ms(pod.tookMs)}`}`,
     ),
   );
   // Why it reloads, once, however many pods do.

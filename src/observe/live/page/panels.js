@@ -1,5 +1,6 @@
 /** What is not an event: leadership, the gate, what is held and why, pods, stores. */
 import { byId, flash, make, ms, short } from "./dom.js";
+import { modeLabel } from "./state-labels.js";
 
 /**
  * @typedef {{ id: string, name: string, address: string, haproxy: string, applied: string, running: string, lastGood: string,
@@ -124,7 +125,7 @@ function showPods(pods) {
                 ? ""
                 : make("span", {
                     class: `mode ${last.ok ? last.mode : "bad"}`,
-                    text: `${last.mode} ${ms(last.tookMs)}`,
+                    text: `${modeLabel(last.mode)} ${ms(last.tookMs)}`,
                   }),
             );
           })),

@@ -21,7 +21,7 @@ const MATCHES = /** @type {Record<string, string>} */ ({
 });
 
 const WITHOUT_ROUTE = /** @type {Record<string, string>} */ ({
-  none: "No route",
+  none: "No route of its own",
   backend: "Backend without a map entry",
 });
 

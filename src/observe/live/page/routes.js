@@ -47,7 +47,8 @@ function show(page) {
   const where = state === "deployed" ? "deployed" : "as rendered here; only the leader knows what the pods have";
   setText("plan", `plan ${short(plan)} · ${where}`);
   const counted = matches === total ? number(total) : `${number(matches)} of ${number(total)}`;
-  setText("count", problems === 0 ? counted : `${counted} · ${number(problems)} with problems`);
+  const entries = `${counted} ${total === 1 ? "entry" : "entries"}`;
+  setText("count", problems === 0 ? entries : `${entries} · ${number(problems)} with a problem`);
   byId("custom").hidden = !page.isCustom;
   table.hidden = rows.length === 0;
   byId("noRoutes").hidden = rows.length > 0;

@@ -1,4 +1,4 @@
-/** What the component map calls each state. The statecharts keep their own names. */
+/** What the page calls each state. The statecharts keep their own names. */
 
 /** By `MACHINE.STATE`, which covers the states inside it too. An empty label hides a state that tells an operator nothing. */
 const BY_PATH = /** @type {Record<string, string>} */ ({
@@ -57,6 +57,17 @@ const BY_NAME = /** @type {Record<string, string>} */ ({
   running: "",
   settling: "batching",
 });
+
+const MODES = /** @type {Record<string, string>} */ ({
+  runtime: "no reload",
+  file_only: "files only",
+  reload: "reloaded",
+  scheduled: "reload pending",
+  noop: "unchanged",
+});
+
+/** How a pod applied a plan. @param {string} mode */
+export const modeLabel = (mode) => MODES[mode] ?? mode;
 
 /** @param {string} id The full id of a leaf state. */
 function labelOf(id) {

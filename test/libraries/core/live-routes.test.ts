@@ -1,0 +1,199 @@
+// runner: limit 240 s
+import { mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { listPublicFiles } from "../../../src/cli/routes/public-files.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { annotated, demoSite, pods, SECRET, startRoutesServer } from "../../support/routes-server.ts";
+import { needing } from "../../support/skip.ts";
+import { backendRef, gateway, listener, route, rule, withGatewayClass } from "../gateway/objects.ts";
+import { ingress, Libraries } from "../harness/index.ts";
+
+const test = needing(base, missingHaproxy("3.4"));
+const site = await demoSite();
+
+/** Its clock stands still, so that no table is kept past a change and no run uses up time. */
+async function serving(libraries, run, options = {}) {
+  const began = Date.now();
+  const server = await startRoutesServer({ now: () => began, ...options });
+  try {
+    await run(server, await server.show(libraries));
+  } finally {
+    await server.close();
+  }
+}
+
+const summarize = ({ host, path, match, conditions, port, object, policies, backends, answers, certificate }) =>
+  [
+    `${host}${port ? `:${port}` : ""}${path} ${match}`,
+    object,
+    ...conditions,
+    ...policies,
+    ...backends.map(({ ready, total }) => `${ready}/${total}`),
+    answers,
+    certificate && `${certificate.daysLeft} days`,
+  ]
+    .filter(Boolean)
+    .join(", ");
+
+test("each route has its object, policies, endpoints and certificate, and no secret", () =>
+  serving(site, async ({ list }) => {
+    const page = await list();
+    assert.equal(page.rows.filter(({ match }) => match !== "none").map(summarize), [
+      "*.reports.example.com/ prefix, Ingress default/reports, headers, 0/0",
+      "admin.example.com/ prefix, Ingress default/admin, basic auth, 3/3, 5 days",
+      "api.example.com/v1 prefix, Ingress default/api, API key, 2/3",
+      "api.example.com/v2 prefix, Ingress default/api-v2, rate limit, JWT, 2/3",
+      "old.example.com/ prefix, Ingress default/old, redirect, 301",
+      "shop.example.com/ prefix, Ingress default/shop, 3/3, 29 days",
+      "shop.example.com/cart prefix, Ingress default/cart, 503, 29 days",
+      "shop.example.com/health exact, Ingress default/shop, 3/3, 29 days",
+      "store.example.com:443/ prefix, HTTPRoute default/store, traffic split, 3/3, 1/1, 26 days",
+      "store.example.com:443/ prefix, HTTPRoute default/store, header x-preview, 1/1, 26 days",
+    ]);
+    assert.not.match(JSON.stringify(page), SECRET);
+    assert.is((await list(`search=${SECRET}`)).matches, 0);
+    const problems = (await list("problems=true")).rows.filter(({ match }) => match !== "none");
+    assert.equal(
+      problems.map(({ object }) => object.split("/")[1]),
+      ["reports", "admin", "cart"],
+    );
+    assert.is(problems[2].warnings[0].reason, "ServiceNotFound");
+  }));
+
+test("expressions, streams, default backends, closed routes and objects without a route are listed", () =>
+  serving(
+    withGatewayClass().put(
+      pods("web", 1),
+      ingress("fallback", {}, { defaultBackend: { service: { name: "web", port: { number: 80 } } } }),
+      annotated("pattern", { "~a.test/v[0-9]+": "web" }, { "path-type": "regex" }),
+      annotated("closed", { "b.test/": "web" }, { "allowlist-source-range": "10.0.0.0/33" }),
+      gateway("edge", [listener("http", "HTTP", 80), listener("db", "TCP", 5432)]),
+      route("db", [{ backendRefs: [backendRef("web")] }], {}, "TCPRoute"),
+      route("files", [rule({ path: { type: "RegularExpression", value: "/f.*" }, method: "PUT" }, "web")]),
+      route("lost", [rule("/", "web")], { parentRefs: [{ name: "edge", sectionName: "absent" }] }),
+    ),
+    async ({ list }) => {
+      const { rows } = await list();
+      assert.equal(rows.map(summarize), [
+        "a.test/v[0-9]+ regex, Ingress default/pattern, 1/1",
+        "b.test/ prefix, Ingress default/closed, fixed response, 503",
+        ":5432 stream, TCPRoute default/db, 1/1",
+        "/ default, Ingress default/fallback, 1/1",
+        ":80/f.* regex, HTTPRoute default/files, method PUT, 1/1",
+        " none, Gateway default/edge",
+        " none, HTTPRoute default/lost",
+      ]);
+      assert.is(rows.at(-1).warnings[0].reason, "NoMatchingParent");
+    },
+  ));
+
+test("the table is built on demand, once for each plan", () =>
+  serving(new Libraries().put(pods("web", 1)), async ({ list, show, counts }) => {
+    assert.is(counts.builds, 0);
+    await Promise.all([list(), list("search=a")]);
+    assert.equal([(await list()).total, counts.builds], [0, 1]);
+    await show(new Libraries().put(pods("web", 1), ingress("a", { "a.test/": "web" })));
+    assert.equal([counts.builds, (await list()).total, counts.builds], [1, 1, 2]);
+    await show(undefined);
+    assert.is((await list()).code, 503);
+  }));
+
+test("the private HAProxy gets no password, key or secret file", () =>
+  serving(site, async (_, { plan }) => {
+    const files = await listPublicFiles(plan, "shop.example.com");
+    const given = new Map(files.map(({ path, chunks }) => [path, Buffer.concat(chunks).toString()]));
+    const real = (path) => Buffer.concat(plan.files.get(path).blocks.map(({ bytes }) => bytes)).toString();
+    assert.match(real("haproxy.cfg"), "$2y$04$");
+    assert.not.match(given.get("haproxy.cfg"), "$2y$04$");
+    assert.match(real("maps/annotation-credentials.map"), SECRET);
+    assert.is(given.get("maps/annotation-credentials.map"), "");
+    const verification = [...given.keys()].find((path) => path.includes("jwt-"));
+    assert.not.match(real(verification), given.get(verification).split("\n")[1]);
+    for (const text of given.values()) assert.not.match(text, /PRIVATE KEY-----\s+\w/);
+  }));
+
+test("a right key gets the same answer as a wrong one, and a redirect's location is withheld", () =>
+  serving(site, async ({ explain }) => {
+    const right = await explain(`http://api.example.com/v1?key=${SECRET}`);
+    assert.equal([right.code, right.status, right.rule.object], [200, 401, "Ingress default/api"]);
+    assert.equal(await explain("http://api.example.com/v1?key=wrong"), right);
+    const moved = await explain("old.example.com");
+    assert.is(moved.status, 301);
+    assert.not.match(JSON.stringify(moved), SECRET);
+  }));
+
+test("other sites, credentials and oversized input are refused before any work", () =>
+  serving(site, async ({ explain, list, origin, counts }) => {
+    const url = "http://shop.example.com/";
+    for (const [code, body, headers] of [
+      [403, url, { origin: "http://other.test" }],
+      [403, url, { origin: "http://127.0.0.1:1" }],
+      [403, url, { origin: "null" }],
+      [403, url, { "sec-fetch-site": "cross-site" }],
+      [415, url, { "content-type": "text/plain" }],
+      [413, url + "a".repeat(5000)],
+      [400, url + "a".repeat(2100)],
+      [400, { url, headers: { authorization: "Basic x" } }],
+      [400, { url, client: "10.0.0.1" }],
+      [400, { url, method: "CONNECT" }],
+      [400, null],
+      [400, `http://ann:${SECRET}@admin.example.com/`],
+      [400, "file:///etc/hosts"],
+      [400, `${url}\ud800`],
+    ]) {
+      const reply = await explain(body, headers);
+      assert.is(reply.code, code, JSON.stringify([body, headers]).slice(0, 100));
+      assert.not.match(JSON.stringify(reply), SECRET);
+    }
+    assert.is((await fetch(`${origin}/live/api/explain`)).status, 405);
+    assert.is((await fetch(`${origin}/live/api/explain`, { method: "POST", body: "{}" })).status, 403);
+    assert.is((await fetch(`${origin}/live/api/routes`, { headers: { "sec-fetch-site": "same-site" } })).status, 403);
+    for (const query of ["offset=-1", "offset=x", `search=${"a".repeat(201)}`])
+      assert.is((await list(query)).code, 400);
+    assert.is(counts.builds, 0);
+  }));
+
+test("one run at a time, within a time limit and a share of the time, and it leaves no files", async () => {
+  const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];
+  let [time, step] = [Date.now(), 0];
+  process.env["TMPDIR"] = folder;
+  try {
+    await serving(
+      site,
+      async ({ explain }) => {
+        const replies = await Promise.all([explain("shop.example.com"), explain("shop.example.com")]);
+        assert.equal(new Set(replies.map(({ code }) => code)), new Set([429, 504]));
+        assert.equal(readdirSync(folder), []);
+        step = 1_000;
+        assert.is((await explain("shop.example.com")).code, 504);
+        step = 0;
+        assert.match((await explain("shop.example.com")).error, "used up their time");
+        time += 600_000;
+        assert.is((await explain("shop.example.com")).code, 504);
+      },
+      { timeLimitMs: 100, now: () => (time += step) },
+    );
+  } finally {
+    process.env["TMPDIR"] = before;
+    rmSync(folder, { recursive: true });
+  }
+});
+
+test("Lua that is not bundled does not run", () =>
+  serving(
+    new Libraries({
+      snippets: {
+        "global-settings-900-own": `    lua-load {{ fileRegistry.Register("file", "own.lua", "core.Info('own')") }}\n`,
+      },
+    }),
+    async ({ explain }) => {
+      const { code, error } = await explain("a.test");
+      assert.is(code, 422);
+      assert.match(error, "Lua that is not bundled");
+    },
+  ));
+
+test.run();
