@@ -371,6 +371,45 @@ rateLimit:
       # Further fields of the pod spec, such as nodeSelector or tolerations.
       podSpec: {}
 
+cache:
+  varnish:
+    # Runs Varnish as the shared cache of all HAProxy pods.
+    enabled: false
+    # An image with Varnish 7.1 or newer, its C compiler and a shell.
+    image: varnish:7.7
+    # statefulset or deployment.
+    workload: statefulset
+    # Number of shards. Each holds a part of the entries.
+    replicas: 2
+    # Memory for the entries of one shard. Keep it at half the memory limit or less.
+    malloc: 256m
+    # Port of the HAProxy pods through which Varnish fetches responses.
+    loopbackPort: 8090
+    # The Service for that port. The default is NAME-cache-origin.
+    originServiceName: ""
+    # Secret whose key `token` holds the credential between HAProxy and Varnish. The chart otherwise generates one.
+    existingSecret: ""
+    autoscaling:
+      # Scales the shards by CPU use.
+      enabled: false
+      # Fewest shards.
+      minReplicas: 2
+      # Most shards.
+      maxReplicas: 6
+      # Percent of the CPU request.
+      targetCPUUtilization: 70
+    # Resources of the Varnish container.
+    resources:
+      requests: {cpu: 100m, memory: 384Mi}
+      limits: {memory: 640Mi}
+    # Further fields of the pod spec, such as nodeSelector or tolerations.
+    podSpec: {}
+  haproxy:
+    # Most concurrent requests on one shard, in percent of the average. Further ones go to the next shard. 0 is no limit.
+    hashBalanceFactor: 150
+    # Milliseconds that a request waits for the cache's response headers before it goes to the pod directly.
+    responseTimeoutMs: 2000
+
 spoaHub:
   # Container of an SPOP agent, such as a WAF, for the HAProxy pods. It needs `image` and the library spoaHub.
   agent: {}

@@ -2,6 +2,7 @@
  * The parts of one `haptic dev` while it lives, and what it knows of them: folder, addresses, certificates, API, pods.
  * When each comes and goes is in machines/dev/devCluster.ts; wiring.ts ties the two together.
  */
+import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,6 +20,7 @@ import { controllerNames, DevController } from "./workloads/controller-processes
 import { type ProcessSpec, ProcessSupervisor } from "./host/process-supervisor.ts";
 import { displayName, isPublished } from "./console/object-names.ts";
 import { WebhookRegistration } from "./workloads/webhook-registration.ts";
+import { startSharedCache } from "./workloads/shared-cache.ts";
 import { startSharedLimits } from "./workloads/shared-limits.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
@@ -209,6 +211,7 @@ export class DevSession {
     const { podSelector } = config["spec"] as { podSelector?: { matchLabels?: Record<string, string> } };
     await this.#writeIdentities(namespace);
     const { version, path } = this.haproxy;
+    const cacheToken = randomUUID();
     for (let index = 0; index < this.options.pods; index++) {
       const pod = new DevPod(
         {
@@ -222,7 +225,7 @@ export class DevSession {
           tlsFolder: join(this.folder, "agent-tls"),
           controllerName: `haptic-controller-tls.${namespace}.svc`,
           httpPort: this.options.httpPort,
-          environment: {},
+          environment: { HAPTIC_CACHE_TOKEN: cacheToken },
         },
         {
           keeper: this.#there(this.#keeper),
@@ -235,13 +238,19 @@ export class DevSession {
       await pod.createObject();
       this.pods.push(pod);
     }
-    startSharedLimits(config["spec"] as object, {
+    const services = {
       folder: this.folder,
       address: this.#there(this.#addresses).api,
-      pods: this.pods,
       environment: this.options.environment,
-      say: (line) => this.#listener.say(line),
-      start: (source, spec) => this.#startService(source, spec),
+      say: (line: string) => this.#listener.say(line),
+      start: (source: string, spec: Omit<ProcessSpec, "onLine">) => this.#startService(source, spec),
+    };
+    startSharedLimits(config["spec"] as object, { ...services, pods: this.pods });
+    startSharedCache(config["spec"] as object, {
+      ...services,
+      originAddress: this.#there(this.#addresses).pod(0),
+      token: cacheToken,
+      apply: (object) => void objects.apply(object),
     });
   }
 

@@ -98,6 +98,9 @@ templatingSettings:
     {{- if ((.Values.rateLimit).shared).enabled }}
     sharedRateLimit: {{ pick (include "haptic.rateLimitValues" . | fromYaml) "enabled" "failClosed" "timeoutMs" | toJson }}
     {{- end }}
+    {{- with include "haptic.cacheValues" . | fromYaml }}
+    sharedCache: {{ merge (dict "enabled" true "service" .name "originPort" .varnish.loopbackPort) .haproxy | toJson }}
+    {{- end }}
     publicPorts:
       http: {{ $haproxy.hostPorts.http | default $haproxy.service.http.port }}
       https: {{ $haproxy.hostPorts.https | default $haproxy.service.https.port }}

@@ -57,6 +57,10 @@ spec:
         {{- range $haproxy.service.extraPorts }}
         - {port: {{ .targetPort | default .port }}, protocol: {{ .protocol | default "TCP" }}}
         {{- end }}
+    {{- with include "haptic.cacheValues" . | fromYaml }}
+    - from: [{podSelector: {matchLabels: {{ include "haptic.selector" (list $ "cache") | fromYaml | toJson }}}}]
+      ports: [{port: {{ int .varnish.loopbackPort }}}]
+    {{- end }}
     {{- with $values.haproxyIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

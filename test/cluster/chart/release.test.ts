@@ -56,13 +56,26 @@ test.before(async () => {
 test.after(() => plane?.close());
 
 test("with every library the release fits into its Secret, and the estimate is close", async () => {
-  const values = { controller: { templateLibraries: allLibraries } };
+  const values = { controller: { templateLibraries: allLibraries }, cache: { varnish: { enabled: true } } };
   await upgrade(values);
   const size = atob(secret("sh.helm.release.v1.haptic.v1").release).length;
   const rejection = await upgrade({ ...values, sizeLimits: { release: 1 } }).catch(({ stderr }) => stderr);
   const estimate = Number(/about (\d+) bytes/.exec(rejection)[1]);
   console.log(`\n  note: the release has ${size} bytes, estimated ${estimate}`);
   assert.ok(size < 950_000 && Math.abs(estimate / size - 1) < 0.15);
+});
+
+test("the cache's objects are accepted, and its credential is kept and is in no other object", async () => {
+  const { token } = secret("haptic-cache");
+  assert.match(atob(token), /^\w{40}$/);
+  assert.equal(JSON.parse(kubectl("get statefulset haptic-cache -o json")).spec.replicas, 2);
+  const varnish = { enabled: true, workload: "deployment", autoscaling: { enabled: true } };
+  await upgrade({ cache: { varnish }, networkPolicy: { enabled: true } });
+  assert.equal(secret("haptic-cache").token, token);
+  const objects = kubectl("get deploy,svc,cm,hpa,pdb,netpol,haproxytemplateconfigs -o json");
+  const kinds = JSON.parse(objects).items.filter(({ metadata }) => metadata.name === "haptic-cache");
+  assert.equal(kinds.length, 6);
+  assert.ok(!objects.includes(token) && !objects.includes(atob(token)));
 });
 
 test("certificates are kept until their names or lifetime change", async () => {

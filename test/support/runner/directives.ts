@@ -17,6 +17,7 @@ export const PARTS = [
   "aioquic",
   "spop",
   "valkey",
+  "varnish",
   "nginx",
   "oauth2-proxy",
 ] as const;

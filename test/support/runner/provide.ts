@@ -5,6 +5,7 @@ import { provideNginx } from "../../parts/nginx.ts";
 import { CONTROL_PLANE, providePrograms } from "../../parts/programs.ts";
 import { provideNode } from "../../parts/real-node.ts";
 import { provideSpop } from "../../parts/spop.ts";
+import { provideVarnish } from "../../parts/varnish.ts";
 import { type HaproxyVersion, haproxyVariable, testHaproxy } from "../parts.ts";
 import { clusterVersion } from "../tier.ts";
 import { type Part, PARTS, type Tier } from "./directives.ts";
@@ -31,6 +32,7 @@ export async function provideParts(needed: ReadonlySet<Part>, tier: Tier): Promi
     node: () => provideNode(),
     valkey: () => providePrograms(["valkey-server", "valkey-cli"], { compile: false }),
     spop: () => provideSpop(console.log),
+    varnish: () => provideVarnish(console.log),
     nginx: () => provideNginx(console.log),
     aioquic: () => provideAioquic(console.log),
   };

@@ -120,6 +120,7 @@ spec:
           env:
             - name: POD_IPS
               valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+            {{- with include "haptic.cacheValues" . | fromYaml }}{{ include "haptic.cacheToken" . | nindent 12 }}{{ end }}
             {{- with $values.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

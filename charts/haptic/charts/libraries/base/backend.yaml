@@ -62,8 +62,8 @@ templateSnippets:
           return line
         }
 
-        var declareBackend = func(name string, servers []any, options map[string]any) string {
-          profile := Profile(name, options)
+        // Like Backend, with a profile that the caller has declared.
+        var DeclareBackend = func(name string, profile string, servers []any, options map[string]any) string {
           guid := options | dig_string(make_guid("be", name), "guid")
           body := toStringSlice(options.body)
           lines := append([]string{"backend " + name + " from " + profile, "guid " + guid}, body...)
@@ -86,11 +86,11 @@ templateSnippets:
         var Backend = func(first any, rest ...any) string {
           if len(rest) == 0 {
             options := RecordOptions(first)
-            return declareBackend(options.name, RecordServers(options), options)
+            return DeclareBackend(options.name, Profile(options.name, options), RecordServers(options), options)
           }
           if len(rest) != 2 {
             fail("Backend takes a name, servers and options, or one record.")
           }
-          return declareBackend(first, rest[0], rest[1])
+          return DeclareBackend(first, Profile(first, rest[1]), rest[0], rest[1])
         }
       %%}

@@ -207,21 +207,22 @@ templatingSettings:
           jwt-allowed-groups: {}
           jwt-groups-claim: {}
 
+          cache-enable: {}
+          cache-exclude-content-types: {}
+          cache-exclude-paths: {}
+          cache-key: {}
+          cache-negative-ttl: {}
+          cache-max-object-size: {}
+          cache-revalidate: {}
+          cache-stale-if-error: {}
+          cache-stale-while-revalidate: {}
+          cache-strip-set-cookie: {}
+          cache-ttl: {}
+
           timeout-http-request: &frontend {status: unsupported, note: Set extraContext.timeouts.}
           timeout-keep-alive: *frontend
           scale-server-slots: {status: unsupported, note: Servers are added at run time without slots.}
           bandwidth-limit-scope: {status: unsupported, accepts: [stream], note: Bandwidth is limited per request.}
-          cache-enable: &cache {status: unsupported, accepts: ["false"], note: There is no shared cache.}
-          cache-exclude-content-types: *cache
-          cache-exclude-paths: *cache
-          cache-key: *cache
-          cache-negative-ttl: *cache
-          cache-max-object-size: *cache
-          cache-revalidate: *cache
-          cache-stale-if-error: *cache
-          cache-stale-while-revalidate: *cache
-          cache-strip-set-cookie: *cache
-          cache-ttl: *cache
           mock-response: {status: unsupported, security: true, note: Use fixed-response.}
           mock-response-code: &mock {status: unsupported, note: Use fixed-response.}
           mock-response-content-type: *mock

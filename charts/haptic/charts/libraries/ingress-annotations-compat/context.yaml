@@ -3,6 +3,7 @@
 #   settings  parsed values by setting; snippets see them as `settings` and `s`
 #   sources   the annotation behind each setting: key, library, layer and the fields of its coverage entry
 #   closed    a security annotation cannot be enforced
+#   reported  the settings that had a problem
 templateSnippets:
   util-annotations:
     template: |
@@ -19,6 +20,7 @@ templateSnippets:
           if renderMode == "admission" and not tolerated and not a.isService and not origin.layer {
             fail(message)
           }
+          a["reported"] = append(toStringSlice(a.reported), tostring(origin.setting))
           if origin.security {
             a["closed"] = true
             recordEvent(a.object, reason, message + " Its routes return 503.")

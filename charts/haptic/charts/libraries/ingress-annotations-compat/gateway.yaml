@@ -40,6 +40,7 @@ templatingSettings:
         - x-forwarded-prefix
         - forwardfor
         - access-log
+        - cache-*
 
 templateSnippets:
   # sessionPersistence becomes cookie affinity, which works within one backend and cannot expire a session cookie.

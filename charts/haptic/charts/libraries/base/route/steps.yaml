@@ -15,6 +15,7 @@ templateSnippets:
       require_endpoints      -
       hash_key               -  key
       mirror                 -  backend numerator:int denominator:int
+      cache                  -  ttl:int negative:int grace:int error:int keep:int size:int strip:bool key paths types
       respond                g  status:int body content_type
       document               -  path body content_type
       error_pages            -  backend statuses service

@@ -4,7 +4,7 @@ _root: &root {paths: [{path: /, pathType: Prefix, backend: *backend}]}
 validationTests:
   haptic-annotations-coverage:
     description: Every implemented annotation takes effect, and an invalid access rule closes its route
-    extraContext: {classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}}
+    extraContext: {classlessIngresses: serve, externalName: {enabled: true}, annotations: {allowSnippets: true, ignore: []}, sharedCache: {enabled: true}}
     fixtures:
       services:
         - {metadata: {namespace: haptic-test, name: web}, spec: {ports: [{port: 80}, {name: plain, port: 81}]}}
@@ -241,6 +241,22 @@ validationTests:
           spec: {tls: [{secretName: credentials}], rules: [{host: access.test, http: *root}]}
         - metadata:
             namespace: haptic-test
+            name: cache
+            annotations:
+              haproxy-haptic.org/cache-enable: 'true'
+              haproxy-haptic.org/cache-ttl: '60'
+              haproxy-haptic.org/cache-negative-ttl: '1'
+              haproxy-haptic.org/cache-stale-while-revalidate: '2'
+              haproxy-haptic.org/cache-stale-if-error: '3'
+              haproxy-haptic.org/cache-revalidate: '4'
+              haproxy-haptic.org/cache-max-object-size: 1k
+              haproxy-haptic.org/cache-strip-set-cookie: 'true'
+              haproxy-haptic.org/cache-key: src
+              haproxy-haptic.org/cache-exclude-paths: /x
+              haproxy-haptic.org/cache-exclude-content-types: text/csv
+          spec: {rules: [{host: cache.test, http: *root}]}
+        - metadata:
+            namespace: haptic-test
             name: passthrough
             annotations:
               haproxy-haptic.org/ssl-passthrough: 'true'
@@ -284,6 +300,7 @@ validationTests:
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*client_certificate,\w+,optional,\w*,%2fe,true!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*optional,cn,.*%3fto%3d.*,back,x-map,m!.*authorize,any!'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/access/.*api_key,[-\w]+,X-K,k,X-C!.*jwt,ES256,[-\w]+,i,a,exp,sub%3aX-U,X-U,,roles,staff!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: 'cache.test/ .*cache,60,1,2,3,4,1024,true,src,%2fx,text%2fcsv!'}
       - {type: contains, target: "map:ssl-passthrough.map", pattern: 'passthrough.test haptic-test_web_80_'}
       - {type: contains, target: "map:path-prefix.map", pattern: 'passthrough.test/ BACKEND:haptic-test_web_81'}
       - {type: contains, target: "map:address-lists.map", pattern: '\.8-0A 1'}

@@ -1,0 +1,37 @@
+templatingSettings:
+  extraContext:
+    # The Helm chart sets these from its `cache` values. `service` is in the controller's namespace, and its port "http"
+    # leads to the Varnish pods.
+    sharedCache: {enabled: false, service: haptic-cache, originPort: 8090, hashBalanceFactor: 150,
+                  responseTimeoutMs: 2000}
+
+templateSnippets:
+  util-route-cache:
+    template: |
+      {%- import "util-route-filters" for Filter -%}
+      {%%
+        // Times are in seconds.
+        type Cache struct {
+          // For status 200. With 0, the response's own headers decide.
+          TTL int
+          // For 404 and 410. With 0, they are not stored.
+          NegativeTTL int
+          // How long after its expiry an entry is served during a refresh, is served in place of an error, and is kept
+          // for a conditional request.
+          StaleWhileRevalidate, StaleIfError, Revalidate int
+          // In bytes. 0 is no limit.
+          MaxObjectSize int
+          // Further parts of the key: consumer, src, header:NAME, cookie:NAME or query:NAME.
+          Key []string
+          // Path prefixes and media types.
+          ExcludedPaths, ExcludedTypes []string
+          StripSetCookie bool
+        }
+
+        // The lookup follows all other steps, wherever this one stands. It has no effect while the cache is disabled.
+        var CacheStep = func(c Cache) string {
+          times := []any{c.TTL, c.NegativeTTL, c.StaleWhileRevalidate, c.StaleIfError, c.Revalidate}
+          key, paths, types := join(c.Key, " "), join(c.ExcludedPaths, " "), toLower(join(c.ExcludedTypes, " "))
+          return Filter("cache", append(times, c.MaxObjectSize, c.StripSetCookie, key, paths, types)...)
+        }
+      %%}

@@ -1,0 +1,170 @@
+# The shared cache. A request that has passed all its steps takes these hops:
+#
+#   backend cache ─▶ cache-lookup ─▶ cache_shards ─▶ Varnish ─▶ cache-origin (any pod) ─▶ the route's backend
+#         └─ after any failure ─▶ cache-direct ─────────────────────────────────────────▶ the route's backend
+#
+# The lookup is a hop of its own, so that its short timeout does not apply to the second attempt. The last hop runs no
+# steps. It and Varnish require the credential in HAPTIC_CACHE_TOKEN, which is never part of the configuration.
+templateSnippets:
+  features-020-check-shared-cache:
+    template: |
+      {%%-
+        cache := extraContext.sharedCache
+        for name, port := range extraContext.ports {
+          if cache.enabled and toint(port) == toint(cache.originPort) {
+            fail("extraContext.sharedCache.originPort equals extraContext.ports." + name + ". Use a free port.")
+          }
+        }
+      -%%}
+
+  global-settings-405-cache:
+    template: |
+      {%- import "util-lua" for LoadLua -%}
+      {%%-
+        if extraContext.sharedCache.enabled {
+          show LoadLua("route-cache.lua", render "route-cache.lua", tostring(toint(extraContext.buffers.headers)))
+        }
+      -%%}
+
+  internal-hops-600-cache:
+    template: "{% if extraContext.sharedCache.enabled %}2{% end %}"
+
+  log-fields-520-cache:
+    template: |
+      {% if extraContext.sharedCache.enabled %}
+      %(cache)[var(txn.cache)] %(cache_degraded)[var(txn.cache_degraded)]
+      {% end %}
+
+  # After all other filters, because the key describes the request that the pod would get.
+  frontend-filters-995-cache:
+    template: |
+      {% if extraContext.sharedCache.enabled %}
+          http-request lua.route_cache if { var(txn.cache_step) -m found } !{ var(txn.route_state) -m found }
+          http-after-response set-header X-Cache %[var(txn.cache)] if { var(txn.cache) -m found }
+      {% end %}
+
+  frontend-switching-950-cache:
+    template: |
+      {% if extraContext.sharedCache.enabled %}
+          use_backend cache if { var(txn.cache_key) -m found }
+      {% end %}
+
+  frontends-520-cache:
+    template: |
+      {%%-
+        if extraContext.sharedCache.enabled {
+          show render "cache-proxies"
+        }
+      -%%}
+
+  # X-Haptic-Cache-Route carries the connection's addresses and the variables that a backend's rules read.
+  # X-Haptic-Cache-Origin marks a response of the route's backend, and has that backend's timeout in milliseconds.
+  cache-proxies:
+    template: |
+      {% import "util-bind" for Bind %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {%%
+        addresses := []string{"src", "src_port", "dst", "dst_port"}
+        variables := []string{"backend_name", "host", "scheme", "hash_key", "route_id"}
+        fields := addresses | map(name => "%[" + name + "]")
+        fields = append(fields, variables | map(name => "%[var(txn." + name + "),base64]")...)
+        field := func(index int) string { return sprintf("req.fhdr(x-haptic-cache-route),field(%d,|)", index + 1) }
+      %%}
+      {% macro ForwardToBackend() %}
+          maxconn {{ extraContext.maxconn }}
+      {% for i, name := range addresses %}
+          http-request set-{{ replace(name, "_", "-") }} {{ field(i) }}
+      {% end %}
+      {% for i, name := range variables %}
+          http-request set-var(txn.{{ name }},ifnotempty) {{ field(len(addresses) + i) }},b64dec
+      {% end %}
+          http-request del-header x-haptic-cache -m beg
+          http-after-response del-header x-haptic-cache -m beg
+          use_backend %[var(txn.backend_name)]
+      {%- end %}
+
+      backend cache from haptic-base
+          balance first
+          retries 1
+          retry-on conn-failure empty-response junk-response 425
+          # The hops have the timeouts.
+          timeout server 24d
+          http-reuse always
+          http-request del-header x-haptic-cache -m beg
+          # Varnish would remove the headers that this one names.
+          http-request del-header connection
+          http-request set-header x-haptic-cache-key %[var(txn.cache_key)]
+          http-request set-header x-haptic-cache-settings %[var(txn.cache_settings)]
+          http-request set-header x-haptic-cache-route {{ join(fields, "|") }}
+          http-response set-var(txn.cache,ifnotempty) res.fhdr(x-haptic-cache-result)
+          http-response set-var(txn.cache_degraded) int(1) if { srv_name -m str direct }
+          http-response del-header x-haptic-cache -m beg
+          server lookup {{ InternalSocket("cache") }}
+          server direct {{ InternalSocket("direct") }} pool-max-conn 0
+
+      frontend cache-lookup from haptic-base
+          bind {{ InternalSocket("cache") }}
+          maxconn {{ extraContext.maxconn }}
+          http-request set-header x-haptic-cache-token %[env(HAPTIC_CACHE_TOKEN)]
+          # Every failure of the cache becomes the status that is retried, which pods hardly ever send.
+          http-after-response set-status 425 unless { res.fhdr(x-haptic-cache-origin) -m found }
+          default_backend cache_shards
+
+      frontend cache-direct from haptic-base
+          bind {{ InternalSocket("direct") }}
+      {{ ForwardToBackend() }}
+          default_backend default_backend
+
+      frontend cache-origin from haptic-base
+          {{ Bind(toint(extraContext.sharedCache.originPort)) }}
+          option idle-close-on-response
+          http-request set-var(req.token,ifnotempty) env(HAPTIC_CACHE_TOKEN)
+          http-request deny deny_status 403 unless { req.fhdr(x-haptic-cache-token),secure_memcmp(req.token) -m bool }
+      {{ ForwardToBackend() }}
+          # This pod may not have a new backend yet.
+          acl reached be_name,strcmp(txn.backend_name) eq 0
+          http-after-response set-header x-haptic-cache-origin %[cur_server_timeout] if reached
+          http-after-response set-header x-haptic-cache-private 1 if { var(txn.uncacheable) -m found }
+
+  backends-220-cache-shards:
+    requires: [services, endpointSlices]
+    template: |
+      {%%-
+        if extraContext.sharedCache.enabled {
+          show render "cache-shards"
+        }
+      -%%}
+
+  # Without the rules of other backends: a slow application must not get a shard ejected.
+  cache-shards:
+    requires: [services, endpointSlices]
+    template: |
+      {%- import "util-backend" for DeclareBackend -%}
+      {%- import "util-backend-servers" for BackendServers -%}
+      {%- import "util-services" for ResolveService -%}
+      {%%-
+        cache := extraContext.sharedCache
+        timeout := toint(cache.responseTimeoutMs)
+        rules := []string{
+          sprintf("hash-balance-factor %d", toint(cache.hashBalanceFactor)),
+          "retries 0",
+          "http-reuse always",
+          sprintf("timeout connect %dms", min(timeout, 500)),
+          sprintf("timeout server %dms", timeout),
+          sprintf("timeout check %dms", timeout),
+          // A body may pause for as long as its route allows.
+          "http-response set-var(txn.timeout) res.hdr_val(x-haptic-cache-origin)",
+          "http-response set-timeout server var(txn.timeout)",
+          "option httpchk",
+          "http-check send ver HTTP/1.1 hdr host cache hdr x-haptic-cache-token %[env(HAPTIC_CACHE_TOKEN)]",
+        }
+        profile := planRegistry.Profile(map[string]any{
+          "mode": "http",
+          "balance": "hdr(x-haptic-cache-key)",
+          "hashType": "consistent",
+          "body": join(rules, "\n"),
+        })
+        port := ResolveService(extraContext.controllerNamespace, cache.service, "http")
+        options := map[string]any{"hashType": "consistent", "flags": []string{"check inter 1s fall 2 rise 1"}}
+        show DeclareBackend("cache_shards", profile, BackendServers(port, options), nil)
+      -%%}

@@ -1,0 +1,118 @@
+-- Decides whether a request may use the shared cache, and computes its key. proxies.yaml describes the hops.
+
+local R = Routes
+local max_headers = tonumber((...))
+
+-- These describe the URL that the client used.
+local URL_HEADERS = "host x-forwarded-host x-forwarded-proto x-forwarded-port x-forwarded-prefix"
+-- An auth service sees these too, but they differ between the requests of one client.
+local VOLATILE_HEADERS = "x-request-id traceparent tracestate if-none-match if-modified-since cache-control pragma "
+  .. "referer connection"
+-- The hops add headers, for which the request must leave room.
+local MAX_HEADER_BYTES, MAX_HEADERS = (R.buffer_size - R.buffer_reserve) // 2, max_headers - 16
+
+function R.request.cache(context, step) R.set_var(context.txn, "txn.cache_step", step.text) end
+
+local function parse_key(text)
+  local key = { headers = "", cookies = "" }
+  for kind, name in text:gmatch("(%a+):?(%S*)") do
+    key[kind] = true
+    if kind == "header" then key.headers = key.headers .. " " .. name end
+    if kind == "cookie" then key.cookies = key.cookies .. " " .. name end
+  end
+  return key
+end
+
+local function is_plain_read(txn, headers)
+  local has_body = headers["transfer-encoding"] or (tonumber(txn.sf:req_fhdr("content-length")) or 0) > 0
+  local is_stream = headers.upgrade or txn:get_var("txn.grpc") or txn:get_var("txn.body_expected")
+    or txn.sf:req_fhdr("accept"):lower():find("text/event-stream", 1, true)
+  return R.has_word("GET HEAD", txn.sf:method()) and not has_body and not is_stream and not headers.range
+end
+
+local function fits(txn)
+  local block = txn.sf:req_hdrs()
+  local _, lines = block:gsub("\n", "")
+  return block ~= "" and #block + #txn.sf:url() <= MAX_HEADER_BYTES and lines <= MAX_HEADERS
+end
+
+local function is_excluded(txn, prefixes)
+  local path = R.decode(txn:get_var("txn.path")):lower()
+  for prefix in prefixes:gmatch("%S+") do
+    if R.has_prefix(path, R.decode(prefix):lower()) then return true end
+  end
+  return false
+end
+
+-- Whether the request has credentials that the route does not key on.
+local function is_personal(headers, key)
+  if key.consumer then return false end
+  for _, line in pairs(headers.cookie or {}) do
+    for cookie in line:gmatch("[^;%s][^;]*") do
+      local name = cookie:match("^([^=%s]+)=")
+      if not name or not R.has_word(key.cookies, name) then return true end
+    end
+  end
+  return headers.authorization ~= nil
+end
+
+-- Adds the headers that carry a credential or an identity to `names`. Returns those that an auth service sees: any of
+-- them may be its credential.
+local function add_step_headers(names, chain)
+  local checked = ""
+  for _, step in ipairs(chain) do
+    if R.check[step.step] then
+      names[#names + 1] = (" " .. (step.identity or "") .. " "):gsub(" %* ", " ")
+      names[#names + 1] = step.header
+      if step.authority then checked = checked .. " " .. step.forwarded .. " " .. step.identity end
+    elseif step.step == "header" and step.operation:find("request") and not step.value:find("%${?req%a*_id") then
+      names[#names + 1] = step.name
+    end
+  end
+  return checked
+end
+
+local function keyed_headers(txn, headers, key)
+  -- HAProxy's compression sends no Vary with an uncompressed response, which would then be served to all clients.
+  local names = { URL_HEADERS, "authorization cookie accept-encoding", key.headers }
+  local checked = add_step_headers(names, R.decode_chain(txn:get_var("txn.policy") or ""))
+  local patterns, lines = table.concat(names, " "), {}
+  for name, values in pairs(headers) do
+    local is_checked = checked ~= "" and R.matches_header(checked, name) and not R.has_word(VOLATILE_HEADERS, name)
+    if is_checked or R.matches_header(patterns, name) then
+      lines[#lines + 1] = name .. ":" .. table.concat(values, "\r", 0, #values)
+    end
+  end
+  table.sort(lines)
+  return table.concat(lines, "\n")
+end
+
+-- Each part is hashed by itself, because a converter's input is limited to one buffer.
+local function compute_key(txn, headers, key)
+  local function var(name) return txn:get_var("txn." .. name) or "" end
+  local parts = {
+    var("route_id"), var("policy"), var("filters"), var("backend_name"), var("scheme"), var("host"), var("path"),
+    var("consumers"), txn.sf:pathq(), txn.sf:ssl_c_sha1(), key.src and txn.sf:src() or "",
+    keyed_headers(txn, headers, key),
+  }
+  for i, part in ipairs(parts) do parts[i] = part ~= "" and R.sha256(txn, part) or "" end
+  return R.sha256(txn, table.concat(parts, " "))
+end
+
+-- The request goes to the cache only if txn.cache_key is set, so an error leaves it on the direct path.
+core.register_action("route_cache", { "http-req" }, function(txn)
+  txn:set_var("txn.cache", "BYPASS")
+  local step, headers = R.decode_chain(txn:get_var("txn.cache_step"))[1], txn.http:req_get_headers()
+  local key = parse_key(step.key)
+  if not is_plain_read(txn, headers) or not fits(txn) then return end
+  if is_excluded(txn, step.paths) or is_personal(headers, key) then return end
+  if not R.has_endpoints(txn, "cache_shards") then
+    txn:set_var("txn.cache_degraded", 1)
+    return
+  end
+  -- files/varnish/cache.vcl reads this format.
+  local settings = ("ttl=%d negative=%d grace=%d error=%d keep=%d size=%d strip=%s types= %s ."):format(
+    step.ttl, step.negative, step.grace, step.error, step.keep, step.size, step.strip, step.types)
+  R.set_var(txn, "txn.cache_settings", settings)
+  R.set_var(txn, "txn.cache_key", compute_key(txn, headers, key))
+end)

@@ -1,0 +1,27 @@
+# Starts one cache shard. Reads LISTEN, ORIGIN_HOST, ORIGIN_PORT, MALLOC, HAPTIC_CACHE_TOKEN and optionally VMOD_PATH,
+# and writes to the current folder.
+set -eu
+: "${HAPTIC_CACHE_TOKEN:?is empty. Put a random value into the key token of the cache Secret}"
+
+cat > main.vcl <<END
+vcl 4.1;
+backend origin { .host = "$ORIGIN_HOST"; .port = "$ORIGIN_PORT"; }
+include "$(dirname "$0")/cache.vcl";
+END
+
+# Before 7.3, Varnish buffers all of a response that it does not store, so that buffer cannot have a limit.
+if varnishd -x parameter | grep -q '^transit_buffer'; then
+  set -- -p transit_buffer=64k -s Transient=malloc,128m "$@"
+fi
+
+if [ -n "${VMOD_PATH:-}" ]; then
+  set -- -p "vmod_path=$VMOD_PATH" "$@"
+fi
+
+# The header limits cover HAProxy's defaults. The log leaves out headers, because they carry credentials.
+exec varnishd -F -j none -T none -n "$PWD/state" -f "$PWD/main.vcl" -a "$LISTEN" -s "malloc,$MALLOC" \
+  -p default_ttl=0 -p default_grace=0 -p shortlived=0 -p http_gzip_support=off \
+  -p http_max_hdr=300 -p http_req_hdr_len=32k -p http_resp_hdr_len=32k -p http_resp_size=48k \
+  -p workspace_client=192k -p workspace_backend=192k \
+  -p connect_timeout=1 -p between_bytes_timeout=300 -p send_timeout=86400 -p timeout_idle=75 \
+  -p vsl_space=8m -p vsl_mask=-ReqHeader,-ReqUnset,-BereqHeader,-BereqUnset "$@"

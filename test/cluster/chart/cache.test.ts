@@ -1,0 +1,36 @@
+// runner: tier ci
+import assert from "node:assert/strict";
+import { test as base } from "uvu";
+import { missingPrograms } from "../../parts/index.ts";
+import { needing } from "../../support/skip.ts";
+import { renderChart } from "./render.ts";
+
+const test = needing(base, missingPrograms("helm"));
+const render = (varnish, more) => renderChart({ cache: { varnish: { enabled: true, ...varnish } }, ...more });
+const tokenOf = ({ containers }) =>
+  containers[0].env.find(({ name }) => name === "HAPTIC_CACHE_TOKEN")?.valueFrom.secretKeyRef.name;
+const settingsOf = (release) => release.get("HAProxyTemplateConfig").spec.templatingSettings.extraContext.sharedCache;
+
+test("the cache is off by default", async () => {
+  const release = await renderChart({});
+  assert.deepEqual([tokenOf(release.pod("haproxy")), settingsOf(release)], [undefined, undefined]);
+  assert.equal(release.get("Service", "haptic-cache"), undefined);
+});
+
+test("an existing Secret, another port and a Deployment reach every object", async () => {
+  const varnish = { existingSecret: "own", loopbackPort: 8099, workload: "deployment" };
+  const release = await render(varnish, { networkPolicy: { enabled: true } });
+  assert.deepEqual([release.pod("haproxy"), release.pod("cache")].map(tokenOf), ["own", "own"]);
+  assert.equal(release.get("Secret", "haptic-cache"), undefined);
+  assert.equal(settingsOf(release).originPort, 8099);
+  assert.equal(release.get("Service", "haptic-cache-origin").spec.ports[0].port, 8099);
+  const rules = release.get("NetworkPolicy", "haptic-haproxy").spec.ingress;
+  const { from } = rules.find(({ ports }) => ports.some(({ port }) => port === 8099));
+  assert.deepEqual(from, [{ podSelector: release.get("Deployment", "haptic-cache").spec.selector }]);
+});
+
+test("the origin port cannot be one that clients reach", async () => {
+  await assert.rejects(render({ loopbackPort: 8080 }), /already a port of the HAProxy pods/);
+});
+
+test.run();

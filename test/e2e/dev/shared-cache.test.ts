@@ -1,0 +1,55 @@
+// runner: tier full
+// runner: needs varnish
+// runner: limit 120 s
+/** The manifests of the shared cache's guide, through the controller, the agents and the Varnish of `haptic dev`. */
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { startDevCluster } from "../../../src/devcluster/cluster.ts";
+import { startSharedCache } from "../../../src/devcluster/workloads/shared-cache.ts";
+import { send } from "../../libraries/harness/index.ts";
+import { missingVarnish, varnishEnvironment } from "../../parts/varnish.ts";
+import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { until } from "../agent/harness.ts";
+
+const test = needing(suite("with Varnish"), missingHaproxy("3.4") ?? missingVarnish());
+const root = resolve(import.meta.dirname, "../../..");
+const guide = readFileSync(join(root, "docs/guides/shared-cache.md"), "utf8");
+const documents = [...guide.matchAll(/```yaml\n(apiVersion[^`]*)```/g)].map(([, text]) => text);
+
+test("a response that one pod fetched is a hit on the other", async () => {
+  const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-cache-"));
+  cpSync(join(root, "examples/demo"), manifests, { recursive: true });
+  writeFileSync(join(manifests, "cache.yaml"), documents.join("---\n"));
+  const environment = { ...process.env, ...varnishEnvironment() };
+  const options = { manifests, pods: 2, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false, environment };
+  const cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4") }, { line: () => {} });
+  try {
+    await cluster.live;
+    let pages = 0;
+    const isShared = async () => {
+      const request = { host: "catalog.example.com", path: `/${++pages}` };
+      const results = [];
+      for (const { spec } of cluster.session.pods) results.push((await send(spec.address, request)).headers["x-cache"]);
+      return results.join() === "MISS,HIT";
+    };
+    await until("the pods share the cache", isShared, 30_000);
+  } finally {
+    await cluster.stop();
+    rmSync(manifests, { recursive: true });
+  }
+});
+test.run();
+
+const isInstalled = varnishEnvironment()?.PATH.startsWith("/usr/sbin");
+const withoutVarnish = needing(suite("without Varnish"), isInstalled ? "varnishd is installed system-wide" : undefined);
+withoutVarnish("without varnishd, haptic dev says how to install it and starts nothing", () => {
+  const lines = [];
+  const spec = { templatingSettings: { extraContext: { sharedCache: { enabled: true } } } };
+  startSharedCache(spec, { environment: {}, say: (line) => lines.push(line), start: assert.unreachable });
+  assert.match(lines.join(), "apt install varnish");
+});
+withoutVarnish.run();

@@ -1,0 +1,165 @@
+/** Two HAProxy pods, and Varnish shards that start as they do in the chart's pods. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { suite } from "uvu";
+import * as assert from "uvu/assert";
+import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
+import { missingVarnish, varnishEnvironment } from "../../parts/varnish.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { haproxyVersions } from "../../support/tier.ts";
+import { endpointSlice, send, service, startBackend, workload } from "../harness/index.ts";
+import { serve } from "../harness/proxy.ts";
+import { clientOf, site, withEdge } from "../routes/site.ts";
+
+export const TOKEN = "c4che-t0ken-0f-this-release";
+export const [SHARD_PORT, ORIGIN_PORT] = [6081, 8090];
+const START = resolve(import.meta.dirname, "../../../charts/haptic/files/varnish/start.sh");
+
+export const cached = (id, annotations = {}, ...rest) =>
+  site(id, { "cache-enable": "true", "cache-ttl": "600", ...annotations }, ...rest);
+
+export async function eventually(what, check) {
+  for (let attempt = 0; attempt < 600; attempt++) {
+    if (await check().catch(() => false)) return;
+    await sleep(50);
+  }
+  throw new Error(`timed out waiting until ${what}`);
+}
+
+/** Numbers its responses in X-Serial. The query sets the status and further headers, unless `hooks` has the path. */
+export const hooks = new Map();
+let serial = 0;
+export const startOrigin = (name) =>
+  startBackend(name, {
+    handle(echo, response) {
+      const { pathname, searchParams } = new URL(echo.url, "http://origin");
+      response.setHeader("x-serial", ++serial);
+      for (const [header, value] of searchParams) {
+        if (header === "status") response.statusCode = Number(value);
+        else response.appendHeader(header, value);
+      }
+      return hooks.get(pathname)?.(echo, response);
+    },
+  });
+export const web = await startOrigin("web");
+
+async function startFleet(version, objects, { shards: count = 2, responseTimeoutMs = 10_000, extraContext = {} }) {
+  const folder = mkdtempSync(join(tmpdir(), "haptic-cache-"));
+  const block = await takeAddresses();
+  const addresses = Array.from({ length: count }, (_, i) => block.pod(i));
+  const sharedCache = { enabled: true, responseTimeoutMs };
+  const rendered = await withEdge({ version, extraContext: { sharedCache, ...extraContext } })
+    .put(
+      workload(web),
+      service("haptic-cache"),
+      endpointSlice("haptic-cache", {
+        ports: [{ name: "http", port: SHARD_PORT }],
+        endpoints: addresses.map((address) => ({ addresses: [address] })),
+      }),
+      ...cached("ready"),
+      ...objects.flat(),
+    )
+    .render();
+  const proxies = [];
+  for (const _ of [0, 1]) proxies.push(await serve(rendered, { HAPTIC_CACHE_TOKEN: TOKEN }));
+
+  // Stands for the origin Service. Without an origin, it closes each connection.
+  const originService = { targets: proxies.map(({ address }) => address), sockets: new Set(), turn: 0 };
+  const relay = createServer((client) => {
+    const { targets, sockets } = originService;
+    if (targets.length === 0) return void client.destroy();
+    const server = connect(ORIGIN_PORT, targets[originService.turn++ % targets.length]);
+    sockets.add(client);
+    client.on("error", () => {}).on("close", () => server.destroy());
+    server.on("error", () => client.destroy());
+    client.pipe(server).pipe(client);
+  });
+  await once(relay.listen(ORIGIN_PORT, block.api).unref(), "listening");
+
+  let output = "";
+  const shards = addresses.map((address) => {
+    let child;
+    const signal = (name) => {
+      try {
+        process.kill(-child.pid, name);
+      } catch {
+        // The shard has already exited.
+      }
+    };
+    const start = (token = TOKEN) => {
+      const env = { LISTEN: `${address}:${SHARD_PORT}`, ORIGIN_HOST: block.api, ORIGIN_PORT, MALLOC: "32m" };
+      child = spawn("sh", [START], {
+        cwd: mkdtempSync(join(folder, "pod-")),
+        env: { ...varnishEnvironment(), ...env, HAPTIC_CACHE_TOKEN: token },
+        detached: true,
+      });
+      for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
+    };
+    start();
+    return { address, signal, start };
+  });
+  const kill = () => shards.forEach(({ signal }) => signal("SIGKILL"));
+  process.on("exit", kill);
+
+  let turn = 0;
+  /** Sends a request for `NAME/path` to the pods in turn. */
+  const get = async (target, { api = "Ingress", ...options } = {}) => {
+    const response = await clientOf({ proxy: proxies[turn++ % 2], rendered }, api)(target, options);
+    return { ...response, cache: response.headers["x-cache"], serial: response.headers["x-serial"] };
+  };
+  const hasUp = async ({ address }, wanted) => {
+    const { body } = await send(address, { port: 8404, path: "/stats;csv" });
+    const lines = body.match(/^cache_shards,(?!BACKEND).*/gm);
+    const matching = (pattern) => lines.filter((line) => pattern.test(line)).length;
+    return matching(/,UP,.*L7OK,/) === wanted && matching(/,DOWN,/) === count - wanted;
+  };
+  const untilUp = (wanted = count) =>
+    eventually(`${wanted} shards are up`, async () =>
+      (await Promise.all(proxies.map((proxy) => hasUp(proxy, wanted)))).every(Boolean),
+    ).catch((error) => Promise.reject(new Error(`${error.message}\n${output}\n${proxies[0].stderr()}`)));
+
+  return {
+    rendered,
+    proxies,
+    shards,
+    originService,
+    get,
+    untilUp,
+    output: () => output,
+    /** The X-Cache values of consecutive requests. Each entry of `requests` has the options of one. */
+    async results(target, requests = [{}, {}]) {
+      const results = [];
+      for (const options of requests) results.push((await get(options.target ?? target, options)).cache);
+      return results.join(" ");
+    },
+    async close() {
+      kill();
+      process.off("exit", kill);
+      relay.close();
+      await Promise.all(proxies.map((proxy) => proxy.close()));
+      block.release();
+      rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    },
+  };
+}
+
+/** Runs a group of tests against one fleet for each HAProxy version of the test tier. */
+export function cacheSuite(name, objects, options, define) {
+  for (const version of haproxyVersions) {
+    const test = needing(suite(`${name} on HAProxy ${version}`), missingVarnish() ?? missingHaproxy(version));
+    test("HAProxy and Varnish start without warnings", async (fleet) => {
+      Object.assign(fleet, await startFleet(version, objects, options));
+      await fleet.untilUp();
+      assert.not.match(fleet.proxies[0].stderr(), /^\[(ALERT|WARNING).* config : (?!.*milliseconds to verify)/m);
+    });
+    define(test);
+    test.after((fleet) => fleet.close?.());
+    test.run();
+  }
+}

@@ -1,0 +1,66 @@
+// runner: tier full
+/** No failure of the cache fails a request. */
+import * as assert from "uvu/assert";
+import { cached, cacheSuite, web } from "./fleet.ts";
+
+let page = 0;
+
+/** Requests new pages concurrently. Returns the distinct results, and requires each response to be the pod's. */
+async function load({ get }) {
+  const paths = Array.from({ length: 40 }, () => `/${page++}`);
+  const responses = await Promise.all(paths.map((path) => get(`shop${path}`)));
+  assert.equal(
+    responses.map(({ status, echo }) => `${status} ${echo?.url}`),
+    paths.map((path) => `200 /v1${path}`),
+  );
+  return [...new Set(responses.map(({ cache }) => cache))].sort().join(" ");
+}
+
+const objects = [cached("shop", { "path-rewrite": String.raw`^/(.*) /v1/\1` })];
+
+cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
+  test("a hanging shard is bypassed, then avoided, and used again when it recovers", async (fleet) => {
+    fleet.shards[0].signal("SIGSTOP");
+    assert.is(await load(fleet), "BYPASS MISS");
+    await fleet.untilUp(1);
+    assert.is(await load(fleet), "MISS");
+    fleet.shards[0].signal("SIGCONT");
+    await fleet.untilUp(2);
+    assert.is(await load(fleet), "MISS");
+  });
+
+  test("shards that cannot reach the origin port are bypassed", async (fleet) => {
+    const { targets, sockets } = fleet.originService;
+    fleet.originService.targets = [];
+    for (const socket of sockets) socket.destroy();
+    assert.is(await load(fleet), "BYPASS");
+    fleet.originService.targets = targets;
+    assert.is(await load(fleet), "MISS");
+  });
+
+  test("a shard that dies during requests fails none", async (fleet) => {
+    web.server.once("request", () => fleet.shards[0].signal("SIGKILL"));
+    assert.match(await load(fleet), "BYPASS");
+    await load(fleet);
+    await fleet.untilUp(1);
+    assert.is(await load(fleet), "MISS");
+  });
+
+  test("without any shard, requests go to the pods and the log says so", async (fleet) => {
+    fleet.shards[1].signal("SIGKILL");
+    for (const path of ["/failing", "/down"]) {
+      for (const proxy of fleet.proxies) assert.is((await proxy.request({ host: "shop.test", path })).outcome, "web");
+      const { cache, cache_degraded } = JSON.parse(await fleet.proxies[0].logLine(path));
+      assert.equal([cache, Number(cache_degraded)], ["BYPASS", 1]);
+      await fleet.untilUp(0);
+      assert.is(await load(fleet), "BYPASS");
+    }
+  });
+
+  test("a shard with another credential gets no requests", async (fleet) => {
+    fleet.shards[0].start("another");
+    fleet.shards[1].start();
+    await fleet.untilUp(1);
+    assert.is(await load(fleet), "MISS");
+  });
+});

@@ -1,0 +1,230 @@
+/** What is stored and for how long, and what passes through unchanged. */
+import { once } from "node:events";
+import { request } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as assert from "uvu/assert";
+import { APIS, site } from "../routes/site.ts";
+import { cached, cacheSuite, eventually, hooks, web } from "./fleet.ts";
+
+const changes = {
+  "path-rewrite": String.raw`^/(.*) /v1/\1`,
+  "request-set-header": "X-Added: 1",
+  "set-host": "inner.test",
+  "response-set-header": "X-Edge: 1",
+  "response-location-rewrite-from": "/",
+  "response-location-rewrite-to": "/outer/",
+  "cors-enable": "true",
+  "cors-allow-origin": "https://a.test, https://b.test",
+};
+const brief = { "cache-ttl": "1", "cache-stale-while-revalidate": "0" };
+const objects = [
+  cached("fixed"),
+  cached("auto", { "cache-ttl": "auto" }),
+  cached("negative", { "cache-negative-ttl": "600" }),
+  cached("strip", { "cache-strip-set-cookie": "true" }),
+  cached("small", { "cache-max-object-size": "1k" }),
+  cached("except", { "cache-exclude-paths": "/api", "cache-exclude-content-types": "text/html, image/svg+xml" }),
+  cached("brief", brief),
+  cached("refreshed", { "cache-ttl": "1", "cache-stale-while-revalidate": "600" }),
+  cached("resilient", { ...brief, "cache-stale-if-error": "600" }),
+  cached("revalidated", { ...brief, "cache-revalidate": "600" }),
+  cached("compressed", { "compress-enable": "true" }),
+  cached("changed", changes),
+  site("uncached", changes),
+];
+
+const open = ({ proxies }, path, headers) =>
+  request({
+    host: proxies[0].address,
+    port: 8080,
+    path,
+    agent: false,
+    headers: { host: "fixed.test", ...headers },
+  }).end();
+
+cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, (test) => {
+  async function assertStored({ results }, expected) {
+    const actual = {};
+    for (const target of Object.keys(expected)) actual[target] = (await results(target)) === "MISS HIT";
+    assert.equal(actual, expected);
+  }
+
+  test("personal responses are not stored, whatever the TTL", (fleet) =>
+    assertStored(fleet, {
+      "fixed/?cache-control=public": true,
+      "fixed/?set-cookie=a": false,
+      "fixed/?cache-control=Private": false,
+      "fixed/?cache-control=max-age=60&cache-control=no-store": false,
+      "fixed/?cache-control=no-cache": false,
+      "fixed/?vary=*": false,
+      "fixed/?vary=accept&vary=*": false,
+    }));
+
+  test("only 200 is stored, and 404 and 410 with a negative TTL", (fleet) =>
+    assertStored(fleet, {
+      "fixed/?status=404": false,
+      "fixed/?status=301&cache-control=max-age=60": false,
+      "negative/?status=404": true,
+      "negative/?status=410": true,
+      "negative/?status=404&set-cookie=a": false,
+      "negative/?status=403": false,
+      "negative/?status=500": false,
+    }));
+
+  test("auto follows the response", (fleet) =>
+    assertStored(fleet, {
+      "auto/": false,
+      "auto/?cache-control=max-age=60": true,
+      "auto/?cache-control=max-age=60,s-maxage=0": false,
+      "auto/?expires=Fri,%2001%20Jan%202100%2000:00:00%20GMT": true,
+    }));
+
+  test("sizes, paths and media types can be excluded", async (fleet) => {
+    for (const [path, size] of Object.entries({ "/fits": 1024, "/large": 1025 }))
+      hooks.set(path, (_, response) => response.end("x".repeat(size)));
+    hooks.set("/chunked", (_, response) => response.write(" "));
+    for (const [path, type] of Object.entries({ "/page": "Text/HTML; charset=utf-8", "/svg": "image/svg+xml" }))
+      hooks.set(path, (_, response) => response.setHeader("content-type", type));
+    await assertStored(fleet, {
+      "small/fits": true,
+      "small/large": false,
+      "small/chunked": false,
+      "fixed/chunked": true,
+      "except/": true,
+      "except/api/users": false,
+      "except/%61pi": false,
+      "except/page": false,
+      "except/svg": false,
+    });
+  });
+
+  test("Set-Cookie is stripped only from responses that are stored", async ({ get }) => {
+    for (const expected of ["MISS", "HIT"]) {
+      const { cache, headers } = await get("strip/?set-cookie=a");
+      assert.equal([cache, headers["set-cookie"]], [expected, undefined]);
+    }
+    assert.equal((await get("strip/?set-cookie=a&cache-control=private")).headers["set-cookie"], ["a"]);
+  });
+
+  test("Vary and compression keep variants apart", async ({ results, get }) => {
+    const languages = ["de", "en", "de"].map((language) => ({ headers: { "accept-language": language } }));
+    assert.is(await results("fixed/?vary=accept-language", languages), "MISS MISS HIT");
+    hooks.set("/text", (_, response) => response.end("text ".repeat(1000)));
+    const encodings = [];
+    for (const encoding of ["gzip", "identity", "gzip", "identity"]) {
+      const { cache, headers } = await get("compressed/text", { headers: { "accept-encoding": encoding } });
+      encodings.push(`${cache} ${headers["content-encoding"]}`);
+    }
+    assert.equal(encodings, ["MISS gzip", "MISS undefined", "HIT gzip", "HIT undefined"]);
+  });
+
+  test("HEAD and conditional requests use the entry; other methods, bodies and ranges do not", async (fleet) => {
+    const target = "fixed/methods?etag=%22a%22";
+    const requests = [
+      { method: "HEAD" },
+      {},
+      { method: "POST" },
+      { body: "x", headers: { "content-length": 1 } },
+      { headers: { range: "bytes=0-1" } },
+    ];
+    assert.is(await fleet.results(target, requests), "MISS HIT BYPASS BYPASS BYPASS");
+    assert.is((await fleet.get(target, { headers: { "if-none-match": '"a"' } })).status, 304);
+  });
+
+  test("large headers pass, through the cache or around it", async ({ get }) => {
+    const many = Object.fromEntries(Array.from({ length: 240 }, (_, i) => [`h${i}`, "1"]));
+    for (const [headers, expected] of [
+      [{ large: "x".repeat(11_000) }, "MISS"],
+      [{ large: "x".repeat(23_500) }, "BYPASS"],
+      [many, "BYPASS"],
+    ]) {
+      const { outcome, cache } = await get("fixed/headers", { headers });
+      assert.equal([outcome, cache], ["web", expected]);
+    }
+  });
+
+  test("an expired entry is fetched again, served during a refresh or an error, or revalidated", async ({ get }) => {
+    const before = {};
+    for (const name of ["brief", "refreshed", "resilient", "revalidated"])
+      before[name] = await get(`${name}/${name}?etag=%22a%22`);
+    const again = (name) => get(`${name}/${name}?etag=%22a%22`);
+    for (const path of ["/brief", "/resilient"]) hooks.set(path, (_, response) => (response.statusCode = 500));
+    hooks.set("/revalidated", ({ headers }, response) =>
+      response.writeHead(headers["if-none-match"] ? 304 : 500).end(),
+    );
+    await sleep(1100);
+
+    assert.is((await again("brief")).status, 500);
+    for (const name of ["refreshed", "resilient"]) {
+      const { cache, serial, status } = await again(name);
+      assert.equal([cache, serial, status], ["STALE", before[name].serial, 200], name);
+    }
+    await eventually("it is refreshed", async () => (await again("refreshed")).serial !== before.refreshed.serial);
+    const { status, body } = await again("revalidated");
+    assert.equal([status, body], [200, before.revalidated.body]);
+    hooks.clear();
+    assert.is((await again("resilient")).cache, "MISS");
+  });
+
+  for (const api of APIS) {
+    test(`rewrites and header changes are applied once (${api})`, async ({ get }) => {
+      const seen = async (name, origin) => {
+        const { echo, headers, cache } = await get(`${name}/a%20b?location=/next`, { api, headers: { origin } });
+        const { connection: _, origin: __, "x-forwarded-host": host, ...received } = echo.headers;
+        const sent = ["x-edge", "location", "vary", "access-control-allow-origin"].map((header) => headers[header]);
+        return [cache, { url: echo.url, received, sent, isOwnHost: host === `${name}.test` }];
+      };
+      for (const [expected, origin] of Object.entries({ MISS: "https://a.test", HIT: "https://b.test" })) {
+        const [, plain] = await seen("uncached", origin);
+        assert.equal([plain.url, plain.sent], ["/v1/a%20b?location=/next", ["1", "/outer/next", "Origin", origin]]);
+        assert.equal(await seen("changed", origin), [expected, plain]);
+      }
+    });
+  }
+
+  test("a WebSocket works on a cached route", async (fleet) => {
+    web.server.once("upgrade", (_, socket) => {
+      socket.write("HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: websocket\r\n");
+      socket.write("sec-websocket-accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\n");
+      socket.on("error", () => {}).pipe(socket);
+    });
+    const headers = { connection: "upgrade", upgrade: "websocket", "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==" };
+    const [, socket] = await once(open(fleet, "/socket", headers), "upgrade", { signal: AbortSignal.timeout(10_000) });
+    socket.write("ping");
+    assert.is(String(await once(socket, "data")), "ping");
+    socket.destroy();
+  });
+
+  test("a stream arrives piece by piece, outlasts the response timeout and is not stored", async (fleet) => {
+    const read = async (path, headers) => {
+      const end = Promise.withResolvers();
+      hooks.set(path, async (_, response) => {
+        response.setHeader("content-type", "text/event-stream").write("first");
+        await end.promise;
+        response.end("last");
+      });
+      const [response] = await once(open(fleet, path, headers), "response");
+      const pieces = [];
+      for await (const piece of response) {
+        if (pieces.push(String(piece)) === 1) setTimeout(end.resolve, 2000);
+      }
+      return [response.headers["x-cache"], ...pieces];
+    };
+    assert.equal(await Promise.all([read("/announced", { accept: "text/event-stream" }), read("/unannounced")]), [
+      ["BYPASS", "first", "last"],
+      ["MISS", "first", "last"],
+    ]);
+    assert.is((await fleet.get("fixed/unannounced")).cache, "MISS");
+  });
+
+  test("a pod that is slower than the response timeout still answers, and fills the cache", async ({ get }) => {
+    hooks.set("/slow", () => sleep(1800));
+    const { outcome, cache } = await get("fixed/slow");
+    assert.equal([outcome, cache, (await get("fixed/slow")).cache], ["web", "BYPASS", "HIT"]);
+  });
+
+  test("a pod's error reaches the client after one attempt", async ({ get }) => {
+    assert.is((await get("fixed/error?status=503")).status, 503);
+    assert.is(web.requests.filter(({ url }) => url.startsWith("/error")).length, 1);
+  });
+});
