@@ -20,7 +20,7 @@ const root = resolve(import.meta.dirname, "../../..");
 const guide = readFileSync(join(root, "docs/guides/shared-cache.md"), "utf8");
 const documents = [...guide.matchAll(/```yaml\n(apiVersion[^`]*)```/g)].map(([, text]) => text);
 
-test("a response that one pod fetched is a hit on the other", async () => {
+test("a response that one pod fetched is a hit on the other, also across a reload", async () => {
   const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-cache-"));
   cpSync(join(root, "examples/demo"), manifests, { recursive: true });
   writeFileSync(join(manifests, "cache.yaml"), documents.join("---\n"));
@@ -37,6 +37,19 @@ test("a response that one pod fetched is a hit on the other", async () => {
       return results.join() === "MISS,HIT";
     };
     await until("the pods share the cache", isShared, 30_000);
+
+    const renamed = documents.join("---\n").replace("sharedCache:", "serverHeader: reloaded\n      sharedCache:");
+    writeFileSync(join(manifests, "cache.yaml"), renamed);
+    const responses = [];
+    const hasReloaded = async () => {
+      const request = { host: "catalog.example.com", path: `/${pages}` };
+      const round = await Promise.all(cluster.session.pods.map(({ spec }) => send(spec.address, request)));
+      responses.push(...round);
+      return round.every(({ headers }) => headers.server === "reloaded");
+    };
+    await until("both pods have reloaded", hasReloaded, 60_000);
+    assert.equal([...new Set(responses.map(({ status }) => status))], [200]);
+    assert.is(responses.at(-1).headers["x-cache"], "HIT");
   } finally {
     await cluster.stop();
     rmSync(manifests, { recursive: true });

@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -62,20 +63,21 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
         ports: [{ name: "http", port: SHARD_PORT }],
         endpoints: addresses.map((address) => ({ addresses: [address] })),
       }),
-      ...cached("ready"),
       ...objects.flat(),
     )
     .render();
   const proxies = [];
-  for (const _ of [0, 1]) proxies.push(await serve(rendered, { HAPTIC_CACHE_TOKEN: TOKEN }));
+  const sockets = [0, 1].map((pod) => join(folder, `${pod}.sock`));
+  for (const socket of sockets)
+    proxies.push(await serve(rendered, { HAPTIC_CACHE_TOKEN: TOKEN, HAPTIC_WORKER_SOCKET: socket }));
 
   // Stands for the origin Service. Without an origin, it closes each connection.
   const originService = { targets: proxies.map(({ address }) => address), sockets: new Set(), turn: 0 };
   const relay = createServer((client) => {
-    const { targets, sockets } = originService;
+    const { targets } = originService;
     if (targets.length === 0) return void client.destroy();
     const server = connect(ORIGIN_PORT, targets[originService.turn++ % targets.length]);
-    sockets.add(client);
+    originService.sockets.add(client);
     client.on("error", () => {}).on("close", () => server.destroy());
     server.on("error", () => client.destroy());
     client.pipe(server).pipe(client);
@@ -131,6 +133,7 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
     originService,
     get,
     untilUp,
+    command: (line) => Promise.all(sockets.map((socket) => text(connect(socket).end(`${line}\n`)))),
     output: () => output,
     /** The X-Cache values of consecutive requests. Each entry of `requests` has the options of one. */
     async results(target, requests = [{}, {}]) {

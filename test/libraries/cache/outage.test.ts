@@ -38,6 +38,12 @@ cacheSuite("cache outages", objects, { responseTimeoutMs: 1500 }, (test) => {
     assert.is(await load(fleet), "MISS");
   });
 
+  test("a pod that is about to stop no longer uses its internal hops", async (fleet) => {
+    await fleet.command("experimental-mode on; set var proc.haptic.closing bool(true)");
+    assert.is(await load(fleet), "BYPASS");
+    await fleet.command("experimental-mode on; set var proc.haptic.closing bool(false)");
+  });
+
   test("a shard that dies during requests fails none", async (fleet) => {
     web.server.once("request", () => fleet.shards[0].signal("SIGKILL"));
     assert.match(await load(fleet), "BYPASS");

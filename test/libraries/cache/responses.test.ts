@@ -1,8 +1,11 @@
 /** What is stored and for how long, and what passes through unchanged. */
 import { once } from "node:events";
 import { request } from "node:http";
+import { connect } from "node:http2";
+import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
+import { startBackend, workload } from "../harness/index.ts";
 import { APIS, site } from "../routes/site.ts";
 import { cached, cacheSuite, eventually, hooks, web } from "./fleet.ts";
 
@@ -17,7 +20,10 @@ const changes = {
   "cors-allow-origin": "https://a.test, https://b.test",
 };
 const brief = { "cache-ttl": "1", "cache-stale-while-revalidate": "0" };
+const h2c = await startBackend("h2c", { h2c: true });
 const objects = [
+  workload(h2c, { appProtocol: "kubernetes.io/h2c" }),
+  cached("h2c", {}, "h2c.test/", "h2c"),
   cached("fixed"),
   cached("auto", { "cache-ttl": "auto" }),
   cached("negative", { "cache-negative-ttl": "600" }),
@@ -131,6 +137,23 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     assert.is((await fleet.get(target, { headers: { "if-none-match": '"a"' } })).status, 304);
   });
 
+  test("HTTP/2 clients and pods use the cache, and a late body cannot shape an entry", async ({ proxies, get }) => {
+    const session = connect(`http://${proxies[0].address}:8080`);
+    try {
+      const stream = session.request({ ":authority": "h2c.test", ":path": "/" }, { endStream: false });
+      await sleep(200);
+      const echo = JSON.parse(await text(stream.end("poison")));
+      assert.is(echo.httpVersion, "2.0");
+      await get("h2c");
+      const hit = await get("h2c");
+      assert.equal([hit.cache, hit.echo.body], ["HIT", ""]);
+      const [headers] = await once(session.request({ ":authority": "h2c.test", ":path": "/" }), "response");
+      assert.is(headers["x-cache"], "HIT");
+    } finally {
+      session.destroy();
+    }
+  });
+
   test("large headers pass, through the cache or around it", async ({ get }) => {
     const many = Object.fromEntries(Array.from({ length: 240 }, (_, i) => [`h${i}`, "1"]));
     for (const [headers, expected] of [
@@ -224,7 +247,8 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
   });
 
   test("a pod's error reaches the client after one attempt", async ({ get }) => {
+    const before = web.requests.length;
     assert.is((await get("fixed/error?status=503")).status, 503);
-    assert.is(web.requests.filter(({ url }) => url.startsWith("/error")).length, 1);
+    assert.is(web.requests.length - before, 1);
   });
 });

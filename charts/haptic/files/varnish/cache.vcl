@@ -69,6 +69,8 @@ sub vcl_deliver {
 
 sub vcl_backend_fetch {
   unset bereq.http.x-varnish;
+  # An HTTP/2 request can have a body that no header announces, and the key does not cover it.
+  unset bereq.body;
   return (fetch);
 }
 

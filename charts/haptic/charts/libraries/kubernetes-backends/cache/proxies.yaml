@@ -99,7 +99,8 @@ templateSnippets:
           http-response set-var(txn.cache,ifnotempty) res.fhdr(x-haptic-cache-result)
           http-response set-var(txn.cache_degraded) int(1) if { srv_name -m str direct }
           http-response del-header x-haptic-cache -m beg
-          server lookup {{ InternalSocket("cache") }}
+          # Idle connections delay a pod's drain.
+          server lookup {{ InternalSocket("cache") }} pool-purge-delay 1s
           server direct {{ InternalSocket("direct") }} pool-max-conn 0
 
       frontend cache-lookup from haptic-base
@@ -125,6 +126,8 @@ templateSnippets:
           acl reached be_name,strcmp(txn.backend_name) eq 0
           http-after-response set-header x-haptic-cache-origin %[cur_server_timeout] if reached
           http-after-response set-header x-haptic-cache-private 1 if { var(txn.uncacheable) -m found }
+          # Varnish would keep its connections to a draining pod.
+          http-after-response set-header Connection close if { var(proc.haptic.draining) -m bool }
 
   backends-220-cache-shards:
     requires: [services, endpointSlices]

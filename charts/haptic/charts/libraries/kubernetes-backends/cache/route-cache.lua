@@ -25,6 +25,7 @@ end
 
 local function is_plain_read(txn, headers)
   local has_body = headers["transfer-encoding"] or (tonumber(txn.sf:req_fhdr("content-length")) or 0) > 0
+    or (txn.f:req_body_len() or 0) > 0
   local is_stream = headers.upgrade or txn:get_var("txn.grpc") or txn:get_var("txn.body_expected")
     or txn.sf:req_fhdr("accept"):lower():find("text/event-stream", 1, true)
   return R.has_word("GET HEAD", txn.sf:method()) and not has_body and not is_stream and not headers.range
@@ -76,6 +77,7 @@ local function keyed_headers(txn, headers, key)
   -- HAProxy's compression sends no Vary with an uncompressed response, which would then be served to all clients.
   local names = { URL_HEADERS, "authorization cookie accept-encoding", key.headers }
   local checked = add_step_headers(names, R.decode_chain(txn:get_var("txn.policy") or ""))
+    .. add_step_headers(names, R.decode_chain(txn:get_var("txn.filters") or ""))
   local patterns, lines = table.concat(names, " "), {}
   for name, values in pairs(headers) do
     local is_checked = checked ~= "" and R.matches_header(checked, name) and not R.has_word(VOLATILE_HEADERS, name)
@@ -106,6 +108,8 @@ core.register_action("route_cache", { "http-req" }, function(txn)
   local key = parse_key(step.key)
   if not is_plain_read(txn, headers) or not fits(txn) then return end
   if is_excluded(txn, step.paths) or is_personal(headers, key) then return end
+  -- A pod that is about to stop will close the listeners of the hops.
+  if R.is_true(txn:get_var("proc.haptic.closing")) then return end
   if not R.has_endpoints(txn, "cache_shards") then
     txn:set_var("txn.cache_degraded", 1)
     return
