@@ -8,7 +8,7 @@ import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
 import { parseAllDocuments } from "yaml";
 import { opaque, repeat } from "../annotations/fixtures.ts";
-import { endpointSlice, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { endpointSlice, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
 import { annotated, basic, BCRYPT, httpRoute, withEdge } from "../routes/site.ts";
 import {
   backendRef,
@@ -157,12 +157,6 @@ const objects = [
     rule("/body", "web", asks({ forwardBody: { maxSize: 10 } })),
     rule("/backend", "web", { backendRefs: [backendRef("web", asks())] }),
   ]),
-  httpRoute("header", "header.test", [rule("/", "pair", { sessionPersistence: { type: "Header" } })]),
-  httpRoute(
-    "session",
-    "session.test",
-    ["/a", "/b"].map((path) => rule(path, "pair", { sessionPersistence: {} })),
-  ),
   site("missing"),
   gateway("broken", [listener("http", "HTTP", 80)]),
   policy("broken", { ...target("broken"), ...apiKey("absent") }),
@@ -236,18 +230,6 @@ trafficSuite(
         assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
       const expected = "ResolvedRefs=False/BackendNotFound PartiallyInvalid=True/UnsupportedValue";
       assert.is(routeProblems(rendered, "asks"), expected);
-    });
-
-    test("sessionPersistence keeps a client on its pod", async ({ get, rendered }) => {
-      const first = await get("cart");
-      const [cookie, ...attributes] = first.headers["set-cookie"][0].split("; ");
-      assert.equal([cookie.split("=")[0], ...attributes.sort()], ["cart", "HttpOnly", "Max-Age=3600", "path=/"]);
-      assert.equal(await repeat(8, () => get("cart", { headers: { cookie } })), Array(8).fill(first.outcome));
-      assert.is((await get("cart", { headers: { cookie: "cart=gone" } })).status, 200);
-      const nameAt = async (path) => (await get(`session/${path}`)).headers["set-cookie"][0].split("=")[0];
-      assert.is.not(await nameAt("a"), await nameAt("b"));
-      const events = ["cart", "header"].map((name) => reasons(rendered, `HTTPRoute default/${name}`));
-      assert.equal(events, [[], ["UnsupportedField"]]);
     });
 
     test("a GRPCRoute takes a policy", async ({ get, outcome }) => {

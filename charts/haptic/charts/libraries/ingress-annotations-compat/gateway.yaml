@@ -43,29 +43,6 @@ templatingSettings:
         - cache-*
 
 templateSnippets:
-  # sessionPersistence becomes cookie affinity, which works within one backend and cannot expire a session cookie.
-  gateway-route-450-sessions:
-    template: |
-      {%%-
-        session := rule.sessionPersistence
-        if isNil(session) or fallback(session["type"], "Cookie") != "Cookie" or len(toSlice(rule.backendRefs)) != 1 {
-          return
-        }
-        name := tostring(fallback(session.sessionName, "session-" + sha256(tostring(route.id))[:12]))
-        lifetime, _ := parseDuration(fallback(session.absoluteTimeout, "0s"))
-        seconds := (toint(lifetime.Milliseconds()) + 999) / 1000
-        isPermanent := session.cookieConfig.lifetimeType == "Permanent"
-        hasOtherFields := session.idleTimeout or session.cookie
-        if hasOtherFields or isPermanent != (seconds > 0) or not regex_search(name, `^\w[-.\w]*$`) {
-          return
-        }
-        route["backendSettings"] = merge(route.backendSettings, map[string]any{
-          "affinity": "cookie", "session-cookie-name": name,
-          "session-cookie-max-age": seconds, "session-cookie-secure": attachment.Listener.mode == "HTTPS",
-        })
-        options["hasSessions"] = true
-      -%%}
-
   gateway-route-500-annotations:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |

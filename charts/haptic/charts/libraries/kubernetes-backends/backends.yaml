@@ -62,7 +62,8 @@ templateSnippets:
         }
 
         // Server records for Backend. A disabled server finishes its requests and gets no new ones.
-        // Terminating endpoints that still serve are used only while no other is ready.
+        // Terminating endpoints that still serve are used only while no other is ready. With keepTerminating, they
+        // otherwise get weight 0, which only existing sessions override.
         var BackendServers = func(first any, rest ...any) []any {
           port, options := ReadServerArguments(first, rest)
           if port.Reason != "" {
@@ -97,13 +98,17 @@ templateSnippets:
             } else if options.serverCookies {
               extra += " cookie " + sha256(name)[:16]
             }
-            servers = append(servers, map[string]any{
+            server := map[string]any{
               "name": name,
               "address": endpoint.Address,
               "port": endpoint.Port,
               "disabled": endpoint.State != wanted,
               "extra": strip(extra),
-            })
+            }
+            if options.keepTerminating and endpoint.State == Draining and wanted == Ready {
+              server["disabled"], server["weight"] = false, 0
+            }
+            servers = append(servers, server)
           }
           return servers
         }

@@ -22,8 +22,8 @@ function request.document(context, step)
   return { status = 200, body = step.body, headers = { { "content-type", step.content_type } } }
 end
 
--- Each choice has `width` fields: its weight first, and its chain last. Returns the position of one.
-local function choose(step, width)
+-- Each choice has `width` fields, with its weight first. Returns the position of one.
+function R.choose(step, width)
   local remaining = math.random(step.total)
   for i = 1, #step.choices, width do
     remaining = remaining - tonumber(step.choices[i])
@@ -33,12 +33,12 @@ local function choose(step, width)
 end
 
 function request.split(context, step)
-  return R.run(request, context, R.decode_chain(step.choices[choose(step, 2) + 1]))
+  return R.run(request, context, R.decode_chain(step.choices[R.choose(step, 2) + 1]))
 end
 
 -- The backend is a field of its own, so that the controller can find it while its reload is pending.
 function request.split_backends(context, step)
-  local position = choose(step, 3)
+  local position = R.choose(step, 3)
   request.backend(context, { name = step.choices[position + 1] })
   return R.run(request, context, R.decode_chain(step.choices[position + 2]))
 end

@@ -48,13 +48,27 @@ function R.remove_request_headers(txn, patterns)
   end
 end
 
-local function add_response_header(txn, name, value)
+-- Returns whether the header fit.
+function R.add_response_header(txn, name, value)
   local before = txn.f:res_fhdr_cnt(name)
   txn.http:res_add_header(name, value)
   return txn.f:res_fhdr_cnt(name) > before
 end
 
--- Queues "set", "add" or "remove" for the response, also for one that HAProxy generates.
+-- The operations of R.on_response. Each returns whether its header fit.
+R.response_edits = { add = R.add_response_header }
+
+function R.response_edits.remove(txn, name)
+  txn.http:res_del_header(name)
+  return true
+end
+
+function R.response_edits.set(txn, name, value)
+  txn.http:res_del_header(name)
+  return R.add_response_header(txn, name, value)
+end
+
+-- Queues an operation for the response, also for one that HAProxy generates.
 function R.on_response(txn, operation, name, value)
   R.append_line(txn, "txn.filters_response", operation .. " " .. name .. " " .. (value or ""))
 end
@@ -98,7 +112,7 @@ local function edit_header(txn, name, edit)
   if not values then return end
   txn.http:res_del_header(name)
   for i = 0, #values do
-    if not add_response_header(txn, name, (edit(values[i]))) then R.fail("response_headers_too_large") end
+    if not R.add_response_header(txn, name, (edit(values[i]))) then R.fail("response_headers_too_large") end
   end
 end
 
@@ -137,8 +151,7 @@ end
 -- Lua cannot fail a response at this point. A native rule does if txn.filters_response is still set.
 core.register_action("route_response_filters", { "http-after-res" }, function(txn)
   for operation, name, value in txn:get_var("txn.filters_response"):gmatch("(%S+) (%S+) ([^\n]*)\n") do
-    if operation ~= "add" then txn.http:res_del_header(name) end
-    if operation ~= "remove" and not add_response_header(txn, name, value) then
+    if not R.response_edits[operation](txn, name, value) then
       txn:set_var("txn.reason", "response_headers_too_large")
       return
     end

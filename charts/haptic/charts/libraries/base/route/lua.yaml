@@ -19,6 +19,7 @@ templateSnippets:
       {% import "util-register-map" for RegisterMap %}
       {% import "util-acme" for AcmeChallengePath %}
       {% import "util-route-filters" for StepTable %}
+      {% import "util-route-sessions" for PodCookie %}
       {%%
         register := func(group string, name string) string {
           return RegisterMap(name, incremental_ranked_text_fragment(group, name), false)
@@ -54,6 +55,7 @@ templateSnippets:
           hashing = {{ toint(extraContext.budgets.hashing) }},
         },
         acme_path = "{{ AcmeChallengePath }}",
+        pod_cookie = "{{ PodCookie }}",
         step_table = [[{{ StepTable }}]],
       }
 
@@ -81,6 +83,7 @@ templateSnippets:
         show LoadLua("route-paths.lua", render "route-paths.lua")
         show LoadLua("route-cors.lua", render "route-cors.lua")
         show LoadLua("route-backends.lua", render "route-backends.lua")
+        show LoadLua("route-sessions.lua", render "route-sessions.lua")
         show LoadLua("route-mirror.lua", render "route-mirror.lua")
         show LoadLua("route-errors.lua", render "route-errors.lua")
         show LoadLua("route-access.lua", render "route-access.lua")

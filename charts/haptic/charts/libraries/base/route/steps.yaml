@@ -10,6 +10,7 @@ templateSnippets:
       backend                -  name
       split                  -  total:int choices:rest
       split_backends         -  total:int choices:rest
+      session                p  key name is_header:bool timeout:int path is_permanent:bool total:int choices:rest
       canary                 -  backend header value pattern cookie weight:int total:int sticky_cookie
       fallback               -  backend
       require_endpoints      -

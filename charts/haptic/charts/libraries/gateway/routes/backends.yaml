@@ -56,6 +56,7 @@ templateSnippets:
       {%- import "util-gateway" -%}
       {%- import "util-gateway-attach" for Attachment -%}
       {%- import "util-gateway-retries" for AttemptOptions, DeadlineOptions -%}
+      {%- import "util-route-sessions" for WithSessions -%}
       {%- import "util-service-backend" for UseService -%}
       {%- import "util-services" for ResolveService -%}
       {%%
@@ -134,14 +135,20 @@ templateSnippets:
           return serverOpts
         }
 
-        // Requests the backend for a backendRef and returns its name. An invalid TLS policy never means plain text.
-        var UseBackend = func(attachment Attachment, rule any, ref any) string {
+        // Requests the backends for a backendRef. Returns the one that gets the request, and the one behind any relay
+        // that can keep sessions, or "". An invalid TLS policy never means plain text.
+        var UseBackends = func(attachment Attachment, rule any, ref any) (string, string) {
           route := attachment.Route
           if BackendProblem(route, ref) {
-            return ErrorBackend(route)
+            return ErrorBackend(route), ""
           }
           target := ReadReference(route, ref, "", "Service")
+          podBackend := ""
           use := func(options map[string]any) string {
+            if not isNil(rule.session) and options.mode != "tcp" {
+              podBackend = UseService(target.Namespace, target.Name, tostring(ref.port), WithSessions(options)).Name
+              return podBackend
+            }
             return UseService(target.Namespace, target.Name, tostring(ref.port), options).Name
           }
           port := ResolveService(target.Namespace, target.Name, tostring(ref.port))
@@ -161,11 +168,15 @@ templateSnippets:
           if policy := tlsPolicy(attachment, target, port.Name); not policy {
             name = use(withSettings(route, target.Name, rule, "", options))
           } else if policy.rejected or policy.unresolved or attachment.Gateway.unresolved {
-            return ErrorBackend(route)
+            return ErrorBackend(route), ""
           } else if flags := tlsFlags(policy, attachment.Gateway, http2); not policy.names {
             secured := merge(options, map[string]any{"protocol": "http", "flags": flags})
             name = use(withSettings(route, target.Name, rule, "", secured))
           } else {
+            if not isNil(rule.session) {
+              problem := "The Service " + target.Name + " is served without sessionPersistence, because "
+              recordEvent(route, "UnsupportedField", problem + "its BackendTLSPolicy has subjectAltNames")
+            }
             verify := []string{
               "filter lua.gateway_withhold",
               "tcp-response content lua.gateway_verify_san " + policy.names,
@@ -179,8 +190,13 @@ templateSnippets:
             name = relay(use(pods), "tcp", http2, withSettings(route, target.Name, rule, "http", options))
           }
           if deadline := DeadlineOptions(rule); deadline {
-            return relay(name, "http", http2, withSettings(route, target.Name, rule, "deadline", deadline))
+            name = relay(name, "http", http2, withSettings(route, target.Name, rule, "deadline", deadline))
           }
+          return name, podBackend
+        }
+
+        var UseBackend = func(attachment Attachment, rule any, ref any) string {
+          name, _ := UseBackends(attachment, rule, ref)
           return name
         }
       %%}

@@ -4,11 +4,12 @@ templateSnippets:
     requires: [gatewayClasses, gateways, referenceGrants]
     template: |
       {%- import "util-gateway-attach" for Attachment -%}
-      {%- import "util-gateway-backends" for ErrorBackend, UseBackend -%}
+      {%- import "util-gateway-backends" for ErrorBackend, UseBackend, UseBackends -%}
       {%- import "util-route-access" for AuthorizeStep, ExternalAuth, ExternalAuthStep -%}
       {%- import "util-route-backends" for Choice, Mirror, MirrorStep, SplitStep -%}
       {%- import "util-route-headers" for CORS, CORSStep, Header, HeaderStep -%}
       {%- import "util-route-paths" for Redirect, RedirectStep, ReplacePrefixStep, SetPathStep -%}
+      {%- import "util-route-sessions" for Session, SessionChoice, SessionStep -%}
       {%%
         // CORS is apart, because a preflight request is answered before any guard.
         type Action struct { Backend, CORS, Steps string }
@@ -109,8 +110,30 @@ templateSnippets:
           return action
         }
 
+        // A backendRef with weight 0 keeps its sessions. One Service may appear twice, with different filters.
+        var sessionAction = func(attachment Attachment, rule any, prefix string) Action {
+          action, choices, seen := translate(attachment, rule.filters, prefix), []SessionChoice{}, map[string]int{}
+          action.Backend = ErrorBackend(attachment.Route)
+          for _, ref := range rule.backendRefs {
+            own := translate(attachment, ref.filters, prefix)
+            backend, podBackend := UseBackends(attachment, rule, ref)
+            service := toJSON([]any{fallback(ref.namespace, attachment.Route.metadata.namespace), ref.name, ref.port})
+            seen[service]++
+            weight, id := max(0, toint(fallback(ref.weight, 1))), sha256(service + seen[service])[:8]
+            choices = append(choices, SessionChoice{weight, id, backend, podBackend, own.CORS + own.Steps})
+            if weight > 0 and action.Backend == ErrorBackend(attachment.Route) {
+              action.Backend = backend
+            }
+          }
+          action.Steps += SessionStep(rule.session.(Session), choices)
+          return action
+        }
+
         // For the requests that matched `prefix`. An invalid backend keeps its share of them.
         var RuleAction = func(attachment Attachment, rule any, prefix string) Action {
+          if not isNil(rule.session) {
+            return sessionAction(attachment, rule, prefix)
+          }
           action, choices := translate(attachment, rule.filters, prefix), []Choice{}
           for _, ref := range rule.backendRefs {
             if weight := toint(fallback(ref.weight, 1)); weight > 0 {

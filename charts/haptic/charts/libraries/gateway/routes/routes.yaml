@@ -42,6 +42,11 @@ templateSnippets:
           return route
         }
 
+        var withSession = func(route any, position int, rule map[string]any) any {
+          _ = render "gateway-rule-session" inherit_context
+          return rule
+        }
+
         // Returns why the rule is invalid, or "". A rule with an invalid match is dropped. Any other invalid rule
         // answers with an error, so that its requests do not reach a less specific rule.
         var publishRule = func(
@@ -133,11 +138,13 @@ templateSnippets:
           var rejected, unresolved any
           for position, rule := range rules {
             field := "spec.rules[" + position + "]"
-            options["hasSessions"] = false
+            if not isNil(rule.sessionPersistence) {
+              rule = withSession(route, position, merge(rule, nil))
+            }
             if message := publishRule(route, served, position, rule, options); message != "" {
               errors = append(errors, field + ": " + message)
             }
-            if ignored := IgnoredFields(rule, options.hasSessions == true); ignored {
+            if ignored := IgnoredFields(rule); ignored {
               problem := field + " is served without these unsupported settings: "
               recordEvent(route, "UnsupportedField", problem + join(ignored, ", "))
             }

@@ -130,10 +130,10 @@ templateSnippets:
         }
 
         // Experimental fields that have no effect. The rule is served without them.
-        var IgnoredFields = func(rule any, hasSessions bool) []string {
+        var IgnoredFields = func(rule any) []string {
           fields := []string{}
-          if not isNil(rule.sessionPersistence) and not hasSessions {
-            fields = append(fields, "sessionPersistence")
+          if rule.sessionPersistence.idleTimeout {
+            fields = append(fields, "sessionPersistence.idleTimeout")
           }
           if rule.retry.backoff {
             fields = append(fields, "retry.backoff")

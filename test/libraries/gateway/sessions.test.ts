@@ -1,0 +1,282 @@
+/** sessionPersistence, with the manifests of its guide. */
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect } from "node:http2";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import * as assert from "uvu/assert";
+import { parse } from "yaml";
+import { endpointSlice, reasons, service, startBackend, trafficSuite } from "../harness/index.ts";
+import { serve } from "../harness/proxy.ts";
+import { podSuite, httpRoute as liveRoute } from "../lifecycle/pod.ts";
+import { httpRoute, withEdge } from "../routes/site.ts";
+import { backendRef, certificates, filter, gateway, listener, podPort, rule } from "./objects.ts";
+
+const guide = readFileSync(new URL("../../../docs/guides/session-persistence.md", import.meta.url), "utf8");
+const manifests = [...guide.matchAll(/^```yaml\n(.*?)^```$/gms)]
+  .map(([, manifest]) => parse(manifest))
+  .map((object) => ({ ...object, metadata: service(object.metadata.name).metadata }));
+
+const handle = ({ url }, response) => url === "/login" && response.setHeader("set-cookie", ["a=1, 2", "b=2"]);
+const startPods = (name, options = {}) => Promise.all([1, 2, 3].map((i) => startBackend(`${name}-${i}`, options)));
+const [blue, green] = [await startPods("blue", { handle }), await startPods("green")];
+const rpc = await startPods("rpc", { h2c: true });
+
+const serviceOf = (pod) => pod.split("-")[0];
+const sliceOf = ({ name, address, port }, conditions = {}) => {
+  const endpoints = [{ addresses: [address], conditions, targetRef: { kind: "Pod", name } }];
+  return endpointSlice(serviceOf(name), { ports: [{ name: "http", port }], endpoints }, name);
+};
+const workloads = [blue, green, rpc].flatMap((pods) => [
+  service(serviceOf(pods[0].name)),
+  ...pods.map((pod) => sliceOf(pod)),
+]);
+
+const sticky = (path, sessionPersistence, more = {}) => rule(path, "blue", { sessionPersistence, ...more });
+const site = (name, ...rules) => httpRoute(name, `${name}.test`, rules);
+const marked = (value) => ({ filters: [filter("RequestHeaderModifier", { set: [{ name: "x-ref", value }] })] });
+const invalid = site("invalid", sticky("/", { sessionName: "a b" }));
+const objects = [
+  workloads,
+  manifests,
+  gateway("edge", [
+    listener("http", "HTTP", 80),
+    listener("https", "HTTPS", 443, { tls: certificates("default-certificate") }),
+  ]),
+  site("plain", rule("/", "blue")),
+  site(
+    "header",
+    sticky(
+      "/",
+      { type: "Header", sessionName: "X-Cart" },
+      { filters: [filter("RequestHeaderModifier", { remove: ["x-cart"] })] },
+    ),
+  ),
+  site(
+    "split",
+    sticky("/", {}, { backendRefs: ["blue", "green", "blue"].map((name, i) => backendRef(name, marked(`${i}`))) }),
+  ),
+  site("rules", sticky("/a", {}), sticky("/b", {})),
+  site("same", sticky("/a", { sessionName: "s" }), sticky("/b", { sessionName: "s" })),
+  site(
+    "brief",
+    sticky("/session", { absoluteTimeout: "200ms" }),
+    sticky("/permanent", { absoluteTimeout: "200ms", cookieConfig: { lifetimeType: "Permanent" } }),
+    sticky("/header", { absoluteTimeout: "200ms", type: "Header" }),
+  ),
+  site("relayed", sticky("/", {}, { retry: { attempts: 2 }, timeouts: { request: "30s" } })),
+  site("later", sticky("/", { cookie: { name: "new", path: "/shop" }, idleTimeout: "1m" })),
+  site("reserved", sticky("/", { type: "Header", sessionName: "Content-Length" })),
+  invalid,
+];
+
+const cookieOf = ({ headers }) => headers["set-cookie"]?.at(-1).split(";")[0];
+const resuming = (response) => ({ headers: { cookie: cookieOf(response) } });
+
+/** The distinct outcomes of several requests. One that starts a session is marked with a plus. */
+async function distinct(send, count = 6) {
+  const seen = new Set();
+  for (let i = 0; i < count; i++) {
+    const { outcome, headers } = await send();
+    seen.add(outcome + (headers["set-cookie"] || headers["x-cart"] ? "+" : ""));
+  }
+  return [...seen].sort((a, b) => a.localeCompare(b));
+}
+const started = (pods) => pods.map(({ name }) => `${name}+`);
+
+trafficSuite(
+  "session persistence",
+  (version) => withEdge({ version }).put(...objects),
+  (suite) => {
+    const test = (name, run) =>
+      suite(name, ({ proxy, rendered }) => {
+        const get = (target, options = {}, via = proxy) => {
+          const [, host, path] = /^([^/]+)(.*)/.exec(target);
+          const port = podPort(rendered, options.tls ? 443 : 80);
+          return via.request({ host: `${host}.test`, path: path || "/", port, ...options });
+        };
+        return run(get, { proxy, rendered });
+      });
+
+    test("a cookie keeps a client on its pod, and new clients are balanced", async (get) => {
+      const first = await get("cart");
+      assert.match(
+        first.headers["set-cookie"].join(),
+        /^cart=[\w-]+; Path=\/; HttpOnly; SameSite=Strict; Max-Age=3600$/,
+      );
+      assert.equal(await distinct(() => get("cart", resuming(first))), [first.outcome]);
+      assert.equal(await distinct(() => get("cart")), started(blue));
+      assert.match((await get("cart", { tls: true })).headers["set-cookie"][0], "; Secure");
+      assert.is((await get("plain")).headers["set-cookie"], undefined);
+    });
+
+    test("the application's cookies pass unchanged", async (get) => {
+      const first = await get("cart/login");
+      assert.equal(first.headers["set-cookie"].slice(0, -1), ["a=1, 2", "b=2"]);
+      const cookie = `a=1; ${cookieOf(first)}; b=2`;
+      const { outcome, echo } = await get("cart", { headers: { cookie } });
+      assert.equal([outcome, echo.headers.cookie], [first.outcome, cookie]);
+    });
+
+    test("a header does the same, even if a filter hides it from the pod", async (get) => {
+      const first = await get("header");
+      assert.is(first.headers["set-cookie"], undefined);
+      const resumed = { headers: { "x-cart": first.headers["x-cart"] } };
+      assert.equal(await distinct(() => get("header", resumed)), [first.outcome]);
+      const { headers } = (await get("header", resumed)).echo;
+      assert.equal([headers["x-cart"], headers.cookie], [undefined, undefined]);
+    });
+
+    test("a damaged token or the internal cookie starts a new session", async (get) => {
+      const damaged = cookieOf(await get("cart")).replace(/(?<=.{50})./, (old) => (old === "A" ? "B" : "A"));
+      for (const cookie of [damaged, "cart=", "cart=A", `cart=${"A".repeat(9000)}`, "cart=%.%", "haptic-pod=blue-1"])
+        assert.equal(await distinct(() => get("cart", { headers: { cookie } })), started(blue), cookie.slice(0, 80));
+    });
+
+    test("a session keeps its backendRef and that one's filters", async (get) => {
+      const seen = new Set();
+      for (let i = 0; i < 200 && seen.size < 3; i++) {
+        const first = await get("split");
+        seen.add(first.echo.headers["x-ref"]);
+        for (let j = 0; j < 3; j++) {
+          const { outcome, echo } = await get("split", resuming(first));
+          assert.equal([outcome, echo.headers["x-ref"]], [first.outcome, first.echo.headers["x-ref"]]);
+        }
+      }
+      assert.is(seen.size, 3);
+    });
+
+    test("rules never share a session", async (get) => {
+      const nameAt = async (path) => cookieOf(await get(`rules/${path}`)).split("=")[0];
+      assert.is.not(await nameAt("a"), await nameAt("b"));
+      const a = await get("same/a");
+      assert.equal(await distinct(() => get("same/b", resuming(a))), started(blue));
+      const b = await get("same/b", resuming(a));
+      assert.equal(await distinct(() => get("same/a", resuming(b))), [a.outcome]);
+      assert.equal(await distinct(() => get("same/b", resuming(b))), [b.outcome]);
+    });
+
+    test("absoluteTimeout ends a session of any type", async (get) => {
+      const [session, permanent, header] = await Promise.all(
+        ["session", "permanent", "header"].map((path) => get(`brief/${path}`)),
+      );
+      assert.not.match(session.headers["set-cookie"][0], "Max-Age");
+      assert.match(permanent.headers["set-cookie"][0], /Max-Age=1$/);
+      await sleep(250);
+      assert.equal(await distinct(() => get("brief/session", resuming(session))), started(blue));
+      assert.equal(await distinct(() => get("brief/permanent", resuming(permanent))), started(blue));
+      const renewed = await get("brief/header", { headers: { "x-session": header.headers["x-session"] } });
+      assert.ok(renewed.headers["x-session"]);
+    });
+
+    test("another HAProxy pod gives the same answer", async (get, { rendered }) => {
+      const other = await serve(rendered);
+      try {
+        for (let i = 0; i < 4; i++) {
+          const first = await get("split");
+          assert.equal(await distinct(() => get("split", resuming(first), other)), [first.outcome]);
+        }
+      } finally {
+        await other.close();
+      }
+    });
+
+    test("a rule with a deadline over its retries keeps sessions", async (get) => {
+      const first = await get("relayed");
+      assert.equal(await distinct(() => get("relayed", resuming(first))), [first.outcome]);
+    });
+
+    test("a GRPCRoute keeps sessions on one connection", async (_, { proxy, rendered }) => {
+      const connection = connect(`http://${proxy.address}:${podPort(rendered)}`);
+      const call = async (more) => {
+        const head = { ":method": "POST", ":authority": "rpc.test", ":path": "/a.B/C" };
+        const stream = connection.request({ ...head, "content-type": "application/grpc", ...more }).end();
+        const [headers] = await once(stream, "response");
+        return { headers, outcome: JSON.parse(await text(stream)).service };
+      };
+      try {
+        const first = await call();
+        assert.equal(await distinct(() => call({ "x-session": first.headers["x-session"] })), [first.outcome]);
+        assert.is((await distinct(call)).length, 3);
+      } finally {
+        connection.destroy();
+      }
+    });
+
+    test("the fields of other CRD versions", async (get, { rendered }) => {
+      assert.match((await get("later")).headers["set-cookie"][0], /^new=[\w-]+; Path=\/shop;/);
+      assert.equal(reasons(rendered, "HTTPRoute default/later"), ["UnsupportedField"]);
+    });
+
+    test("a bad name is denied at admission, and otherwise ignored with an Event", async (get, { rendered }) => {
+      for (const name of ["invalid", "reserved"]) {
+        assert.equal(await distinct(() => get(name)), ["blue-1", "blue-2", "blue-3"]);
+        assert.equal(reasons(rendered, `HTTPRoute default/${name}`), ["InvalidSessionPersistence"]);
+      }
+      const admitted = withEdge().put(invalid).render({ alias: "httpRoutes", id: "default/invalid" });
+      assert.match(await admitted.then(() => "", String), 'spec.rules[0].sessionPersistence: "a b" is no valid name');
+    });
+  },
+);
+
+podSuite("sessions while the cluster changes", {}, (test) => {
+  const weighted = (...weights) =>
+    liveRoute("shop", "blue", {
+      sessionPersistence: {},
+      backendRefs: ["blue", "green"].map((name, i) => backendRef(name, { weight: weights[i] })),
+    });
+  const HOST = "shop.gateway.test";
+  let first, own;
+  const resume = (pod) => distinct(() => pod.get(HOST, resuming(first)));
+
+  test("a session outranks weights, even 0", async (pod) => {
+    await pod.deploy(workloads, weighted(1, 0));
+    first = await pod.get(HOST);
+    own = blue.find(({ name }) => name === first.outcome);
+    assert.is(await pod.deploy(weighted(0, 0)), "runtime");
+    assert.equal([await resume(pod), await pod.outcome(HOST)], [[own.name], 500]);
+    assert.is(await pod.deploy(weighted(0, 1)), "runtime");
+    assert.equal([await resume(pod), await distinct(() => pod.get(HOST))], [[own.name], started(green)]);
+  });
+
+  test("a terminating pod keeps its sessions and gets no new ones", async (pod) => {
+    const terminating = sliceOf(own, { ready: false, serving: true, terminating: true });
+    assert.is(await pod.deploy(weighted(1, 0), terminating), "runtime");
+    assert.equal(await resume(pod), [own.name]);
+    assert.equal(await distinct(() => pod.get(HOST)), started(blue.filter((each) => each !== own)));
+  });
+
+  test("once the pod stops serving or is gone, the weights choose again", async (pod) => {
+    await pod.deploy(weighted(0, 1), sliceOf(own, { ready: false, serving: false, terminating: true }));
+    assert.equal(await resume(pod), started(green));
+    pod.libraries.remove(sliceOf(own));
+    assert.is(await pod.deploy(), "runtime");
+    assert.equal(await resume(pod), started(green));
+    const moved = await pod.get(HOST, resuming(first));
+    assert.equal(await distinct(() => pod.get(HOST, resuming(moved))), [moved.outcome]);
+  });
+
+  test("a session on a pod that refuses connections moves", async (pod) => {
+    const before = await pod.get(HOST);
+    const { server } = green.find(({ name }) => name === before.outcome);
+    const { port } = server.address();
+    server.close().closeAllConnections();
+    const moved = await pod.get(HOST, resuming(before));
+    await once(server.listen(port, "127.0.0.1").unref(), "listening");
+    assert.ok(moved.status === 200 && moved.outcome !== before.outcome);
+    assert.equal(await distinct(() => pod.get(HOST, resuming(moved))), [moved.outcome]);
+  });
+
+  test("a further Service gets sessions without a reload on HAProxy 3.4", async (pod, version) => {
+    const more = await startPods("more");
+    const route = liveRoute("more", "more", { sessionPersistence: { sessionName: "more" } });
+    const mode = await pod.deploy(
+      service("more"),
+      more.map((each) => sliceOf(each)),
+      route,
+    );
+    assert.is(mode, version === "3.4" ? "runtime" : "reload");
+    const response = await pod.get("more.gateway.test");
+    assert.equal(await distinct(() => pod.get("more.gateway.test", resuming(response))), [response.outcome]);
+  });
+});
