@@ -9,7 +9,7 @@ import { type Loaded, loadObjects } from "../input/loading.ts";
 import { loadStores } from "../input/resources.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile, ofTemplate } from "../output/problems.ts";
-import { applyEvents, applyLibraries, describeObject, VERDICTS, worstVerdict } from "./findings.ts";
+import { applyEvents, applyLibraries, describeObject, renderFailure, VERDICTS, worstVerdict } from "./findings.ts";
 import type { Dialect, Finding, Input, Probe, Report, Rules, Subject, Translation } from "./types.ts";
 import { applyValues, extraContextOf, nestValues, type Settings, suggestOptIns, suggestValues } from "./values.ts";
 
@@ -36,8 +36,15 @@ function loadWithRules(
   });
 }
 
-/** Throws if any object fails to render: its lack of Events would look like a pass. */
-async function render(loaded: Loaded): Promise<{ result: RenderResult; warnings: string[] }> {
+interface Rendered {
+  readonly result: RenderResult;
+  readonly warnings: readonly string[];
+  /** Why a subject failed to render, by subject. */
+  readonly failures: ReadonlyMap<string, string>;
+}
+
+/** Throws if anything but a subject fails to render: the lack of its Events would look like a pass. */
+async function render(loaded: Loaded, { subject }: Rules): Promise<Rendered> {
   const { stores, warnings } = loadStores(loaded);
   const snapshot = stores.snapshot();
   const service = (await compile(loaded)).createService();
@@ -45,7 +52,13 @@ async function render(loaded: Loaded): Promise<{ result: RenderResult; warnings:
     { renderMode: "reconcile", capabilities: capabilitiesOf("3.4"), snapshot, haproxyPods: snapshot.alias(PODS_ALIAS) },
     new AbortController().signal,
   );
-  if (result !== undefined && isolated.length === 0) return { result, warnings: warnings.map(({ text }) => text) };
+  if (result !== undefined && isolated.every(({ object }) => object.kind === subject.kind)) {
+    const failures = isolated.map(({ object: { metadata }, problem }): [string, string] => [
+      describeObject({ kind: subject.kind, namespace: metadata.namespace ?? "", name: metadata.name }),
+      problem.message,
+    ]);
+    return { result, warnings: warnings.map(({ text }) => text), failures: new Map(failures) };
+  }
   throw new InputError([
     ...problems.map(ofTemplate),
     ...isolated.map(({ source, id, problem }) => ofFile(`${source} ${id}`, problem.message)),
@@ -56,7 +69,7 @@ const readJson = ({ plan }: RenderResult, name: string): unknown =>
   JSON.parse(joinBlocks(plan.files.get(`general/${name}`)!.blocks).toString());
 
 async function translateSettings(input: Input, rules: Rules, options: Options): Promise<Translation> {
-  const { result } = await render(loadWithRules(input, rules, { ...options, settings: undefined }, true));
+  const { result } = await render(loadWithRules(input, rules, { ...options, settings: undefined }, true), rules);
   return readJson(result, "migration-values.json") as Translation;
 }
 
@@ -64,7 +77,7 @@ const nothingFound = ({ subject }: Rules): UsageError =>
   new UsageError(`no ${subject.kind} found`, "Check -f, --namespace and --class.");
 
 export async function deriveProbes(input: Input, rules: Rules, options: Options): Promise<Probe[]> {
-  const { result } = await render(loadWithRules(input, rules, options, true));
+  const { result } = await render(loadWithRules(input, rules, options, true), rules);
   const probes = readJson(result, "migration-requests.json") as Probe[];
   if (probes.length === 0) throw nothingFound(rules);
   return probes;
@@ -79,7 +92,7 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
     values: translated,
   };
   const loaded = loadWithRules(input, rules, { ...options, settings });
-  const { result, warnings } = await render(loaded);
+  const { result, warnings, failures } = await render(loaded, rules);
   const subjects = [...(readJson(result, "migration.json") as Subject[]), ...translation.subjects];
   if (!subjects.some(({ kind }) => kind === rules.subject.kind)) throw nothingFound(rules);
 
@@ -90,6 +103,8 @@ export async function checkMigration(input: Input, rules: Rules, options: Option
     const findings = applyEvents(subject, events, rules, input)
       .map((finding) => applyValues(applyLibraries(finding, settings.libraries), translation, settings))
       .map(accept);
+    const failure = failures.get(describeObject(subject));
+    if (failure !== undefined) findings.push(renderFailure(subject, failure));
     return { ...subject, verdict: worstVerdict(findings), findings };
   });
 

@@ -55,6 +55,16 @@ export function applyEvents(
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }
 
+/** The controller would reject the subject. It cannot be accepted, because its other findings are incomplete. */
+export const renderFailure = (subject: Subject, problem: string): Finding => ({
+  object: describeObject(subject),
+  key: "RenderFailed",
+  status: "lost",
+  impact: "blocked",
+  security: false,
+  message: `It cannot be rendered, so its values were not checked. Split it into smaller objects. Cause: ${problem}`,
+});
+
 /** A disabled library reads nothing, so it cannot fail closed either. */
 export function applyLibraries(finding: Finding, enabled: readonly string[]): Finding {
   const { library, security } = finding;

@@ -127,6 +127,28 @@ test("values, classes and accepted keys change the verdicts", async () => {
   for (const [name, verdict] of Object.entries(expected)) assert.equal(find(checked, name)?.verdict, verdict, name);
 });
 
+const withPaths = (name, count, annotations) => ({
+  ...site(name, annotations),
+  spec: ingress(name, Object.fromEntries(Array.from({ length: count }, (_, i) => [`${name}.test/${i}`, "web"]))).spec,
+});
+
+test("an Ingress that exceeds the template budget is blocked, and the others are checked", async () => {
+  const objects = read(withPaths("huge", 1000, office), site("invalid", { "proxy-body-size": "big" }), service("web"));
+  const checked = await checkMigration(objects, rules, { accept: ["RenderFailed"] });
+  assert.equal(find(checked, "huge").verdict, "blocked");
+  assert.match(find(checked, "huge").findings.at(-1).message, /cannot be rendered.*budget/);
+  assert.equal(find(checked, "invalid").findings[0].status, "lost");
+});
+
+test("a long snippet counts against the budget once, not for each path", async () => {
+  const snippet = Array.from({ length: 60 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
+  const checked = await checkMigration(
+    read(withPaths("long", 8, { "server-snippet": snippet }), service("web")),
+    rules,
+  );
+  assert.equal(find(checked, "long").verdict, "different", JSON.stringify(find(checked, "long")));
+});
+
 test("an Ingress that would be skipped is an error", () => {
   assert.throws(() => read({ ...site("old", {}), apiVersion: "extensions/v1beta1" }), /in.json:1: .*Convert it/);
   assert.throws(() => read(site("a", {}), site("a", {})), /defined twice/);
