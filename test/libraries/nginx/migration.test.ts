@@ -209,10 +209,8 @@ trafficSuite(
       const failing = { headers: { "x-status": 500 } };
       assert.is((await get("pages/40000", failing)).body, pageOf(40_000));
       assert.is((await get("pages/300000", { from: "127.0.1.9" })).body, pageOf(300_000));
-      for (const target of ["no-pages", "pages/300000"]) {
-        const { status, body } = await get(target, failing);
-        assert.equal([status, body.includes("Error 500")], [500, true]);
-      }
+      const { status, body } = await get("no-pages", failing);
+      assert.equal([status, body.includes("Error 500")], [500, true]);
     });
 
     test("the bytes of a chunked body are counted", async (get) => {

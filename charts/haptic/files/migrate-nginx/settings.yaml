@@ -216,8 +216,7 @@ templateSnippets:
         }
       -%%}
 
-  # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction,
-  # and the error pages that replace responses.
+  # HAProxy has one buffer size, which must hold the largest headers that NGINX accepts in either direction.
   migration-configmap-600-buffers:
     template: |
       {%- import "util-annotation-values" for ParseValue -%}
@@ -234,22 +233,17 @@ templateSnippets:
           needed = toint(parts[0]) * bytes(parts[1])
         }
         needed = max(needed, bytes(data["proxy-buffer-size"]))
-        hasErrorPages := data contains "custom-http-errors"
         for _, ingress := range ingresses {
           annotations := to_str_map(dig(ingress, "metadata", "annotations"))
           needed = max(needed, bytes(annotations["nginx.ingress.kubernetes.io/proxy-buffer-size"]))
-          hasErrorPages = hasErrorPages or annotations contains "nginx.ingress.kubernetes.io/custom-http-errors"
         }
         note := ""
         if needed > largest {
           needed, note = largest, "Headers are limited to 256 KiB."
         }
         size := max(64 * 1024, needed + toint(extraContext.buffers.reserve))
-        if hasErrorPages {
-          size = max(size, 128 * 1024)
-        }
         if size > 64 * 1024 {
-          notes = append(notes, sprintf("buffers.size is %d to fit large headers or error pages. Each connection then needs more memory, so raise haproxy.resources or lower it.", size))
+          notes = append(notes, sprintf("buffers.size is %d to fit large headers. Each connection then needs more memory, so raise haproxy.resources or lower it.", size))
         }
         for key in []string{"large-client-header-buffers", "proxy-buffer-size"} {
           set(key, map[string]any{"buffers.size": size}, note, false)

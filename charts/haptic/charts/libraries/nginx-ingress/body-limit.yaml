@@ -32,26 +32,36 @@ templateSnippets:
       {# A route that has rejected the request was handled before. #}
           use_backend body_limit if body_limited body_expected || body_limited { req.body_len gt 0 }
 
+  # A route with error pages takes that hop first, so that its page can replace the 413.
+  error-hop-backend-500-nginx-body-limit:
+    template: |
+      {# The header is empty if there is nothing to count. #}
+          acl has_body var(txn.body_expected) -m found
+          acl has_body req.body_len gt 0
+          http-request unset-var(txn.body_limit) unless has_body
+          http-request set-header x-haptic-limit %[var(txn.body_limit)]
+
+  error-hop-frontend-500-nginx-body-limit:
+    template: |
+      {# The backend body_limit sets the header again. #}
+          http-request set-var(txn.body_limit,ifnotempty) req.fhdr(x-haptic-limit)
+          http-request del-header x-haptic-limit
+          use_backend body_limit if { var(txn.body_limit) -m found }
+
   frontends-510-nginx-body-limit:
     template: |
+      {% import "util-hop" for HopBackendLines, HopFrontendLines %}
       {% import "util-internal-socket" for InternalSocket %}
-      {% variables := []string{"backend_name", "host", "scheme", "hash_key", "route_id", "grpc"} %}
       {% room := toint(extraContext.buffers.size) - toint(extraContext.buffers.reserve) %}
 
       backend body_limit from haptic-base
-          # The route's own backend has the timeouts and retries.
-          timeout server 24d
-          retries 0
-          http-reuse never
           # A body that exceeds a small limit does not reach the pod at all.
           acl small var(txn.body_limit) -m int lt {{ room }}
           acl exceeded req.body_len,sub(txn.body_limit) gt 0
           http-request wait-for-body time {{ extraContext.timeouts.client }} if small
           http-request set-var(txn.reason) str(body_size) if exceeded
           http-request return status 413 default-errorfiles if exceeded
-      {% for name in variables %}
-          http-request set-header x-haptic-{{ name }} %[var(txn.{{ name }}),base64]
-      {% end %}
+          {{ HopBackendLines() }}
           http-request set-header x-haptic-limit %[var(txn.body_limit)]
           acl rejected res.fhdr(x-haptic-limit) -m found
           http-response set-var(txn.reason) str(body_size) if rejected
@@ -60,12 +70,8 @@ templateSnippets:
 
       frontend body-limit from haptic-base
           bind {{ InternalSocket("body") }} accept-proxy
-          maxconn {{ extraContext.maxconn }}
           filter lua.body_limit
           http-request set-var(txn.body_limit) req.hdr_val(x-haptic-limit)
           http-request del-header x-haptic-limit
-      {% for name in variables %}
-          http-request set-var(txn.{{ name }},ifnotempty) req.fhdr(x-haptic-{{ name }}),b64dec
-          http-request del-header x-haptic-{{ name }}
-      {% end %}
+          {{ HopFrontendLines() }}
           use_backend %[var(txn.backend_name)]

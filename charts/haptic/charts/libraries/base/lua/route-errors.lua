@@ -5,6 +5,8 @@ local R = Routes
 local PAGE_HEADERS = "host: $http_host\r\nx-format: $http_accept\r\nx-original-uri: $request_uri\r\n"
   .. "x-namespace: $namespace\r\nx-ingress-name: $ingress_name\r\n"
 local PLAIN_PAGE = "<!doctype html><title>Error %d</title><h1>Error %d</h1>\n"
+-- A page up to this size is read first, so that a plain one can stand in if it is broken. The rest is streamed.
+local READ_AHEAD_BYTES = 64 * 1024
 local GRPC_UNKNOWN = 2
 local GRPC_STATUSES = {
   [400] = 13, [401] = 16, [403] = 7, [404] = 12, [405] = 12, [408] = 4, [413] = 8, [421] = 14, [429] = 14,
@@ -15,55 +17,70 @@ local function page_headers(context, step)
   return R.expand(context, PAGE_HEADERS) .. "x-service-name: " .. R.encode(step.service) .. "\r\n"
 end
 
-local function replaces(txn, step, status)
-  return R.has_word(step.statuses, status) and not txn:get_var("txn.grpc") and not R.is_subrequest(txn)
-end
+local function takes_pages(txn) return not txn:get_var("txn.grpc") and not R.is_subrequest(txn) end
 
--- Returns nil without a usable page.
-local function with_page(txn, step, reply, header_lines)
+local function replaces(txn, step, status) return R.has_word(step.statuses, status) and takes_pages(txn) end
+
+local function plain_page(status) return PLAIN_PAGE:format(status, status) end
+
+-- Returns text, headers and, if the text is only the start, rest. Returns nil without a usable page.
+local function fetch_page(txn, step, status, header_lines)
   if step.backend == "" or not R.has_endpoints(txn, step.backend) then return nil end
-  local lines = header_lines .. "x-code: " .. reply.status .. "\r\n"
-  local page = R.subrequest(step.backend, "GET", "/", lines, function() return true end)
-  if not page or not page.body then return nil end
-  reply.body, reply.headers = page.body, reply.headers or {}
-  for _, header in ipairs(R.select_headers(page, "content-type content-encoding")) do
-    table.insert(reply.headers, header)
-  end
-  return reply
+  local response, body = R.open_subrequest(step.backend, "GET", "/", header_lines .. "x-code: " .. status .. "\r\n")
+  if not body then return nil end
+  local text, is_whole = body:read_up_to(READ_AHEAD_BYTES)
+  if is_whole or not text then body:close() end
+  local headers = R.select_headers(response, "content-type content-encoding")
+  return text and { text = text, headers = headers, rest = not is_whole and body or nil }
 end
 
 -- Gives a step's reply the route's error page.
 function R.error_page(context, reply)
-  local step = context.chain.named.error_pages
-  if not step or not replaces(context.txn, step, reply.status) then return nil end
-  local headers = {}
+  local txn, step, status = context.txn, context.chain.named.error_pages, reply.status
+  if not step or not replaces(txn, step, status) then return nil end
+  local page = fetch_page(txn, step, status, page_headers(context, step))
+  if not page then return nil end
   for _, header in ipairs(reply.headers or {}) do
-    if not R.has_prefix(header[1], "content-") then headers[#headers + 1] = header end
+    if not R.has_prefix(header[1], "content-") then table.insert(page.headers, header) end
   end
-  local copy = { status = reply.status, reason = reply.reason, headers = headers }
-  return with_page(context.txn, step, copy, page_headers(context, step))
+  if page.rest then R.stream_page(txn, page.text, page.rest) end
+  local body = page.rest and plain_page(status) or page.text
+  return { status = status, reason = reply.reason, headers = page.headers, body = body }
 end
 
--- The request is no longer readable when the response arrives.
+core.register_action("route_reply_status", { "http-res" }, function(txn)
+  txn.http:res_set_status(tonumber(txn:get_var("txn.route_state")))
+end)
+
+-- The request is no longer readable when the response arrives. route/error-hop.yaml reads txn.error_statuses.
 function R.request.error_pages(context, step)
-  R.set_var(context.txn, "txn.error_headers", page_headers(context, step))
+  local txn = context.txn
+  if not takes_pages(txn) then return end
   R.await_response(context)
+  if step.backend == "" then return end
+  R.set_var(txn, "txn.error_headers", page_headers(context, step))
+  R.set_var(txn, "txn.error_statuses", step.statuses)
+end
+
+-- For a request that took no hop. The pod's own body may be a stack trace.
+local function replace_with_plain_page(txn, step)
+  local status, challenge = txn.f:status(), txn.f:res_fhdr("www-authenticate")
+  if not replaces(txn, step, status) then return nil end
+  return { status = status, headers = { challenge and { "www-authenticate", challenge } }, body = plain_page(status) }
 end
 
 function R.response.error_pages(context, step)
   local txn = context.txn
-  if not replaces(txn, step, txn.f:status()) then return end
-  local challenge = txn.f:res_fhdr("www-authenticate")
-  local function new_reply()
-    return { status = txn.f:status(), headers = { challenge and { "www-authenticate", challenge } } }
-  end
-  local reply = with_page(txn, step, new_reply(), txn:get_var("txn.error_headers"))
-  -- The rule that replaces a response takes only text, and only one buffer of it.
-  if reply and R.fits_buffer(reply.body) and not reply.body:find("\0", 1, true) then return reply end
-  -- The pod's own body may be a stack trace.
-  reply = new_reply()
-  reply.body = PLAIN_PAGE:format(reply.status, reply.status)
-  return reply
+  if not txn:get_var("txn.error_status") then return replace_with_plain_page(txn, step) end
+  local status = tonumber(txn:get_var("txn.error_status"))
+  -- A filter cannot add a body to a response without one, which only a replaced error file can cause.
+  if not status or txn.f:res_fhdr("content-length") == "0" then return end
+  local page = fetch_page(txn, step, status, txn:get_var("txn.error_headers"))
+    or { text = plain_page(status), headers = { { "content-type", "text/html" } } }
+  txn.http:res_set_status(status)
+  txn.http:res_del_header("content-type")
+  for _, header in ipairs(page.headers) do txn.http:res_add_header(header[1], header[2]) end
+  R.stream_page(txn, page.text, page.rest)
 end
 
 -- Turns an error without a body into a gRPC "trailers-only" response.

@@ -4,31 +4,52 @@
 local R = Routes
 local TIMEOUT_SECONDS = 10
 local MAX_BODY_BYTES = 1 << 20
+-- With larger pieces, HAProxy 3.0.11 stalls despite the timer in Body:read.
+local PIECE_BYTES = 1000
 
-local function read_exactly(socket, size)
-  local data = size == 0 and "" or socket:receive(size)
-  return data and #data == size and data or nil
+-- A response body, read in pieces. Without a length or chunks, it lasts until the close.
+local Body = {}
+Body.__index = Body
+
+local function new_body(socket, fields)
+  local is_chunked = fields["transfer-encoding"] ~= nil
+  local length = not is_chunked and tonumber(fields["content-length"] or "") or nil
+  local remaining = is_chunked and 0 or length
+  return setmetatable({ socket = socket, is_chunked = is_chunked, length = length, remaining = remaining }, Body)
 end
 
-local function read_chunks(socket)
-  local body = ""
-  while true do
-    local size = tonumber((socket:receive("*l") or ""):match("^%x*"), 16)
-    if size == 0 then return body end
-    local chunk = size and #body + size <= MAX_BODY_BYTES and read_exactly(socket, size + 2)
-    if not chunk then return nil end
-    body = body .. chunk:sub(1, size)
+-- Returns the next piece, "" at the end, or nil if the body is incomplete.
+function Body:read()
+  local socket = self.socket
+  -- HAProxy 3.0.11 stops receiving once the socket's buffer was full, until a timer fires. This sets an early one.
+  socket:settimeout(0.001)
+  socket:settimeout(TIMEOUT_SECONDS)
+  if not self.remaining then return socket:receive(PIECE_BYTES) or "" end
+  if self.remaining == 0 and self.is_chunked then
+    local line = socket:receive("*l")
+    if line == "" then line = socket:receive("*l") end
+    self.remaining = tonumber((line or ""):match("^%x*"), 16)
+    if not self.remaining then return nil end
+    self.is_chunked = self.remaining > 0
   end
+  local size = math.min(self.remaining, PIECE_BYTES)
+  local piece = size == 0 and "" or socket:receive(size)
+  self.remaining = self.remaining - size
+  return piece and #piece == size and piece or nil
 end
 
--- Returns nil if the body is too large or incomplete. Without a length or chunks, it lasts until the close.
-local function read_body(socket, fields)
-  if fields["transfer-encoding"] then return read_chunks(socket) end
-  local length = tonumber(fields["content-length"] or "")
-  if length then return length <= MAX_BODY_BYTES and read_exactly(socket, length) or nil end
-  local body = socket:receive(MAX_BODY_BYTES + 1) or ""
-  return #body <= MAX_BODY_BYTES and body or nil
+-- Reads until the text exceeds the limit. Returns it, or nil if the body is incomplete, and whether that was all.
+function Body:read_up_to(limit)
+  local pieces, size = {}, 0
+  repeat
+    local piece = self:read()
+    if not piece then return nil end
+    pieces[#pieces + 1], size = piece, size + #piece
+  until piece == "" or size > limit
+  return table.concat(pieces), size <= limit
 end
+
+function Body:close() self.socket:close() end
 
 local function read_head(socket)
   local status = tonumber((socket:receive("*l") or ""):match("^HTTP/%S+ (%d+)") or "")
@@ -43,26 +64,39 @@ local function read_head(socket)
   end
 end
 
-local function exchange(address, method, target, header_lines, wants_body)
+-- Returns the response's head, and its body if it has one. The caller must close that.
+local function open(address, method, target, header_lines)
   local socket = core.tcp()
   socket:settimeout(TIMEOUT_SECONDS)
   local head = method .. " " .. target .. " HTTP/1.1\r\ncontent-length: 0\r\n" .. header_lines .. "\r\n"
   local response = socket:connect(address) and socket:send(head) == #head and read_head(socket) or nil
-  local has_body = response and method ~= "HEAD" and response.status ~= 204 and response.status ~= 304
-  if has_body and wants_body(response) then response.body = read_body(socket, response.fields) end
+  if response and method ~= "HEAD" and response.status ~= 204 and response.status ~= 304 then
+    return response, new_body(socket, response.fields)
+  end
   socket:close()
   return response
 end
 
--- Returns status, headers, fields and perhaps body, or nil. An empty backend routes by host and path.
+-- Returns status, headers and fields, or nil, and a Body to close. An empty backend routes by host and path.
+function R.open_subrequest(backend, method, target, header_lines)
+  return open(R.sockets.subrequest, method, target, "x-haptic-target: " .. backend .. "\r\n" .. header_lines)
+end
+
+-- Like R.open_subrequest. The response has the field body if that is wanted, complete and not too large.
 function R.subrequest(backend, method, target, header_lines, wants_body)
-  local lines = "x-haptic-target: " .. backend .. "\r\n" .. header_lines
-  return exchange(R.sockets.subrequest, method, target, lines, wants_body)
+  local response, body = R.open_subrequest(backend, method, target, header_lines)
+  if not body then return response end
+  if wants_body(response) then
+    local text, is_whole = body:read_up_to(MAX_BODY_BYTES)
+    response.body = is_whole and text or nil
+  end
+  body:close()
+  return response
 end
 
 -- Runs native rules that would otherwise be evaluated for every request, or block Lua on all threads.
 function R.internal_check(path, header_lines)
-  local response = exchange(R.sockets.check, "HEAD", path, "host: check\r\n" .. header_lines)
+  local response = open(R.sockets.check, "HEAD", path, "host: check\r\n" .. header_lines)
   return response or R.fail("internal_check_failed", 503)
 end
 

@@ -85,6 +85,7 @@ templateSnippets:
         show LoadLua("route-backends.lua", render "route-backends.lua")
         show LoadLua("route-sessions.lua", render "route-sessions.lua")
         show LoadLua("route-mirror.lua", render "route-mirror.lua")
+        show LoadLua("route-error-filter.lua", render "route-error-filter.lua")
         show LoadLua("route-errors.lua", render "route-errors.lua")
         show LoadLua("route-access.lua", render "route-access.lua")
         show LoadLua("route-limits.lua", render "route-limits.lua")

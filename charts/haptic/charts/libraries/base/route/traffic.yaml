@@ -197,10 +197,16 @@ templateSnippets:
         }
 
         var ErrorPagesSteps = func(pages ErrorPages) string {
-          for status in pages.Statuses {
-            page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
-            condition := "edits_response { var(txn.route_state) -m str " + status + " }"
-            Rule("response", "http-response return " + page + " if " + condition)
+          if pages.Backend != "" {
+            Rule("error-reply", "use_backend error_page_reply if { var(txn.error_page) -m found }")
+            Rule("error-hop", "use_backend error_pages if { var(txn.error_statuses) -m found }")
+            Rule("log", "%(upstream)[var(txn.upstream)]")
+          } else {
+            for status in pages.Statuses {
+              page := "status " + status + " content-type text/html lf-string %[var(txn.reply_body)]"
+              condition := "edits_response { var(txn.route_state) -m str " + status + " }"
+              Rule("response", "http-response return " + page + " if " + condition)
+            }
           }
           steps := Filter("error_pages", pages.Backend, join(pages.Statuses, " "), pages.Service)
           if pages.Statuses contains "503" and pages.Backend != "" and pages.Service != "" {

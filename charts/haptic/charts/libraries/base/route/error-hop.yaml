@@ -1,0 +1,96 @@
+# A rule can replace a response with only one buffer of text, and never one that HAProxy generated itself. So requests
+# of a route with an error page Service take an internal hop. Its inner end discards a listed response, whoever made
+# it, and a filter at the outer end streams the page in its place. See route-errors.lua.
+templateSnippets:
+  util-hop:
+    template: |
+      {%%
+        // The variables that backends read. A hop-variables-* snippet prints further names, without "txn.".
+        var hopVariables = func() []string {
+          more := on_own_lines(render_glob "hop-variables-*")
+          return regexp(`\w+`).FindAll("backend_name host scheme hash_key route_id grpc client_sni " + more, -1)
+        }
+
+        // The lines that both ends of an internal hop to a route's backend need.
+        var HopBackendLines = func() string {
+          lines := []string{
+            "# The route's own backend has the timeouts and retries.",
+            "timeout server 24d",
+            "timeout tunnel 24d",
+            "retries 0",
+            "http-reuse never",
+            "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni",
+          }
+          for name in hopVariables() {
+            lines = append(lines, sprintf("http-request set-header x-haptic-%s %%[var(txn.%s),base64]", name, name))
+          }
+          return join(lines, "\n    ")
+        }
+
+        var HopFrontendLines = func() string {
+          lines := []string{sprintf("maxconn %d", toint(extraContext.maxconn))}
+          for name in hopVariables() {
+            restore := sprintf("http-request set-var(txn.%s,ifnotempty) req.fhdr(x-haptic-%s),b64dec", name, name)
+            lines = append(lines, restore, "http-request del-header x-haptic-" + name)
+          }
+          return join(lines, "\n    ")
+        }
+      %%}
+
+  internal-hops-350-error-pages:
+    template: "1"
+
+  # Its name sorts before the rule for other rejected requests.
+  frontend-switching-000-error-pages:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/error-reply") }}'
+
+  frontend-switching-800-error-pages:
+    template: '{{ incremental_ranked_fragments("routes", "route-rules/error-hop") }}'
+
+  # X-Haptic-Outcome is "DISCARDED_STATUS|REASON|UPSTREAM".
+  frontends-505-error-pages:
+    template: |
+      {% import "util-hop" for HopBackendLines, HopFrontendLines %}
+      {% import "util-internal-socket" for InternalSocket %}
+      {% outcome := "res.fhdr(x-haptic-outcome)" %}
+      {% placeholder := "status 500 content-type text/html string - hdr www-authenticate %[var(txn.challenge)]" %}
+      {% upstream := "%b/%s %si:%sp %[txn.sess_term_state]" %}
+
+      # Sends a large page for a request that a step has rejected. An applet would end the stream before the filter has.
+      backend error_page_reply from haptic-base
+          filter lua.error_page
+          http-reuse never
+          http-response lua.route_reply_status
+          server hop {{ InternalSocket("reply") }}
+
+      frontend error-page-reply from haptic-base
+          bind {{ InternalSocket("reply") }}
+          maxconn {{ extraContext.maxconn }}
+          http-request return status 500 content-type text/html string -
+
+      backend error_pages from haptic-base
+          filter lua.error_page
+          {{ HopBackendLines() }}
+          http-request set-header x-haptic-statuses %[var(txn.error_statuses)]
+      {{ render_glob "error-hop-backend-*" }}
+          http-response set-var(txn.error_status) {{ outcome }},field(1,|)
+          http-response set-var(txn.reason,ifnotempty) {{ outcome }},field(2,|)
+          http-response set-var(txn.upstream) {{ outcome }},field(3,|)
+          http-response del-header x-haptic-outcome
+          server hop {{ InternalSocket("errors") }} send-proxy-v2
+
+      frontend error-pages from haptic-base
+          bind {{ InternalSocket("errors") }} accept-proxy
+          {{ HopFrontendLines() }}
+          http-request set-var(txn.error_statuses) req.fhdr(x-haptic-statuses)
+          http-request del-header x-haptic-statuses
+      {{ render_glob "error-hop-frontend-*" }}
+          use_backend %[var(txn.backend_name)]
+          default_backend service_unavailable
+          acl listed status,concat(:,txn.error_statuses) -m reg '^(?<status>\d+):.*\k<status>'
+          acl discarded var(txn.error_status) -m found
+          http-response set-var(txn.error_status) status if { status ge 400 } listed
+          http-response set-var(txn.challenge) res.fhdr(www-authenticate) if discarded
+          http-response return {{ placeholder }} if discarded
+          http-after-response set-var(txn.error_status) status if { status ge 400 } !discarded listed
+          http-after-response set-header x-haptic-outcome "%[var(txn.error_status)]|%[var(txn.reason)]|{{ upstream }}"
