@@ -62,7 +62,7 @@ const objects = [
   configMap("headers", { "X-Team": "blue" }),
   opaque("users", { auth: "ann:{PLAIN}correct horse battery\n" }),
   Object.entries(sites).map(([name, annotations]) => site(name, nginx(annotations))),
-  ingress("string", { "~string.test/admin": "web" }, {}, nginx({ "enable-access-log": false })),
+  ingress("string", { "~string.test/admin": "web" }, {}, nginx({ "proxy-body-size": "1m" })),
   ingress("named", { "~regex.test/api/(?<rest>.*)": "web" }, {}, nginx({ "rewrite-target": "/$rest" })),
   ingress("literal", { "regex.test/old": "web" }, {}, nginx({ "rewrite-target": "/new" })),
 ];

@@ -99,11 +99,74 @@ function cors(a) {
 
 const pair = (directive, value) => value && `${directive} ${value};`;
 
+function backendTls(cluster, namespace, a) {
+  const file = (key) => a["proxy-ssl-secret"] && cluster.secretFile(namespace, a["proxy-ssl-secret"], key);
+  return [
+    pair("proxy_ssl_trusted_certificate", file("ca.crt")),
+    pair("proxy_ssl_certificate", file("tls.crt")),
+    pair("proxy_ssl_certificate_key", file("tls.key")),
+    pair("proxy_ssl_ciphers", a["proxy-ssl-ciphers"]),
+    pair("proxy_ssl_verify", a["proxy-ssl-verify"]),
+    pair("proxy_ssl_name", a["proxy-ssl-name"]),
+    pair("proxy_ssl_server_name", a["proxy-ssl-server-name"]),
+  ];
+}
+
+const zoneOf = ({ metadata }) => `${metadata.namespace}_${metadata.name}`.replaceAll("-", "_");
+
+/** An exempt client has an empty key, which NGINX does not count. */
+function limitZone(ingress) {
+  const [a, zone] = [annotationsOf(ingress), zoneOf(ingress)];
+  const exempt = list(a["limit-allowlist"] ?? a["limit-whitelist"]).map((network) => `${network} 1;`);
+  return (
+    a["limit-connections"] &&
+    `geo $exempt_${zone} { default 0; ${exempt.join(" ")} }
+     map $exempt_${zone} $key_${zone} { 0 $binary_remote_addr; 1 ""; }
+     limit_conn_zone $key_${zone} zone=${zone}:64k;`
+  );
+}
+
+/** The locations that `mirror` and `error_page` lead to. */
+function internalLocations(cluster, { ingress, a }, id) {
+  const pages = cluster.endpoint(ingress.metadata.namespace, a["default-backend"]);
+  const codes = list(a["custom-http-errors"]);
+  return {
+    inside: [
+      a["mirror-target"] && `mirror /_mirror-${id};`,
+      codes.length > 0 && "proxy_intercept_errors on;",
+      ...codes.map((code) => `error_page ${code} = @error-${id}-${code};`),
+    ],
+    beside: [
+      a["mirror-target"] &&
+        `location = /_mirror-${id} { internal; proxy_set_header Host ${a["mirror-host"]};
+         proxy_pass ${cluster.resolve(a["mirror-target"])}; }`,
+      ...codes.map(
+        (code) => `location @error-${id}-${code} { proxy_set_header X-Code ${code}; proxy_set_header Host $http_host;
+          proxy_set_header X-Original-URI $request_uri; rewrite (.*) / break; proxy_pass http://${pages}; }`,
+      ),
+    ],
+  };
+}
+
+function serverTls(cluster, namespace, first) {
+  const ca = first("auth-tls-secret");
+  return [
+    pair("ssl_ciphers", first("ssl-ciphers")),
+    ca && `ssl_client_certificate ${cluster.secretFile(namespace, ca, "ca.crt")};`,
+    ca && `ssl_verify_client ${first("auth-tls-verify-client") ?? "on"};`,
+    pair("error_page 495 496 =", first("auth-tls-error-page")),
+    first("auth-tls-match-cn") && `if ($ssl_client_s_dn !~ ${quote(first("auth-tls-match-cn"))}) { return 403; }`,
+  ];
+}
+
 function locationBody(cluster, { ingress, a, path }, hasTls) {
   const { namespace, name } = ingress.metadata;
   const { service } = path.backend;
   const allowed = list(a["allowlist-source-range"] ?? a["whitelist-source-range"]);
-  const endpoint = cluster.endpoint(namespace, service.name);
+  const endpoint =
+    a["service-upstream"] === "true"
+      ? `${cluster.find("Service", namespace, service.name).spec.clusterIP}:${service.port.number}`
+      : (cluster.endpoint(namespace, service.name) ?? cluster.endpoint(namespace, a["default-backend"]));
   const redirectsToTls = a["force-ssl-redirect"] === "true" || (hasTls && a["ssl-redirect"] !== "false");
   const headers = {
     Host: a["upstream-vhost"] ?? "$best_http_host",
@@ -118,6 +181,12 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     "X-Original-Forwarded-For": "$http_x_forwarded_for",
     Proxy: "",
     ...(a["x-forwarded-prefix"] && { "X-Forwarded-Prefix": a["x-forwarded-prefix"] }),
+    ...(a["auth-tls-secret"] && {
+      "ssl-client-verify": "$ssl_client_verify",
+      "ssl-client-subject-dn": "$ssl_client_s_dn",
+      "ssl-client-issuer-dn": "$ssl_client_i_dn",
+      "ssl-client-cert": a["auth-tls-pass-certificate-to-upstream"] === "true" ? "$ssl_client_escaped_cert" : "",
+    }),
     ...(a["auth-type"] && { Authorization: "" }),
   };
   const rewrites = a["rewrite-target"] && a["rewrite-target"] !== path.path;
@@ -132,6 +201,11 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     a["auth-type"] && `auth_basic_user_file ${cluster.secretFile(namespace, a["auth-secret"], "auth")};`,
     ...cors(a),
     ...cluster.entries(namespace, a["custom-headers"]).map((header) => `more_set_headers ${quote(header.join(": "))};`),
+    ...backendTls(cluster, namespace, a),
+    pair(`limit_conn ${zoneOf(ingress)}`, a["limit-connections"]),
+    a["limit-rate"] && `limit_rate ${a["limit-rate"]}k;`,
+    pair("proxy_connect_timeout", a["proxy-connect-timeout"]),
+    pair("proxy_read_timeout", a["proxy-read-timeout"]),
     pair("client_max_body_size", a["proxy-body-size"]),
     ...Object.entries(headers).map(([header, value]) => `proxy_set_header ${header} ${quote(value)};`),
     pair("proxy_cookie_domain", a["proxy-cookie-domain"]),
@@ -146,7 +220,7 @@ function locationBody(cluster, { ingress, a, path }, hasTls) {
     redirectsToTls && "if ($scheme = http) { return 308 https://$host$request_uri; }",
     pair("satisfy", a["satisfy"]),
     rewrites && `rewrite ${quote(`(?i)${path.path}`)} ${a["rewrite-target"]} break;`,
-    endpoint ? `proxy_pass http://${endpoint};` : "return 503;",
+    endpoint ? `proxy_pass ${a["backend-protocol"] === "HTTPS" ? "https" : "http"}://${endpoint};` : "return 503;",
   ];
 }
 
@@ -178,12 +252,14 @@ function server(cluster, host, ingresses, address) {
   const locations = routes.flatMap((route, id) => {
     const auth = externalAuth(cluster, route, id);
     const matches = matchesOf(route.path, usesRegex).filter((match) => !taken.has(match) && taken.add(match));
-    const body = [...auth.inside, ...locationBody(cluster, route, secured !== undefined)];
-    return [...auth.beside, ...matches.flatMap((match) => [`location ${match} {`, ...body, "}"])];
+    const internal = internalLocations(cluster, route, id);
+    const body = [...auth.inside, ...internal.inside, ...locationBody(cluster, route, secured !== undefined)];
+    return [...auth.beside, ...internal.beside, ...matches.flatMap((match) => [`location ${match} {`, ...body, "}"])];
   });
   return [
     `server { listen ${address}:8080; server_name ${host} ${list(first("server-alias")).join(" ")};`,
     secured && `listen ${address}:8443 ssl; ssl_certificate ${pem("tls.crt")}; ssl_certificate_key ${pem("tls.key")};`,
+    ...serverTls(cluster, ingresses[0].metadata.namespace, first),
     cluster.resolve(first("server-snippet") ?? ""),
     first("app-root") && `if ($uri = /) { return 302 $scheme://$http_host${first("app-root")}; }`,
     ...locations,
@@ -205,6 +281,7 @@ export function nginxServers(objects, address, save) {
   return [
     "port_in_redirect off; proxy_http_version 1.1; server_names_hash_max_size 65536; variables_hash_max_size 4096;",
     'map $http_x_request_id $req_id { default $http_x_request_id; "" $request_id; }',
+    ...objects.filter(({ kind }) => kind === "Ingress").map((ingress) => limitZone(ingress)),
     !hosts.has("_") && `server { listen ${address}:8080 default_server; return 404; }`,
     ...[...hosts].flatMap(([host, ingresses]) => server(cluster, host, ingresses, address)),
   ]

@@ -7,7 +7,11 @@ templatingSettings:
         detect: {ingressClasses: [nginx], annotationPrefixes: [nginx.ingress.kubernetes.io/]}
         controllerDefaults: {sslRedirect: {enabled: true, code: 308}, hsts: {enabled: true, includeSubdomains: true}}
         annotations:
-          proxy-connect-timeout: {setting: timeout-connect, type: seconds}
+          proxy-connect-timeout:
+            status: different
+            setting: timeout-connect
+            type: seconds
+            note: The client gets 503 instead of 504.
           proxy-read-timeout: &timeout
             status: different
             type: seconds
@@ -53,7 +57,7 @@ templatingSettings:
             type: bool
             security: true
             needs: proxy-ssl-secret
-            note: "Without proxy-ssl-name, any name from the CA is accepted."
+            note: "Without proxy-ssl-name, any name from the CA is accepted. A rejected pod gives 503 instead of 502."
           proxy-ssl-name: {type: host, security: true, doc: Name that the pod's certificate must have.}
           proxy-ssl-server-name: {type: bool, doc: Sends proxy-ssl-name as SNI.}
           proxy-ssl-ciphers: {setting: backend-ciphers}
@@ -75,7 +79,7 @@ templatingSettings:
           session-cookie-path: {}
           session-cookie-domain: {}
           session-cookie-samesite: {}
-          session-cookie-secure: {}
+          session-cookie-secure: {doc: Secure attribute. Responses over HTTPS always have it.}
           session-cookie-max-age: {}
           session-cookie-expires: {status: different, type: number, note: Sets Max-Age instead of Expires.}
 
@@ -121,8 +125,7 @@ templatingSettings:
           custom-http-errors:
             status: different
             setting: custom-errors
-            note: "The status is kept. A page that replaces a pod's response must fit into `buffers.size`, and others
-              into 1 MiB, or a plain one is sent. HAProxy's own 502 and 504 are not replaced."
+            note: The response keeps its own status, and takes only the body and its type from the page.
 
           upstream-vhost: {setting: set-host}
           x-forwarded-prefix: {}
@@ -227,7 +230,7 @@ templatingSettings:
           canary-by-header-pattern: {}
           canary-by-cookie: {}
           canary-weight: {}
-          canary-weight-total: {}
+          canary-weight-total: {doc: The default and the minimum are 100.}
           mirror-target:
             status: different
             note: "Copies the request after rewrites, and only if its body has a known length of up to about 15 KiB."

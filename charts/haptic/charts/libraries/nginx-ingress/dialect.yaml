@@ -17,6 +17,9 @@ templateSnippets:
         if s["session-cookie-expires"] {
           Derive(a, "session-cookie-expires", "session-cookie-max-age", s["session-cookie-expires"])
         }
+        if a.sources["canary-weight-total"].library == "nginx-ingress" and s["canary-weight-total"] {
+          s["canary-weight-total"] = max(100, toint(s["canary-weight-total"]))
+        }
         // force-ssl-redirect: "false" leaves the decision to ssl-redirect.
         if a.sources["https-redirect"].library == "nginx-ingress" and not s["https-redirect"] {
           delete(s, "https-redirect")
@@ -82,5 +85,19 @@ templateSnippets:
         if room := toint(extraContext.buffers.size) - reserve; size > room {
           problem := sprintf("response headers may take only %d bytes. Raise extraContext.buffers.size", room)
           Report(a, a.sources["proxy-buffer-size"], "UnsupportedAnnotation", problem, true)
+        }
+      -%%}
+
+  # ingress-nginx marks the affinity cookie as Secure whenever it sends it over HTTPS.
+  annotation-backend-510-nginx-secure-cookie:
+    template: |
+      {%- import "util-escape" for Quote -%}
+      {%%-
+        isSecure := s["session-cookie-secure"] or s["session-cookie-samesite"] == "None"
+        isOwn := s.affinity and a.sources["affinity"].library == "nginx-ingress"
+        if isOwn and not isSecure and serverOpts.mode != "tcp" {
+          const rule = `http-after-response replace-header set-cookie %s '\0; Secure' if %s`
+          cookie := Quote("^" + sanitize_regex(tostring(s["session-cookie-name"])) + "=.*")
+          add("body", sprintf(rule, cookie, "{ var(txn.scheme) -m str https }"))
         }
       -%%}

@@ -1,0 +1,26 @@
+// runner: tier fast
+import { readFileSync } from "node:fs";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { loadCoverage } from "../../../tools/generate/annotation-coverage.ts";
+
+const read = (...files) => files.map((file) => readFileSync(new URL(file, import.meta.url), "utf8")).join("");
+const [translation, compared] = [read("oracle-config.ts"), read("annotations.test.ts", "connections.test.ts")];
+const followed = read("controller-code.test.ts");
+/** Its only value in the comparisons is the default. */
+const NEEDS_NO_DIRECTIVE = new Set(["auth-secret-type"]);
+
+test("every annotation that migrate-check reports as same is compared with NGINX or follows ingress-nginx's code", () => {
+  const { annotations } = loadCoverage().find(({ library }) => library === "nginx-ingress");
+  const names = annotations.filter(({ status }) => status === "supported").map(({ name }) => name);
+  const isTranslated = (name) => translation.includes(`"${name}"`) || NEEDS_NO_DIRECTIVE.has(name);
+  const isMeasured = (name) =>
+    (compared.includes(`"${name}":`) && isTranslated(name)) || followed.includes(`"${name}":`);
+  assert.ok(names.length > 50);
+  assert.equal(
+    names.filter((name) => !isMeasured(name)),
+    [],
+  );
+});
+
+test.run();
