@@ -36,6 +36,7 @@ const objects = [
   cached("revalidated", { ...brief, "cache-revalidate": "600" }),
   cached("compressed", { "compress-enable": "true" }),
   cached("changed", changes),
+  cached("paged", { "custom-errors": "500", "default-backend": "web" }),
   site("uncached", changes),
 ];
 
@@ -244,6 +245,12 @@ cacheSuite("cached responses", objects, { shards: 1, responseTimeoutMs: 1500 }, 
     hooks.set("/slow", () => sleep(1800));
     const { outcome, cache } = await get("fixed/slow");
     assert.equal([outcome, cache, (await get("fixed/slow")).cache], ["web", "BYPASS", "HIT"]);
+  });
+
+  test("a route with error pages is cached, and gets its pages", async ({ get, results }) => {
+    assert.is(await results("paged/"), "MISS HIT");
+    const { status, echo } = await get("paged/?status=500");
+    assert.equal([status, echo.headers["x-code"]], [500, "500"]);
   });
 
   test("a pod's error reaches the client after one attempt", async ({ get }) => {

@@ -120,7 +120,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
 
   for (const host of ["counted.test", "counted-old.test"])
     both(`concurrent requests to ${host}`, [503, 200, 200], async (server) => {
-      const waiting = [];
+      const waiting: Promise<unknown>[] = [];
       for (const from of ["127.0.2.1", "127.0.1.1"]) {
         waiting.push(server.request({ host, path: "/held", from }));
         await once(web.server, "held");
@@ -129,7 +129,7 @@ oracleSuite("connections against NGINX", objects, (test) => {
       for (const from of ["127.0.2.1", "127.0.2.2", "127.0.1.1"])
         statuses.push((await server.request({ host, from })).status);
       release();
-      for (const response of waiting) await response;
+      await Promise.all(waiting);
       return statuses;
     });
 
