@@ -4,12 +4,11 @@ import type { Logger } from "pino";
 import { Counter, Registry } from "prom-client";
 import { type ActorOptions, type AnyActorLogic, createActor, fromPromise, toPromise } from "xstate";
 import { telemetryMachine } from "../../machines/telemetry/telemetry.ts";
-import type { PlainServer } from "../plain-server.ts";
 import { readDeployedRoutes } from "./deployed-routes.ts";
 import { openRecordSocket, readKernelDrops } from "./record-socket.ts";
 import { isNotice, parseRecord } from "./record.ts";
 import { RouteMetrics } from "./route-metrics.ts";
-import { startScrapeServer } from "./scrape-server.ts";
+import { type ScrapeServer, startScrapeServer } from "./scrape-server.ts";
 import type { OtlpOptions } from "./spans.ts";
 
 export interface TelemetryOptions {
@@ -55,7 +54,7 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
   }
 
   let socket: Socket | undefined;
-  let server: PlainServer | undefined;
+  let server: ScrapeServer | undefined;
   async function closePorts(): Promise<void> {
     socket?.close();
     socket = undefined;
@@ -64,7 +63,7 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
 
   async function listen(signal: AbortSignal): Promise<void> {
     try {
-      socket = await openRecordSocket(port, receive);
+      socket = await openRecordSocket(port, receive, () => !server?.isScraping() && !spans?.hasBacklog());
       socket.on("error", (err) => log.warn({ event: "telemetry.receive_failed", err }, "Failed to receive a record"));
       server = await startScrapeServer(options.metricsAddress, registry, routes);
       signal.throwIfAborted();

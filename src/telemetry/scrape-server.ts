@@ -18,12 +18,17 @@ async function* formatScrape(registry: Registry, routes: RouteMetrics): AsyncGen
   yield chunk;
 }
 
-export function startScrapeServer(
+export interface ScrapeServer extends PlainServer {
+  isScraping(): boolean;
+}
+
+export async function startScrapeServer(
   address: { readonly host?: string; readonly port: number },
   registry: Registry,
   routes: RouteMetrics,
-): Promise<PlainServer> {
-  return listenPlain(
+): Promise<ScrapeServer> {
+  let scrapes = 0;
+  const server = await listenPlain(
     address,
     (request, response) => {
       const path = request.url?.split("?")[0];
@@ -32,9 +37,12 @@ export function startScrapeServer(
         return;
       }
       response.writeHead(200, { "content-type": registry.contentType });
+      scrapes++;
+      response.once("close", () => scrapes--);
       // A failure closes the connection, which fails the scrape.
       pipeline(formatScrape(registry, routes), response).catch(() => undefined);
     },
     { idleMs: 60_000 },
   );
+  return { ...server, isScraping: () => scrapes > 0 };
 }

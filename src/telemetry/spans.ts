@@ -23,6 +23,8 @@ export interface OtlpOptions {
 
 export interface SpanWriter {
   write(record: RequestRecord): void;
+  /** True while full batches wait behind the one that is being exported. */
+  hasBacklog(): boolean;
   close(): Promise<void>;
 }
 
@@ -37,6 +39,8 @@ type TraceFields = Record<Field | "address" | "port" | "scheme" | "method" | "ho
 
 const METHODS = new Set(["GET", "HEAD", "POST", "PUT", "DELETE", "CONNECT", "OPTIONS", "TRACE", "PATCH"]);
 const MAX_PENDING_SPANS = 4_096;
+/** Small, because no record is received while a batch is serialized. */
+const BATCH_SIZE = 256;
 
 export function createSpanWriter(options: OtlpOptions, registry: Registry, log: Logger): SpanWriter {
   const spans = new Counter({
@@ -73,8 +77,9 @@ export function createSpanWriter(options: OtlpOptions, registry: Registry, log: 
       "service.name": options.serviceName,
       ...(options.clusterName !== undefined && { "k8s.cluster.name": options.clusterName }),
     }),
-    // Small batches, because no record is received while one is serialized.
-    spanProcessors: [new BatchSpanProcessor({ exporter, maxQueueSize: MAX_PENDING_SPANS, maxExportBatchSize: 256 })],
+    spanProcessors: [
+      new BatchSpanProcessor({ exporter, maxQueueSize: MAX_PENDING_SPANS, maxExportBatchSize: BATCH_SIZE }),
+    ],
   });
   const tracer = provider.getTracer("haptic");
 
@@ -129,5 +134,5 @@ export function createSpanWriter(options: OtlpOptions, registry: Registry, log: 
     end(tracer.startSpan(name, client, trace.setSpan(ROOT_CONTEXT, server)), 400);
   }
 
-  return { write, close: () => provider.shutdown() };
+  return { write, hasBacklog: () => pending >= 2 * BATCH_SIZE, close: () => provider.shutdown() };
 }
