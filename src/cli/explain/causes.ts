@@ -1,6 +1,7 @@
 /** Words the cause of a response that HAProxy sent itself, and its fix. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
+import { STEP_DESCRIPTIONS } from "./step-descriptions.ts";
 
 export interface Cause {
   /** Stable. The access log's `reason`, if the request has one. */
@@ -32,8 +33,23 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
     "If that is not intended, correct what the Events below report.",
   ],
   auth_service_unavailable: ["The auth service has no ready endpoint.", "Check its Service and its pods."],
+  nginx_return: [
+    "An NGINX snippet answers, or its location has no proxy_pass.",
+    "If that is not intended, change the snippet that the steps below name.",
+  ],
+  client_blocked: [
+    "A block list of the cluster rejects the client's address, user agent or referrer.",
+    "Change the request, or the block lists in extraContext.nginxIngress.",
+  ],
   no_endpoints: ["The backend has no ready endpoint.", "Check the Service's selector and the readiness of its pods."],
 };
+
+function describeReason(reason: string): Wording {
+  const description = STEP_DESCRIPTIONS[reason];
+  if (description !== undefined)
+    return [`The step ${reason} answers. ${description}.`, "Change the request, or the step's source below."];
+  return [`HAProxy answers with the reason ${reason}.`, 'See "Why a request failed" in docs/concepts/route-model.md.'];
+}
 
 function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause | undefined {
   // A stream that is passed through ends at the stub, which does not speak TLS.
@@ -78,11 +94,7 @@ export function findCause(
   if (status === undefined) return withoutResponse(observed, probe);
   if (location !== undefined && status < 400)
     return cause(log.reason ?? "redirect", [`HAProxy redirects to ${location}.`, "Explain that URL next."]);
-  if (log.reason !== undefined)
-    return cause(
-      log.reason,
-      BY_REASON[log.reason] ?? [`The step ${log.reason} answers.`, "Change the request, or the source of that step."],
-    );
+  if (log.reason !== undefined) return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
   if (status === 400 && log.path === undefined)
     return cause("invalid_request", ["The request is malformed, or its path has dot segments.", "Correct the URL."]);
   if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
@@ -97,8 +109,10 @@ export function findCause(
 }
 
 const CONDITIONS: readonly (readonly [RegExp, string])[] = [
-  [/^external_auth$/, "The auth service was not asked. The result holds if it allows the request."],
+  [/^(external|strict)_auth$/, "The auth service was not asked. The result holds if it allows the request."],
   [/_limit$/, "The result holds while the client is within the route's limits."],
+  [/^shared_rate_limit$/, "The store of the shared limit was not asked. The result holds while it is available."],
+  [/^cache$/, "The shared cache was not asked. It may answer in place of the pod."],
   [/^(split|canary)/, "The route divides its traffic, so another request may get another backend."],
 ];
 

@@ -1,15 +1,17 @@
 /** Sends a request to the private HAProxy, and combines what it did with the render that it runs. */
+import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { type Cause, findCause, listConditions } from "./causes.ts";
 import type { Endpoint } from "./isolate.ts";
 import type { Certificate } from "./keys.ts";
 import type { Listener } from "./listeners.ts";
-import { findMentions, findOwner, findStepSources, listWarnings, nameOf } from "./objects.ts";
-import type { RenderWith, Warning } from "./objects.ts";
+import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./objects.ts";
 import { RouteData, type Step } from "./route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
+import { STEP_DESCRIPTIONS } from "./step-descriptions.ts";
+import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
 /** A successful render and its inputs. */
 export interface Subject {
@@ -21,10 +23,11 @@ export interface Subject {
 }
 
 interface ExplainedStep extends Omit<Step, "text"> {
+  readonly description: string | undefined;
   /** The status, if this step answered. */
   readonly answered: number | undefined;
-  /** Empty for a step from the object's spec or from a cluster default. */
-  readonly annotations: readonly string[];
+  /** Annotations, filters and sections of policies. Empty for a step from elsewhere in the spec or from a default. */
+  readonly sources: readonly string[];
 }
 
 export interface Explanation {
@@ -51,6 +54,9 @@ export interface Explanation {
 /** It sends the replies of steps, so it says nothing about the route. */
 const REPLY_BACKEND = "annotation_response";
 
+/** Parsed maps are kept for further requests to the same render. */
+const routeData = new WeakMap<RenderPlan, RouteData>();
+
 /** Prefers the listener that has a rule for the request, and then the one that knows its host. */
 function relevance({ log, forwarded }: Observation): number {
   if (log.route_id !== undefined) return log.route_id.endsWith("/default") ? 3 : 4;
@@ -76,7 +82,8 @@ export async function explain(
   const { bind, owner: listenerOwner, observed } = trials[0]!;
   const { log } = observed;
   const { plan } = outcome.result!;
-  const data = new RouteData(plan);
+  const data = routeData.get(plan) ?? new RouteData(plan);
+  routeData.set(plan, data);
 
   const withObject = (rule: Rule): Rule & { object: string } => {
     const object = findOwner(objects, rule.id);
@@ -108,10 +115,12 @@ export async function explain(
       (mentions.includes(each) && each.metadata.annotations?.["haproxy-haptic.org/host-defaults"] === "true"),
   );
   const steps = [...data.steps(log.policy ?? ""), ...data.steps(log.filters ?? "")];
-  const own = data.steps(log.policy ?? "").map(({ text }) => text);
-  const sources = await findStepSources(id ?? "", own, layers, renderWith);
+  const policies = owner === undefined ? [] : findPolicies(objects, id!, owner, listenerOwner);
+  const sources = owner && (await findStepSources(data, { id: id!, owner, layers, policies }, renderWith));
 
-  const related = [rule?.object, origin, ...active, ...mentions.map(nameOf)].filter((each) => each !== undefined);
+  const related = [rule?.object, ...policies.map(nameOf), origin, ...active, ...mentions.map(nameOf)].filter(
+    (each) => each !== undefined,
+  );
   return {
     outcome: outcomeOf(observed, cause),
     status: observed.forwarded === undefined ? observed.status : undefined,
@@ -127,8 +136,9 @@ export async function explain(
     lostRules: [...rules.filter(({ reason }) => reason !== undefined), ...(isCustom ? [] : inactive)],
     steps: steps.map(({ text, ...step }) => ({
       ...step,
+      description: STEP_DESCRIPTIONS[step.name],
       answered: observed.steps.get(text) || undefined,
-      annotations: sources.get(text) ?? [],
+      sources: sources?.get(text) ?? [],
     })),
     forwarded: observed.forwarded,
     backend: section && { name: name!, source, endpoints: section.endpoints },

@@ -32,8 +32,8 @@ export interface IsolatedConfig {
 
 export const PROBE_FILE = "explain-probe.lua";
 export const STUB_SOCKET = "stub.sock";
-/** The stub's response headers, which describe the request that it received. */
-export const STUB_HEADERS = { target: "x-haptic-explain-target", host: "x-haptic-explain-host" } as const;
+/** The stub's response headers, which describe the request that it received. Routes may remove all that start with x-. */
+export const STUB_HEADERS = { target: "haptic-explain-target", host: "haptic-explain-host" } as const;
 
 /** Transaction variables of the bundled libraries, which each log record carries. */
 export const VARIABLES = [
@@ -80,7 +80,9 @@ const DROPPED = new RegExp(
   "^(no )?(log|log-[a-z-]+|error-log-format|default-server|dispatch|transparent|source|email-alert|external-check" +
     "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app)\\S+" +
     "|option (\\S*log\\S*|transparent|external-check)|tcp-request \\S+ (expect-\\S+|attach-srv)" +
-    "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*)( |$)",
+    "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*" +
+    // Without the lookup, a request takes the direct path to its pod.
+    "|http-request lua.route_cache)( |$)",
 );
 const INTERNAL_SOCKET = /^unix@\$\{HAPTIC_WORKER_SOCKET-[^}]*\}\.[\w-]+$/;
 const WORD = /(?:\\.|"(?:\\.|[^"\\])*"|'[^']*'|[^\s"'\\#])+|#.*/g;
@@ -173,6 +175,7 @@ class Rewriter {
         .join(" ")
         // The client's address arrives in a PROXY header, which only session rules see.
         .replace(/^tcp-request connection /, "tcp-request session ")
+        .replace(/ send-spoe-group rate-limiter \S+/, " set-var(txn.limiter.verdict) str(allow)")
         .replace(/^(\S+(?: content)?) send-spoe-group (\S+) \S+/, "$1 set-var(txn.explain_agent) str($2)"),
     ];
   }

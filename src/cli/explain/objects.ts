@@ -1,17 +1,12 @@
-/** Relates routes to the watched objects: owners, warnings, and the annotations behind steps. */
-import type { RenderPlan } from "../../plan/index.ts";
+/** Relates routes to the watched objects: owners and warnings. */
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { RouteData } from "./route-data.ts";
 
 export interface Warning {
   readonly object: string;
   readonly reason: string;
   readonly message: string;
 }
-
-/** Renders with one object replaced. */
-export type RenderWith = (original: KubeObject, replacement: KubeObject) => Promise<RenderPlan | undefined>;
 
 const format = (kind: string, namespace: string | undefined, name: string): string =>
   `${kind} ${namespace ? `${namespace}/` : ""}${name}`;
@@ -64,32 +59,4 @@ export function listWarnings({ result, isolated }: RenderOutcome, names: Readonl
   const distinct = new Map(all.map((each) => [JSON.stringify(each), each]));
   const byObject = Map.groupBy(distinct.values(), ({ object }) => object);
   return [...names].flatMap((name) => byObject.get(name) ?? []);
-}
-
-/**
- * Finds the annotations behind each encoded step by rendering without one annotation at a time. Removing a required one
- * can close the route and change every step, so a step belongs to the annotations that change the fewest.
- */
-export async function findStepSources(
-  routeId: string,
-  steps: readonly string[],
-  objects: readonly KubeObject[],
-  renderWith: RenderWith,
-): Promise<Map<string, string[]>> {
-  const best = new Map<string, { changed: number; sources: string[] }>();
-  for (const object of steps.length > 0 ? objects : []) {
-    for (const key of Object.keys(object.metadata.annotations ?? {})) {
-      const { [key]: _, ...annotations } = object.metadata.annotations!;
-      const plan = await renderWith(object, { ...object, metadata: { ...object.metadata, annotations } });
-      if (plan === undefined) continue;
-      const remaining = new Set(new RouteData(plan).stepsOfRoute(routeId).map(({ text }) => text));
-      const changed = steps.filter((step) => !remaining.has(step));
-      for (const step of changed) {
-        if (changed.length < (best.get(step)?.changed ?? Infinity))
-          best.set(step, { changed: changed.length, sources: [] });
-        if (changed.length === best.get(step)!.changed) best.get(step)!.sources.push(`${key} of ${nameOf(object)}`);
-      }
-    }
-  }
-  return new Map([...best].map(([step, { sources }]) => [step, sources]));
 }

@@ -18,12 +18,12 @@ function describeOutcome({ outcome, status, conditions }: Explanation): string {
   return conditions.length > 0 ? `${text} (conditional)` : text;
 }
 
-function describeStep({ name, fields, answered, annotations }: Explanation["steps"][number]): string[] {
+function describeStep({ name, description, fields, answered, sources }: Explanation["steps"][number]): string[] {
   const settings = Object.entries(fields).map(([field, value]) => ` ${field}=${value}`);
-  const sources = annotations.length > 0 ? annotations : ["the object's spec or a default"];
   return [
-    `${name}${settings.join("")}${answered === undefined ? "" : `: answers ${answered}`}`,
-    ...sources.map((source) => `  from ${source}`),
+    `${description ?? name}${answered === undefined ? "" : `: answers ${answered}`}`,
+    `  ${name}${settings.join("")}`,
+    ...(sources.length > 0 ? sources : ["the object's spec or a default"]).map((source) => `  from ${source}`),
   ];
 }
 

@@ -1,7 +1,7 @@
 // runner: tier ci
 // runner: needs haproxy
 // runner: limit 240 s
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
@@ -12,13 +12,14 @@ import { findForeignScripts } from "../../../src/cli/explain/lua.ts";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
 import { parseRequest } from "../../../src/cli/explain/request.ts";
 import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
+import { STEP_DESCRIPTIONS } from "../../../src/cli/explain/step-descriptions.ts";
 import { renderSubject } from "../../../src/cli/explain/subject.ts";
 import { load } from "../../../src/cli/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/cli/input/resources.ts";
 import { loadFiles } from "../../../src/config/index.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import { createKubeClient, findConnection } from "../../../src/kube/index.ts";
-import { certificates, gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
+import { backendRef, certificates, filter, gateway, listener, route, rule } from "../../libraries/gateway/objects.ts";
 import { ingress, issue, secret, service, startBackend, workload } from "../../libraries/harness/index.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -31,6 +32,11 @@ const list = (...objects: object[]) => JSON.stringify({ apiVersion: "v1", kind: 
 const NGINX = "nginx.ingress.kubernetes.io/";
 const annotated = (name: string, annotations: object) =>
   ingress(name, { [`shop.test/${name}`]: "web" }, {}, annotations);
+const HAPTIC_API = "haproxy-haptic.org/v1alpha1";
+const POLICY = "HAProxyRoutePolicy";
+const policy = (name: string, spec: object) => ({ ...service(name), apiVersion: HAPTIC_API, kind: POLICY, spec });
+const uses = (name: string) => filter("ExtensionRef", { group: "haproxy-haptic.org", kind: POLICY, name });
+const sourcesOf = ({ steps }) => Object.fromEntries(steps.map(({ name, sources }) => [name, sources.join()]));
 
 const web = await startBackend("web");
 let connections = 0;
@@ -39,7 +45,22 @@ const identity = await issue(["shop.test"]);
 const tls = [{ hosts: ["shop.test"], secretName: "shop" }];
 folder.write({
   "objects.json": list(
+    {
+      apiVersion: HAPTIC_API,
+      kind: "HAProxyTemplateConfig",
+      metadata: { name: "haptic", namespace: "default" },
+      spec: {
+        templatingSettings: {
+          extraContext: {
+            sharedRateLimit: { enabled: true, failClosed: true },
+            telemetry: { enabled: true },
+            tracing: { enabled: true, otlp: { endpoint: `http://127.0.0.1:${web.port}` } },
+          },
+        },
+      },
+    },
     workload(web),
+    workload({ ...web, name: "pages" }),
     service("empty"),
     secret("shop", identity),
     { ...service("users"), kind: "Secret", spec: undefined, data: { auth: btoa("ann:{PLAIN}hunter2") } },
@@ -56,6 +77,33 @@ folder.write({
     annotated("office", { [`${NGINX}whitelist-source-range`]: "10.0.0.0/8,2001:db8::/32" }),
     annotated("sso", { [`${NGINX}auth-url`]: "http://web.default.svc.cluster.local/check?token=hunter2" }),
     annotated("basic", { [`${NGINX}auth-type`]: "basic", [`${NGINX}auth-secret`]: "users" }),
+    annotated("snippet", {
+      [`${NGINX}configuration-snippet`]: `if ($arg_old) { return 410 hunter2; } more_clear_headers "X-*";`,
+    }),
+    annotated("pages", {
+      [`${NGINX}custom-http-errors`]: "403",
+      [`${NGINX}default-backend`]: "pages",
+      [`${NGINX}whitelist-source-range`]: "10.0.0.0/8",
+    }),
+    policy("wide", {
+      targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge" }],
+      sourceAddress: { deny: ["10.9.9.9"] },
+    }),
+    policy("limited", { rateLimit: { requests: 1, period: "1d" }, request: { allowedMethods: ["GET"] } }),
+    policy("broken", { authentication: { apiKey: { secretRef: { name: "absent" } } } }),
+    route(
+      "guarded",
+      [
+        rule("/limited", "web", {
+          filters: [uses("limited"), filter("RequestHeaderModifier", { set: [{ name: "a", value: "hunter2" }] })],
+        }),
+        rule("/broken", "web", { filters: [uses("broken")] }),
+        rule("/auth", "web", {
+          filters: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("web") })],
+        }),
+      ],
+      { hostnames: ["shop.test"] },
+    ),
     annotated("waf", { "haproxy-haptic.org/waf-policy": "default" }),
     {
       apiVersion: "gateway.networking.k8s.io/v1",
@@ -103,7 +151,7 @@ test("a URL is traced to its certificate, rule, steps, path, backend and endpoin
     /^Certificate: .*shop\.test, valid until/m,
     /^Rule: +Ingress default\/v1/m,
     /Ingress default\/shop, shop.test, path prefix \/app: /,
-    /rate_limit .*\n +from \S+\/limit-rps of Ingress default\/v1\n/,
+    /request rate in each HAProxy pod\n +rate_limit .*\n +from \S+\/limit-rps of Ingress default\/v1\n/,
     /from \S+\/rewrite-target of Ingress default\/v1\n/,
     /^Pod gets: +\/inner\?q=1 with Host shop.test/m,
     /^Backend: .*from Service default\/web/m,
@@ -146,8 +194,55 @@ test("a Gateway's rule that lost names the condition", async () => {
   );
 });
 
+test("every route step has a description", () => {
+  const source = readFileSync(join(root, "charts/haptic/charts/libraries/base/route/steps.yaml"), "utf8");
+  const steps = /StepTable = `([^`]*)`/.exec(source)[1].match(/(?<=^ +)\w+/gm);
+  assert.ok(steps.includes("basic_auth"));
+  assert.equal(
+    steps.filter((name) => !STEP_DESCRIPTIONS[name]),
+    [],
+    "Describe the step in src/cli/explain/step-descriptions.ts",
+  );
+});
+
+test("a step names the policy or filter behind it, and a broken policy is among the Events", async () => {
+  const { cause, steps } = await ask("https://shop.test/limited", { client: "10.9.9.9" });
+  assert.is(cause.reason, "address_denied");
+  assert.equal(sourcesOf({ steps }), {
+    deny: "spec.sourceAddress of HAProxyRoutePolicy default/wide",
+    allowed_methods: "spec.request of HAProxyRoutePolicy default/limited",
+    shared_rate_limit: "spec.rateLimit of HAProxyRoutePolicy default/limited",
+    set_request_header: "spec.rules[0].filters[1] (RequestHeaderModifier) of HTTPRoute default/guarded",
+  });
+  const broken = await ask("https://shop.test/broken");
+  assert.is(broken.status, 503);
+  assert.match(formatExplanation(broken), /InvalidRoutePolicy HAProxyRoutePolicy default\/broken: .*"absent"/);
+});
+
+test("a shared limit that fails closed is a condition, and needs neither limiter nor store", async () => {
+  for (let i = 0; i < 2; i++) {
+    const { outcome, conditions } = await ask("https://shop.test/limited");
+    assert.is(outcome, "forwarded");
+    assert.match(conditions.join(), "store of the shared limit was not asked");
+  }
+});
+
+test("NGINX snippets run, and an error page keeps the status and its cause", async () => {
+  const gone = await ask("https://shop.test/snippet?old=1");
+  assert.equal([gone.status, gone.cause.reason], [410, "nginx_return"]);
+  assert.match(sourcesOf(gone).nginx_location, "configuration-snippet of Ingress default/snippet");
+  assert.is((await ask("https://shop.test/snippet")).forwarded?.target, "/snippet");
+  const denied = await ask("https://shop.test/pages");
+  assert.equal([denied.status, denied.cause.reason], [403, "address_denied"]);
+  assert.match(sourcesOf(denied).error_pages, "custom-http-errors of Ingress default/pages");
+});
+
 test("auth services and WAFs are conditions, and nothing reaches a real address", async () => {
-  for (const [path, condition] of Object.entries({ sso: /auth service was not asked/, waf: /WAF/ })) {
+  for (const [path, condition] of Object.entries({
+    sso: /auth service was not asked/,
+    auth: /auth service/,
+    waf: /WAF/,
+  })) {
     const { outcome, conditions, cause, events } = await ask(`https://shop.test/${path}`);
     assert.is(outcome, "forwarded", JSON.stringify([path, cause, events]));
     assert.match(conditions.join(), condition);

@@ -41,6 +41,13 @@ function addValidationTest(project: string) {
   );
 }
 
+/** The bundle must find the libraries and recognize their Lua as its own. */
+function checkExplain(project: string) {
+  const args = ["explain", "http://none.test/", "--library=default", `--haproxy=${testHaproxy("3.4")}`];
+  const { stdout, stderr } = spawnSync("node_modules/.bin/haptic", args, { cwd: project, env, encoding: "utf8" });
+  assert.match(stdout, /HAProxy answers 404\nCause: +No rule on this listener has the host none.test/, stderr);
+}
+
 async function checkPlayground(project: string) {
   const command = [join(project, "node_modules/.bin/haptic")];
   const { url, stop } = await startPlayground([`--haproxy=${testHaproxy("3.4")}`], command, { cwd: project, env });
@@ -68,6 +75,7 @@ async function installAndServe(source: string) {
   assert.equal([result.ok, result.failed, result.reloads], [true, 0, 0]);
   assert.ok(result.requests >= 1_000);
   await checkPlayground(project);
+  return project;
 }
 
 // Equivalent to a fresh clone, but with uncommitted changes.
@@ -82,7 +90,7 @@ base.after(() => rmSync(scratch, { recursive: true, force: true }));
 
 test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
 
-test("a tarball packed in a fresh clone serves traffic", () =>
-  installAndServe(join(clone, run(clone, "npm", "pack", "--silent"))));
+test("a tarball packed in a fresh clone serves traffic and explains a URL", async () =>
+  checkExplain(await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")))));
 
 test.run();

@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { isFullTier, testSeed } from "../../support/tier.ts";
 import { native } from "../annotations/fixtures.ts";
 import { rule } from "../gateway/objects.ts";
-import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { httpRoute, onBothApis, site, withEdge } from "./site.ts";
 
 const GUARDS = [{ "allowlist-source-range": "10.0.0.0/8" }, { "require-headers": "X-Never" }];
@@ -90,7 +90,7 @@ function readings(target) {
 
 const web = await startBackend("web");
 
-trafficSuite(
+explainedSuite(
   "spellings",
   (version) =>
     withEdge({ version }).put(
