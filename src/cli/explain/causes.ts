@@ -98,7 +98,7 @@ export function findCause(
   if (status === 400 && log.path === undefined)
     return cause("invalid_request", ["The request is malformed, or its path has dot segments.", "Correct the URL."]);
   if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
-  if (log.backend === "service_unavailable" || log.backend === "internal_error")
+  if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
     return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
   if (status === 503 && backend?.endpoints.every(({ state }) => state !== "ready"))
     return cause("no_endpoints", BY_REASON["no_endpoints"]!);
@@ -113,6 +113,7 @@ const CONDITIONS: readonly (readonly [RegExp, string])[] = [
   [/_limit$/, "The result holds while the client is within the route's limits."],
   [/^shared_rate_limit$/, "The store of the shared limit was not asked. The result holds while it is available."],
   [/^cache$/, "The shared cache was not asked. It may answer in place of the pod."],
+  [/^session$/, "Without a session, the route may choose another of its backends."],
   [/^(split|canary)/, "The route divides its traffic, so another request may get another backend."],
 ];
 

@@ -51,8 +51,11 @@ export interface Explanation {
   readonly events: readonly Warning[];
 }
 
-/** It sends the replies of steps, so it says nothing about the route. */
-const REPLY_BACKEND = "annotation_response";
+/** Looks past the backends that send the replies of steps or add error pages, which say nothing about the route. */
+function routeBackendOf({ backend, backend_name: chosen, path_match: route }: Observation["log"]): string | undefined {
+  if (backend === "annotation_response" || backend === "error_page_reply") return route?.split(":")[1];
+  return backend === "error_pages" ? (chosen ?? backend) : backend;
+}
 
 /** Parsed maps are kept for further requests to the same render. */
 const routeData = new WeakMap<RenderPlan, RouteData>();
@@ -100,7 +103,7 @@ export async function explain(
     .filter((object) => !active.has(object))
     .map((object) => ({ object, reason: "it names the host, but none of its rules was considered on this listener" }));
 
-  const name = log.backend === REPLY_BACKEND ? log.path_match?.split(":")[1] : log.backend;
+  const name = routeBackendOf(log);
   const section = sandbox.config.backends.get(name ?? "");
   const cause = findCause(observed, probe, section, rules.length > 0);
   const origin = plan.backends.get(name ?? "")?.origin;

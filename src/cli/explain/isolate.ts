@@ -42,6 +42,7 @@ export const VARIABLES = [
   "path",
   "path_match",
   "route_id",
+  "backend_name",
   "reason",
   "policy",
   "filters",
@@ -170,6 +171,8 @@ class Rewriter {
     if (keyword === "bind") return this.#bind(words);
     if (keyword === "server" || keyword === "server-template") return [this.#server(keyword, words)];
     if (DROPPED.test(words.slice(0, 4).map(unquote).join(" "))) return [];
+    // The stub has no certificate to verify.
+    if (keyword === "tcp-response" && /gateway_verif(y_san|ied)/.test(words.join(" "))) return [];
     return [
       words
         .join(" ")

@@ -53,6 +53,7 @@ folder.write({
         templatingSettings: {
           extraContext: {
             sharedRateLimit: { enabled: true, failClosed: true },
+            sharedCache: { enabled: true, service: "pages" },
             telemetry: { enabled: true },
             tracing: { enabled: true, otlp: { endpoint: `http://127.0.0.1:${web.port}` } },
           },
@@ -85,6 +86,21 @@ folder.write({
       [`${NGINX}default-backend`]: "pages",
       [`${NGINX}whitelist-source-range`]: "10.0.0.0/8",
     }),
+    annotated("cached", { "haproxy-haptic.org/cache-enable": "true" }),
+    workload({ ...web, name: "verified" }),
+    {
+      ...service("verified"),
+      apiVersion: "gateway.networking.k8s.io/v1",
+      kind: "BackendTLSPolicy",
+      spec: {
+        targetRefs: [{ group: "", kind: "Service", name: "verified" }],
+        validation: {
+          hostname: "pod.test",
+          wellKnownCACertificates: "System",
+          subjectAltNames: [{ type: "Hostname", hostname: "pod.test" }],
+        },
+      },
+    },
     policy("wide", {
       targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge" }],
       sourceAddress: { deny: ["10.9.9.9"] },
@@ -101,6 +117,8 @@ folder.write({
         rule("/auth", "web", {
           filters: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("web") })],
         }),
+        rule("/session", "web", { sessionPersistence: { sessionName: "cart" } }),
+        rule("/verified", "verified"),
       ],
       { hostnames: ["shop.test"] },
     ),
@@ -235,6 +253,18 @@ test("NGINX snippets run, and an error page keeps the status and its cause", asy
   const denied = await ask("https://shop.test/pages");
   assert.equal([denied.status, denied.cause.reason], [403, "address_denied"]);
   assert.match(sourcesOf(denied).error_pages, "custom-http-errors of Ingress default/pages");
+  const { outcome, backend } = await ask("https://shop.test/pages", { client: "10.1.2.3" });
+  assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
+});
+
+test("cached routes, sessions and verified backends lead to the pod", async () => {
+  const [cached, session] = [await ask("https://shop.test/cached"), await ask("https://shop.test/session")];
+  for (const { outcome, backend } of [cached, session])
+    assert.equal([outcome, backend.source], ["forwarded", "Service default/web"]);
+  assert.match(cached.conditions.join(), "shared cache was not asked");
+  assert.match(sourcesOf(cached).cache, "cache-enable of Ingress default/cached");
+  assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");
+  assert.is((await ask("https://shop.test/verified")).outcome, "forwarded");
 });
 
 test("auth services and WAFs are conditions, and nothing reaches a real address", async () => {

@@ -6,7 +6,7 @@ import {
   Libraries,
   secret,
   startBackend,
-  trafficSuite,
+  explainedSuite,
   workload,
 } from "../harness/index.ts";
 
@@ -47,7 +47,7 @@ const objects = [
   ingress("tuned", { "site.test/v[0-9]+$|.*x": "web" }),
 ];
 
-trafficSuite(
+explainedSuite(
   "extension points",
   (version) => new Libraries({ version, snippets, extraContext: { literal } }).put(...objects),
   (test) => {

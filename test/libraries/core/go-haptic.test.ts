@@ -1,6 +1,6 @@
 /** Settings and snippets as the manual of Go HAPTIC writes them. */
 import * as assert from "uvu/assert";
-import { ingress, issue, Libraries, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, issue, Libraries, secret, startBackend, explainedSuite, workload } from "../harness/index.ts";
 
 const identity = await issue(["default", "site.test"]);
 const objects = [
@@ -41,7 +41,7 @@ http-request set-header X-Facts "{{ extraContext.haproxyVersion }} {{ len(resour
 };
 const PROXY = "PROXY TCP4 192.0.2.9 192.0.2.10 1234 443\r\n";
 
-trafficSuite(
+explainedSuite(
   "Go HAPTIC",
   (version) => new Libraries({ version, extraContext, snippets }).put(...objects),
   (test) => {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { test as plain } from "uvu";
 import { parse } from "yaml";
 import { native, repeat } from "../annotations/fixtures.ts";
-import { ingress, Libraries, reasons, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, Libraries, reasons, service, startBackend, explainedSuite, workload } from "../harness/index.ts";
 
 const web = await startBackend("web");
 const site = (id, annotations = {}, spec = {}) =>
@@ -35,7 +35,7 @@ const rules = {
 };
 const sites = [site("unset"), site("low", { "rate-limit-requests": 3 }), site("high", { "rate-limit-requests": 50 })];
 
-trafficSuite(
+explainedSuite(
   "governance",
   (version) => governed({ rules }, version).put(workload(web), sites),
   (test) => {

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { closedFormOf } from "../../../src/stores/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { gateway, listener, podPort, route, routeProblems, rule, withGatewayClass } from "../gateway/objects.ts";
-import { assertRoutes, ingress, issue, secret, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { assertRoutes, ingress, issue, secret, startBackend, explainedSuite, workload } from "../harness/index.ts";
 
 const badCiphers = native({ "backend-protocol": "https", "backend-ciphers": "NOSUCH", "ssl-ciphers": "NOSUCH" });
 const objects = [
@@ -19,7 +19,7 @@ const objects = [
   ].map((object) => closedFormOf(object)),
 ];
 
-trafficSuite(
+explainedSuite(
   "rejected routes",
   (version) => withGatewayClass({ version }).put(objects),
   (test) => {

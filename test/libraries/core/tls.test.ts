@@ -7,7 +7,7 @@ import {
   reasons,
   secret,
   startBackend,
-  trafficSuite,
+  explainedSuite,
   workload,
 } from "../harness/index.ts";
 
@@ -64,7 +64,7 @@ const extraContext = { sslRedirect: { enabled: true }, hsts: { enabled: true, ma
 const served = (proxy, ...names) =>
   Promise.all(names.map(async (name) => (await proxy.request({ host: `${name}.test`, tls: true })).certificate));
 
-trafficSuite(
+explainedSuite(
   "TLS",
   (version) => new Libraries({ version, extraContext }).put(...objects),
   (test) => {

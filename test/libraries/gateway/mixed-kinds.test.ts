@@ -2,7 +2,7 @@
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import * as assert from "uvu/assert";
-import { startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { backendRef, gateway, listener, podPort, route, routeProblems, rule, withGatewayClass } from "./objects.ts";
 
 const [web, grpc] = await Promise.all([startBackend("web"), startBackend("grpc", { h2c: true })]);
@@ -20,7 +20,7 @@ const objects = [
   [http("method"), rpc("method", [rule({ method: { method: "Get" } }, "grpc")])],
 ];
 
-trafficSuite(
+explainedSuite(
   "an HTTPRoute and a GRPCRoute on one host",
   (version) => withGatewayClass({ version }).put(...objects),
   (test) => {

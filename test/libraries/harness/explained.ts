@@ -24,6 +24,9 @@ export async function serveExplained(rendered: Rendered, environment?: Record<st
 
   const request: Proxy["request"] = async (options) => {
     const response = await proxy.request(options);
+    // explain sends no body, PROXY header or TLS options of the client's choice.
+    if (options.body !== undefined || options.preamble !== undefined || typeof options.tls === "object")
+      return response;
     const { host = "unknown.test", path = "/", method = "GET", tls, port = tls ? 8443 : 8080, from } = options;
     const probe = {
       tls: Boolean(tls),

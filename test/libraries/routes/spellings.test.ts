@@ -1,3 +1,4 @@
+// runner: limit 1200 s
 /** No spelling of a guarded path reaches its pod without passing the guard. */
 import { posix } from "node:path";
 import fc from "fast-check";

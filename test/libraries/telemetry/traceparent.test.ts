@@ -1,14 +1,14 @@
 /** HAProxy continues or starts a W3C trace, without a sidecar. */
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
-import { ingress, startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { ingress, startBackend, explainedSuite, workload } from "../harness/index.ts";
 import { withEdge } from "../routes/site.ts";
 
 const objects = [workload(await startBackend("web")), ingress("shop", { "shop.test/": "web" })];
 const [TRACE, PARENT] = ["ab".repeat(16), "cd".repeat(8)];
 const VALID = `00-${TRACE}-${PARENT}-01`;
 
-trafficSuite(
+explainedSuite(
   "traceparent",
   (version) => withEdge({ version, extraContext: { tracing: { enabled: true, sampleRate: 0 } } }).put(...objects),
   (test) => {
