@@ -5,6 +5,7 @@ import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
 import { createActor, fromPromise } from "xstate";
 import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
 import type { Limit, TakeTokens } from "./buckets.ts";
+import { type Address, isConnectedTo, watchFailovers } from "./sentinel.ts";
 
 export interface StoreOptions {
   readonly connection: Pick<
@@ -67,7 +68,6 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
       sentinelCommandTimeout: 1_000,
       connectTimeout: 1_000,
       disconnectTimeout: 100,
-      failoverDetector: true,
       scripts: { take: { lua: TAKE_SCRIPT, numberOfKeys: 1 } },
     }) as Client;
     client.on("error", recordError).on("end", () => actor.send({ type: "CONNECTION.CLOSED" }));
@@ -99,6 +99,13 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
   );
   actor.start();
 
+  // The client's own failover detector reconnects on every announcement, also on a late one for the current primary.
+  async function followPrimary(primary: Address): Promise<void> {
+    const current = client;
+    if (!(await isConnectedTo(current?.stream, primary))) current?.disconnect();
+  }
+  const stopWatching = watchFailovers(connection, (primary) => void followPrimary(primary));
+
   return {
     async take({ key, requests, periodMs, burst }: Limit, count: number): Promise<number> {
       if (!actor.getSnapshot().matches("ready")) throw new Error("the store is unavailable");
@@ -113,6 +120,7 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
     },
     close(): void {
       actor.stop();
+      stopWatching();
       disconnect();
     },
   };

@@ -42,6 +42,14 @@ const test = needing(suite("the managed store"), missing);
 let fleet, pods;
 test.after(() => fleet?.close());
 
+const primaryOf = async (host) =>
+  (await fleet.cli(host, 26379, "sentinel get-master-addr-by-name haptic")).split("\n")[0];
+const untilSentinelsAgree = (hosts, former) =>
+  eventually("the Sentinels name a new primary", async () => {
+    const [first, ...others] = await Promise.all(hosts.map(primaryOf));
+    return first && first !== former && others.every((other) => other === first);
+  });
+
 test("three pods form one primary, two replicas and a quorum", async () => {
   fleet = await startFleet({ version, failClosed: true, stores: 3 });
   pods = fleet.hosts.map((host) => ["server", "sentinel"].map((role) => fleet.startValkey(role, host)));
@@ -54,7 +62,13 @@ test("three pods form one primary, two replicas and a quorum", async () => {
 });
 
 test("Valkey and Sentinel need the password", async () => {
-  for (const port of [16379, 26379]) assert.match(await fleet.cli(fleet.hosts[0], port, "ping", ""), "NOAUTH");
+  const commands = [
+    [16379, "flushall"],
+    [26379, "sentinel failover haptic"],
+  ];
+  for (const host of fleet.hosts)
+    for (const [port, command] of commands)
+      for (const password of ["", "wrong"]) assert.match(await fleet.cli(host, port, command, password), "NOAUTH");
 });
 
 test("a used budget survives the loss of the primary's pod", async () => {
@@ -67,19 +81,37 @@ test("a used budget survives the loss of the primary's pod", async () => {
   await Promise.all(pods[0].map((child) => child.kill("SIGKILL") && once(child, "exit")));
   assert.equal(await fleet.count("small", 2), { 503: 2 });
   await fleet.untilShared();
-  // Each Sentinel announces the new primary, and a late announcement makes a sidecar reconnect once more.
-  await eventually("both pods reject the client", async () => {
-    const counts = await fleet.count("small", 2, { client: "early" });
-    assert.is(counts.web, undefined);
-    return counts[429] === 2;
-  });
+  await untilSentinelsAgree(fleet.hosts.slice(1), fleet.hosts[0]);
+  assert.equal(await fleet.count("small", 8, { client: "early" }), { 429: 8 });
 });
 
 test("the former primary returns as a replica", async () => {
   const [host] = fleet.hosts;
-  for (const role of ["server", "sentinel"]) fleet.startValkey(role, host);
+  pods[0] = ["server", "sentinel"].map((role) => fleet.startValkey(role, host));
   await eventually("it replicates", async () => /^slave[^]*connected/.test(await fleet.cli(host, 16379, "role")));
   await fleet.untilShared();
+});
+
+test("sidecars follow a planned failover, and a Sentinel that announces it late disturbs no request", async () => {
+  const [late, ...others] = fleet.hosts;
+  const former = await primaryOf(others[0]);
+  await untilSentinelsAgree(fleet.hosts);
+  const [, sentinel] = pods[0];
+  sentinel.kill("SIGSTOP");
+  await eventually("a failover starts", async () =>
+    /OK/.test(await fleet.cli(others[0], 26379, "sentinel failover haptic")),
+  );
+  await untilSentinelsAgree(others, former);
+  const primary = await primaryOf(others[0]);
+  const scriptClients = async () => (await fleet.cli(primary, 16379, "client list")).match(/^id=\d+(?=.* cmd=eval)/gm);
+  await eventually("both sidecars use the new primary", async () => (await scriptClients())?.length === 2);
+  await fleet.untilShared();
+
+  const before = await scriptClients();
+  sentinel.kill("SIGCONT");
+  await untilSentinelsAgree([late], former);
+  assert.equal(await fleet.count("small", 8), { web: 3, 429: 5 });
+  assert.equal(await scriptClients(), before);
 });
 
 test.run();

@@ -1,0 +1,45 @@
+/** Follows the failovers that Sentinel announces. */
+import { lookup } from "node:dns/promises";
+import type { Socket } from "node:net";
+import { Redis, type RedisOptions } from "iovalkey";
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+const RESUBSCRIBE_MS = 1_000;
+
+/** Calls `onPrimary` for each announcement. Every Sentinel makes its own, up to seconds apart. Returns how to stop. */
+export function watchFailovers(
+  { sentinels = [], sentinelPassword, name }: Pick<RedisOptions, "sentinels" | "sentinelPassword" | "name">,
+  onPrimary: (primary: Address) => void,
+): () => void {
+  const subscribers = sentinels.map((sentinel) => {
+    const subscriber = new Redis({
+      ...sentinel,
+      ...(sentinelPassword && { password: sentinelPassword }),
+      enableReadyCheck: false,
+      autoResubscribe: false,
+      keepAlive: 10_000,
+      disconnectTimeout: 100,
+      retryStrategy: () => RESUBSCRIBE_MS,
+    });
+    // Errors are ignored: the store's own connection reports Sentinels that cannot be used.
+    return subscriber
+      .on("error", () => {})
+      .on("ready", () => void subscriber.subscribe("+switch-master").catch(() => {}))
+      .on("message", (_channel: string, message: string) => {
+        const [announced, , , host = "", port] = message.split(" ");
+        if (announced === name) onPrimary({ host, port: Number(port) });
+      });
+  });
+  return () => {
+    for (const subscriber of subscribers) subscriber.disconnect();
+  };
+}
+
+export async function isConnectedTo(socket: Socket | undefined, { host, port }: Address): Promise<boolean> {
+  const addresses = await lookup(host, { all: true }).catch(() => []);
+  return socket?.remotePort === port && addresses.some(({ address }) => address === socket.remoteAddress);
+}
