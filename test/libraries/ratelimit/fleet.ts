@@ -31,7 +31,7 @@ const limit = (requests, algorithm, more = {}) => ({
   ...more,
 });
 
-export async function startFleet({ version, failClosed = false, stores = 1 }) {
+export async function startFleet({ version, failClosed = false, stores = 1, objects = [] }) {
   const folder = mkdtempSync(join(tmpdir(), "haptic-limits-"));
   const block = await takeAddresses();
   const hosts = Array.from({ length: stores }, (_, i) => block.pod(i));
@@ -80,6 +80,7 @@ export async function startFleet({ version, failClosed = false, stores = 1 }) {
   const rendered = await withEdge({ version, extraContext })
     .put(
       workload(web),
+      ...objects,
       ...site("exact", limit(100, "gcra")),
       ...site("leased", limit(100, "token-bucket")),
       ...site("small", limit(3, "gcra")),
@@ -110,6 +111,7 @@ export async function startFleet({ version, failClosed = false, stores = 1 }) {
   return {
     hosts,
     proxies,
+    rendered,
     startValkey,
     startLimiter,
     cli,
