@@ -350,8 +350,8 @@ rateLimit:
       # Runs Valkey with Sentinel, unless there is an external store.
       enabled: true
       # An image with Valkey, a shell and getent.
-      image: valkey/valkey:9.1
-      # At least 3.
+      image: valkey/valkey:9.1.5
+      # At least 3. Applies at creation; use `kubectl scale` afterwards.
       replicas: 3
       # Valkey's port.
       port: 6379

@@ -83,6 +83,10 @@ podSelector:
 controller:
   leaderElection: {leaseName: {{ include "haptic.fullname" . | quote }}}
 dataplane: {port: {{ int $haproxy.agent.port }}}
+{{- if include "haptic.hasManagedStore" . }}
+k8sResources:
+  rate-limit-store: {{ include "haptic.valkeyResource" . }}
+{{- end }}
 templatingSettings:
   extraContext:
     controllerNamespace: {{ quote .Release.Namespace }}

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test as base } from "uvu";
 import { missingPrograms } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
-import { renderChart } from "./render.ts";
+import { renderChart, storeOf } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm"));
 const render = (shared) => renderChart({ rateLimit: { shared: { enabled: true, ...shared } } });
@@ -13,12 +13,12 @@ const passwordOf = ({ env }) => env.find(({ name }) => name.endsWith("PASSWORD")
 test("shared limits are off by default", async () => {
   const release = await renderChart({});
   assert.equal(sidecar(release), undefined);
-  assert.deepEqual(release.all("StatefulSet"), []);
+  assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
 });
 
 test("the sidecar and the managed store share a generated password", async () => {
   const release = await render({ failClosed: true });
-  const { containers } = release.get("StatefulSet").spec.template.spec;
+  const { containers } = storeOf(release.get("HAProxyTemplateConfig")).spec.template.spec;
   assert.deepEqual([sidecar(release), ...containers].map(passwordOf), Array(3).fill("haptic-valkey"));
   assert.match(atob(release.get("Secret", "haptic-valkey").data.password), /^\w{40}$/);
   assert.ok(sidecar(release).args.includes("--sentinel=haptic-valkey-2.haptic-valkey.edge.svc:26379"));
@@ -30,7 +30,17 @@ test("an external store replaces the managed one", async () => {
   const release = await render({ existingSecret: "own", externalStore: { urls: ["rediss://edge@store:6380/2"] } });
   assert.ok(sidecar(release).args.includes("--store=rediss://edge@store:6380/2"));
   assert.equal(passwordOf(sidecar(release)), "own");
+  assert.equal(storeOf(release.get("HAProxyTemplateConfig")), undefined);
+});
+
+test("the controller applies the store and keeps its replicas, unless the chart creates no configuration", async () => {
+  const release = await render({});
+  const { k8sResources } = release.get("HAProxyTemplateConfig").spec;
+  assert.deepEqual(k8sResources["rate-limit-store"].createOnlyFields, ["spec.replicas"]);
+  assert.ok(release.get("Role", "haptic").rules.some(({ resources }) => resources.includes("statefulsets")));
   assert.deepEqual(release.all("StatefulSet"), []);
+  const bare = await renderChart({ rateLimit: { shared: { enabled: true } }, config: { create: false } });
+  assert.deepEqual(bare.get("StatefulSet"), storeOf(release.get("HAProxyTemplateConfig")));
 });
 
 test("a password in the URL is rejected", async () => {

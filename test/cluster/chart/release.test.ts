@@ -10,7 +10,7 @@ import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";
 import { needing } from "../../support/skip.ts";
 import { startRealPlane } from "../kube/real-plane.ts";
-import { allLibraries, chart, helm } from "./render.ts";
+import { allLibraries, chart, everything, helm, storeOf } from "./render.ts";
 
 const test = needing(base, missingPrograms("helm", "kubectl", "kube-apiserver", "etcd"));
 let plane;
@@ -55,8 +55,8 @@ test.before(async () => {
 });
 test.after(() => plane?.close());
 
-test("with every library the release fits into its Secret, and the estimate is close", async () => {
-  const values = { controller: { templateLibraries: allLibraries }, cache: { varnish: { enabled: true } } };
+test("with every library and feature the release fits into its Secret, and the estimate is close", async () => {
+  const values = { ...everything, controller: { ...everything.controller, templateLibraries: allLibraries } };
   await upgrade(values);
   const size = atob(secret("sh.helm.release.v1.haptic.v1").release).length;
   const rejection = await upgrade({ ...values, sizeLimits: { release: 1 } }).catch(({ stderr }) => stderr);
@@ -76,6 +76,16 @@ test("the cache's objects are accepted, and its credential is kept and is in no 
   const kinds = JSON.parse(objects).items.filter(({ metadata }) => metadata.name === "haptic-cache");
   assert.equal(kinds.length, 6);
   assert.ok(!objects.includes(token) && !objects.includes(atob(token)));
+});
+
+test("the API server accepts the rate limit store, and an upgrade keeps its password", async () => {
+  await upgrade({ rateLimit: everything.rateLimit, networkPolicy: everything.networkPolicy });
+  const store = storeOf(JSON.parse(kubectl("get htplcfg haptic -o json")));
+  kubectl("apply --server-side --validate=strict --dry-run=server -f -", store);
+  kubectl("get service/haptic-valkey poddisruptionbudget/haptic-valkey networkpolicy/haptic-valkey");
+  const { password } = secret("haptic-valkey");
+  await upgrade({ rateLimit: everything.rateLimit });
+  assert.equal(secret("haptic-valkey").password, password);
 });
 
 test("certificates are kept until their names or lifetime change", async () => {

@@ -1,7 +1,6 @@
 {{- include "haptic.init" . }}
-{{- if ((.Values.rateLimit).shared).enabled }}
+{{- if include "haptic.hasManagedStore" . }}
 {{- $values := include "haptic.rateLimitValues" . | fromYaml }}
-{{- if not $values.externalStore.urls }}
 {{- $store := $values.managedStore }}
 {{- $name := include "haptic.valkeyName" . }}
 {{- $metadata := include "haptic.metadata" (list . $name "rate-limit-store") }}
@@ -28,63 +27,10 @@ spec:
     {{- range $role, $port := $ports }}
     - {name: {{ $role }}, port: {{ $port }}}
     {{- end }}
+{{- if not .Values.config.create }}
 ---
-apiVersion: apps/v1
-kind: StatefulSet
-metadata:
-  {{- $metadata | nindent 2 }}
-spec:
-  serviceName: {{ $name }}
-  replicas: {{ int $store.replicas }}
-  podManagementPolicy: Parallel
-  # A rollout waits until the Sentinels know the new pod.
-  minReadySeconds: 15
-  selector: {matchLabels: {{ $selector }}}
-  template:
-    metadata:
-      labels:
-        {{- include "haptic.labels" (list . "rate-limit-store") | nindent 8 }}
-    spec:
-      automountServiceAccountToken: false
-      enableServiceLinks: false
-      {{- include "haptic.podSettings" (list . (dict "podSecurityContext" .Values.controller.podSecurityContext "podSpec" $store.podSpec)) | nindent 6 }}
-      {{- if not $store.podSpec.topologySpreadConstraints }}
-      {{- include "haptic.topologySpread" (list . dict "rate-limit-store") | nindent 6 }}
-      {{- end }}
-      containers:
-        {{- range $role, $port := $ports }}
-        - name: {{ $role }}
-          image: {{ quote $store.image }}
-          workingDir: /data
-          command: [/bin/sh, -c, {{ $.Files.Get "files/start-valkey.sh" | toJson }}, start-valkey, {{ $role }}]
-          env:
-            - name: POD
-              valueFrom: {fieldRef: {fieldPath: metadata.name}}
-            - name: PASSWORD
-              valueFrom: {secretKeyRef: {name: {{ $values.existingSecret | default $name | quote }}, key: password}}
-            - {name: HOST, value: "$(POD).{{ $name }}.{{ $.Release.Namespace }}.svc"}
-            - {name: PEERS, value: {{ include "haptic.valkeyHosts" $ | quote }}}
-            - {name: PORT, value: "{{ $ports.server }}"}
-            - {name: SENTINEL_PORT, value: "{{ $ports.sentinel }}"}
-            - {name: QUORUM, value: "{{ int $store.sentinel.quorum }}"}
-            - {name: MAX_MEMORY, value: {{ quote $store.maxMemory }}}
-          ports:
-            - {name: {{ $role }}, containerPort: {{ $port }}}
-          readinessProbe:
-            tcpSocket: {port: {{ $role }}}
-            periodSeconds: 5
-          {{- if eq $role "server" }}
-          resources: {{ toJson $store.resources }}
-          {{- else }}
-          resources: {requests: {cpu: 10m, memory: 16Mi}, limits: {memory: 64Mi}}
-          {{- end }}
-          securityContext: {{ toJson $.Values.controller.securityContext }}
-          volumeMounts:
-            - {name: data, mountPath: /data}
-        {{- end }}
-      volumes:
-        - name: data
-          emptyDir: {medium: Memory}
+{{ include "haptic.valkeyStatefulSet" . }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -107,6 +53,5 @@ spec:
         - podSelector: {matchLabels: {{ $selector }}}
         - podSelector: {matchLabels: {{ include "haptic.selector" (list . "loadbalancer") | fromYaml | toJson }}}
       ports: [{port: {{ $ports.server }}}, {port: {{ $ports.sentinel }}}]
-{{- end }}
 {{- end }}
 {{- end }}
