@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { programImage, rebuildImage } from "../parts/images.ts";
+import { programImage, rebuildImage, SERVICES_IMAGE, servicesImage } from "../parts/images.ts";
 import type { Missing } from "../parts/index.ts";
 import { provideCoreDns, provideGoProgram, provideNode, type RealNode, realNode } from "../parts/real-node.ts";
 
@@ -42,22 +42,29 @@ async function suiteImages(folder: string): Promise<string[]> {
   return (await Promise.all(images)).map(({ archive }) => archive);
 }
 
-export async function startNode(folder: string): Promise<RealNode> {
+export async function startNode(folder: string, withServices: boolean): Promise<RealNode> {
   required(await provideNode());
   const { archive } = await rebuildImage(folder);
-  return realNode([archive, ...(await suiteImages(folder))], { loadBalancer: true });
+  const services = withServices ? [(await servicesImage()).archive] : [];
+  return realNode([archive, ...services, ...(await suiteImages(folder))], { loadBalancer: true, dns: withServices });
 }
 
-export async function install(node: RealNode, values: readonly string[]): Promise<void> {
+export async function install(node: RealNode, values: readonly string[], files: readonly string[]): Promise<void> {
   await node.kubectl("create", ...crdFiles().map((file) => `--filename=${file}`));
   const settings = [
     "image.repository=localhost/haptic,image.tag=test",
+    `rateLimit.shared.managedStore.image=${SERVICES_IMAGE},cache.varnish.image=${SERVICES_IMAGE}`,
     // The suite creates about 100 Gateways, most of them one after another, and each needs a reload.
     "haproxy.agent.reloadInterval=500ms",
     ...values,
   ];
   const chart = join(import.meta.dirname, "../../charts/haptic");
-  await node.helm("install", "haptic", chart, "--wait", "--timeout=2m", ...settings.map((value) => `--set=${value}`));
+  const flags = [...files.map((file) => `--values=${file}`), ...settings.map((value) => `--set=${value}`)];
+  await node.helm("install", "haptic", chart, "--wait", "--timeout=3m", ...flags);
+  // Helm does not wait for the store, which the controller creates.
+  if (await node.kubectl("get", "service/haptic-valkey", "--ignore-not-found"))
+    for (const state of ["create", "jsonpath={.status.readyReplicas}=3"])
+      await node.kubectl("wait", "statefulset/haptic-valkey", `--for=${state}`, "--timeout=90s");
   for (const state of ["create", "condition=Accepted"])
     await node.kubectl("wait", "gatewayclass/haptic", `--for=${state}`);
 }

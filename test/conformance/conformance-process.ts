@@ -1,4 +1,4 @@
-/** npm run conformance -- [TEST...] [--runs N] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
+/** npm run conformance -- [TEST...] [--runs N] [--values FILE] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -8,6 +8,7 @@ import { runSuite } from "./run-suite.ts";
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
+    values: { type: "string", multiple: true, default: [] },
     set: { type: "string", multiple: true, default: [] },
     flag: { type: "string", multiple: true, default: [] },
     runs: { type: "string", default: "1" },
@@ -19,6 +20,7 @@ if (!Number.isInteger(runs) || runs < 1) throw new Error(`--runs must be a posit
 const output = resolve(values.output ?? mkdtempSync(join(tmpdir(), "haptic-conformance-")));
 mkdirSync(output, { recursive: true });
 process.stdout.write(`Writing logs and the report to ${output}\n`);
-const passed = await runSuite({ output, runs, tests: positionals, values: values.set, flags: values.flag });
+const valueFiles = values.values.map((file) => resolve(file));
+const passed = await runSuite({ output, runs, tests: positionals, valueFiles, values: values.set, flags: values.flag });
 process.stdout.write(passed ? "Passed\n" : "Failed, or no test matched. See suite.log and haptic.log.\n");
 process.exitCode = passed ? 0 : 1;

@@ -17,6 +17,8 @@ interface Options {
   readonly tests?: readonly string[];
   /** Helm values, as for --set. */
   readonly values?: readonly string[];
+  /** Absolute paths of Helm values files. With any, the node can also run Valkey and Varnish. */
+  readonly valueFiles?: readonly string[];
   /** Further flags of the suite. */
   readonly flags?: readonly string[];
 }
@@ -63,17 +65,18 @@ async function runOnce(node: RealNode, command: readonly string[], log: string):
 }
 
 /** Resolves with whether tests ran and all of them passed, in every run. */
-export async function runSuite({ output, runs = 1, tests = [], values = [], flags = [] }: Options): Promise<boolean> {
+export async function runSuite(options: Options): Promise<boolean> {
+  const { output, runs = 1, tests = [], values = [], valueFiles = [], flags = [] } = options;
   const seconds = (): number => Math.round(process.uptime());
   const suite = await provideSuite();
   const images = mkdtempSync(join(tmpdir(), "haptic-images-"));
-  const node = await startNode(images).finally(() => rmSync(images, { recursive: true }));
+  const node = await startNode(images, valueFiles.length > 0).finally(() => rmSync(images, { recursive: true }));
   let stopping: Promise<void> | undefined;
   const stop = () => (stopping ??= saveLogs(node, output).then(() => node.stop()));
   const interrupt = () => void stop();
   process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
   try {
-    await install(node, values);
+    await install(node, values, valueFiles);
     process.stdout.write(`Installed after ${seconds()} s\n`);
     const selection =
       tests.length > 0

@@ -1,10 +1,11 @@
 /** Container images for the real node, built without a daemon or a registry. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, rename } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, realpath, rename } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cacheFolder } from "./index.ts";
+import { programPath } from "./programs.ts";
 
 const run = promisify(execFile);
 const here = import.meta.dirname;
@@ -12,6 +13,7 @@ const root = resolve(here, "../..");
 /** A private buildah store, so that pruning affects no other images. */
 const store = cacheFolder("images", "1");
 const TEST_IMAGE = "localhost/haptic:test";
+export const SERVICES_IMAGE = "localhost/haptic-services:1";
 
 export interface Image {
   /** Repository and tag. */
@@ -92,4 +94,16 @@ export async function programImage(folder: string, name: string, program: string
   await cp(program, join(rootfs, basename(program)), { dereference: true });
   await run(join(here, "node/make-image.sh"), [name, `${rootfs}.tar`, rootfs, `/${basename(program)}`]);
   return { name, archive: `${rootfs}.tar` };
+}
+
+/** Valkey from conda-forge and Varnish from Debian, built once into the cache. It needs the root folder of `buildImage`. */
+export async function servicesImage(): Promise<Image> {
+  const archive = join(cacheFolder("services-image", "1"), "image.tar");
+  if (!existsSync(archive)) {
+    await mkdir(resolve(archive, ".."), { recursive: true });
+    const valkey = resolve(await realpath(programPath("valkey-server")), "../..");
+    const inputs = [cacheFolder("debian", "bookworm"), valkey];
+    await run(join(here, "image/services.sh"), [SERVICES_IMAGE, archive, ...inputs], { maxBuffer: 1 << 26 });
+  }
+  return { name: SERVICES_IMAGE, archive };
 }
