@@ -58,6 +58,7 @@ function takeFull(full) {
   const { about } = full;
   byId("who").textContent =
     `${about["identity"]} · ${about["namespace"]}/${about["config"]} · HAProxy ${about["haproxy"]}`;
+  byId("who").title = byId("who").textContent;
   events = full.events;
   lives = new Map(full.lives.map((life) => [life.id, life]));
   count = full.count;
