@@ -28,7 +28,7 @@ const cluster = [
   secret("nginx/wildcard", await issue(["wildcard"])),
   site("plain", {}),
   site("secure", {}, "web", withTls),
-  site("uploads", nginx({ "proxy-body-size": "0", "proxy-buffer-size": "64k" })),
+  site("uploads", nginx({ "proxy-body-size": "0", "proxy-buffer-size": "128k" })),
   site("public", nginx({ "enable-global-auth": false, "whitelist-source-range": "0.0.0.0/0" })),
   site("pages", nginx({ "custom-http-errors": "418" })),
   site("own-auth", nginx({ "auth-url": AUTH_URL })),

@@ -141,7 +141,7 @@ test("an Ingress that exceeds the template budget is blocked, and the others are
 });
 
 test("a long snippet counts against the budget once, not for each path", async () => {
-  const snippet = Array.from({ length: 60 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
+  const snippet = Array.from({ length: 120 }, (_, i) => `if ($arg_a = ${i}) { return 403; }`).join("\n");
   const checked = await checkMigration(
     read(withPaths("long", 8, { "server-snippet": snippet }), service("web")),
     rules,
