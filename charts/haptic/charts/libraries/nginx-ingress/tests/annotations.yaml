@@ -69,7 +69,7 @@ validationTests:
               nginx.ingress.kubernetes.io/canary-by-header-pattern: p
               nginx.ingress.kubernetes.io/canary-by-cookie: c
               nginx.ingress.kubernetes.io/canary-weight: '3'
-              nginx.ingress.kubernetes.io/canary-weight-total: '9'
+              nginx.ingress.kubernetes.io/canary-weight-total: '900'
           spec: {rules: [{host: backend.test, http: *root}]}
         - metadata:
             namespace: haptic-test
@@ -180,7 +180,7 @@ validationTests:
       - {type: contains, pattern: 'verify required ca-file \S+ alpn h2 crt \S+ sni str\(pod.test\) verifyhost pod.test ciphers HIGH ssl-min-ver TLSv1.3'}
       - {type: contains, pattern: 'cookie c insert .* secure attr Domain=d.test attr Path=/p attr Max-Age=9 attr SameSite=Lax'}
       - {type: contains, pattern: 'default-limit 2048 .*\n.* le 1024'}
-      - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,9,!'}
+      - {type: contains, target: "map:path-prefix.map", pattern: '/backend/.*canary,[-\w]+,X-C,v,p,c,3,900,!'}
       - {type: contains, target: "map:candidate-entries.map", pattern: '%3fi%29%2fa%2f.*https-redirect.*hash_key,%24uri!.*rewrite,.*,%2f%241,'}
       - {type: contains, pattern: 'attr Max-Age=8'}
       - {type: contains, target: "map:path-prefix.map", pattern: '/redirects/.*https-redirect.*root_redirect,%2fr!redirect_url,307,%2ft!redirect_url,308,%2fp!'}
