@@ -6,8 +6,8 @@ import * as assert from "uvu/assert";
 import { startFleet } from "../libraries/ratelimit/fleet.ts";
 import { site } from "../libraries/routes/site.ts";
 
-const ROUNDS = Number(process.env["HAPTIC_REQUESTS"] ?? 3_000);
-const WARM_UP = 1_000;
+const ROUNDS = Number(process.env["HAPTIC_REQUESTS"] ?? 2_000);
+const WARM_UP = 500;
 const TARGET_MS = 1;
 
 const limit = { "rate-limit-requests": "100000", "rate-limit-period": "1m" };
@@ -47,10 +47,11 @@ test("added latency", async () => {
     await fleet.close();
   }
   const quantile = (name, share) => samples.get(name).toSorted((a, b) => a - b)[Math.floor(ROUNDS * share)];
+  console.log();
   for (const name of samples.keys()) {
     const [median, p99] = [0.5, 0.99].map((share) => quantile(name, share).toFixed(2));
     const added = (quantile(name, 0.5) - quantile("unlimited", 0.5)).toFixed(2);
-    console.log(`${name}: median ${median} ms, p99 ${p99} ms, adds ${added} ms (target: ${TARGET_MS} ms)`);
+    console.log(`  note: ${name}: median ${median} ms, p99 ${p99} ms, adds ${added} ms (target: ${TARGET_MS} ms)`);
   }
 });
 
