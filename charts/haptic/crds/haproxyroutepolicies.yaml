@@ -598,10 +598,6 @@ spec:
                           type: string
                           description: Time to connect to a pod.
                           pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
-                        serverFin:
-                          type: string
-                          description: Idle time of a half-closed connection to a pod.
-                          pattern: ^[1-9][0-9]{0,8}(ms|s|m|h|d)$
                         tunnel:
                           type: string
                           description: Idle time of a WebSocket.
@@ -684,11 +680,6 @@ spec:
                       description: Queued requests per pod.
                       minimum: 1
                       maximum: 999999999
-                    fullConnections:
-                      type: integer
-                      description: HAProxy's fullconn.
-                      minimum: 1
-                      maximum: 999999
                     abortOnClose:
                       type: boolean
                       description: Drops a queued request when its client leaves.

@@ -1,15 +1,10 @@
-/** HAProxyRoutePolicy, with the manifests of its guide. */
-import { generateKeyPairSync, sign } from "node:crypto";
-import { once } from "node:events";
-import { readFileSync } from "node:fs";
-import { createServer } from "node:net";
-import { setTimeout } from "node:timers/promises";
+/** How an HAProxyRoutePolicy attaches, and ExternalAuth. ../policies/ tests the fields. */
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
-import { parseAllDocuments } from "yaml";
-import { opaque, repeat } from "../annotations/fixtures.ts";
-import { endpointSlice, service, startBackend, trafficSuite, workload } from "../harness/index.ts";
-import { annotated, basic, BCRYPT, httpRoute, withEdge } from "../routes/site.ts";
+import { opaque } from "../annotations/fixtures.ts";
+import { startBackend, trafficSuite, workload } from "../harness/index.ts";
+import { apiKey, immutable, KIND, manifests, on, policy, target, uses } from "../policies/fixtures.ts";
+import { annotated, httpRoute, withEdge } from "../routes/site.ts";
 import {
   backendRef,
   filter,
@@ -23,42 +18,9 @@ import {
   statusOf,
 } from "./objects.ts";
 
-const KIND = "HAProxyRoutePolicy";
-const guide = readFileSync(new URL("../../../docs/guides/route-policies.md", import.meta.url), "utf8");
-const manifests = [...guide.matchAll(/^```yaml\n(.*?)^```$/gms)]
-  .flatMap(([, text]) => parseAllDocuments(text).map((document) => document.toJS()))
-  .map((object) => ({ ...object, metadata: service(object.metadata.name).metadata }));
-
-const policy = (id, spec) => ({ ...service(id, spec), apiVersion: "haproxy-haptic.org/v1alpha1", kind: KIND });
-const target = (name, sectionName) => ({
-  targetRefs: [{ group: "gateway.networking.k8s.io", kind: "Gateway", name, sectionName }],
-});
-const uses = (...names) => ({
-  filters: names.map((name) => filter("ExtensionRef", { group: "haproxy-haptic.org", kind: KIND, name })),
-});
 const site = (name, backend = "web") => httpRoute(name, `${name}.test`, [rule("/", backend, uses(name))]);
-const immutable = (name, data) => ({ ...opaque(name, data), immutable: true });
-const apiKey = (name) => ({ authentication: { apiKey: { secretRef: { name } } } });
-const on = (name, host) => ({ parentRefs: [{ name, namespace: "default" }], hostnames: host && [`${host}.test`] });
 
-const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-function bearer(claims) {
-  const payload = { iss: "https://idp.test", aud: "shop", sub: "ann", ...claims };
-  const text = [{ alg: "ES256" }, payload]
-    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
-    .join(".");
-  const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });
-  return `Bearer ${text}.${signature.toString("base64url")}`;
-}
-
-const held = new EventTarget();
-const web = await startBackend("web", {
-  handle({ url }) {
-    if (url !== "/hold") return undefined;
-    held.dispatchEvent(new Event("arrived"));
-    return once(held, "release");
-  },
-});
+const web = await startBackend("web");
 const auth = await startBackend("auth", {
   handle({ headers }, response) {
     response.statusCode = Number(headers.authorization ?? 302);
@@ -69,49 +31,16 @@ const auth = await startBackend("auth", {
 const asks = (more) => ({
   filters: [filter("ExternalAuth", { protocol: "HTTP", backendRef: backendRef("auth"), ...more })],
 });
-const rpc = await startBackend("rpc", { h2c: true });
-const pods = [await startBackend("one"), await startBackend("two", { address: "127.0.0.2" })];
-const sick = await startBackend("sick", {
-  handle: ({ url }, response) => (response.statusCode = url === "/healthz" ? 500 : 200),
-});
-const proxied = createServer((socket) =>
-  socket
-    .on("error", () => {})
-    .once("data", (data) => socket.end(`HTTP/1.1 200 OK\r\n\r\n${String(data).split("\r")[0]}`)),
-);
-await once(proxied.listen(0, "127.0.0.1").unref(), "listening");
 
 const everyNamespace = { allowedRoutes: { namespaces: { from: "All" } } };
 const objects = [
-  manifests,
-  [web, auth, rpc, sick, { name: "proxied", ...proxied.address() }].map((each) => workload(each)),
+  manifests("orders", "office", "portal"),
+  [web, auth].map((each) => workload(each)),
   workload({ ...web, name: "team/web" }),
-  service("pair"),
-  pods.map(({ name, address, port }) =>
-    endpointSlice("pair", { ports: [{ name: "http", port }], endpoints: [{ addresses: [address] }] }, name),
-  ),
-  immutable("users", { auth: `ann:${BCRYPT}` }),
   immutable("keys", { keys: "key:acme" }),
-  immutable("issuer", { "pubkey.pem": publicKey.export({ type: "spki", format: "pem" }) }),
   immutable("empty", { other: "key" }),
   opaque("mutable", { keys: "key" }),
-  ["staff", "partners", "limited"].map((name) => site(name)),
-  httpRoute("limited-too", "limited-too.test", [rule("/", "web", uses("limited"))]),
-  immutable("consumers", { keys: "a:acme\nb:acme\nc" }),
-  policy("quota", { ...apiKey("consumers"), rateLimit: { requests: 2, period: "1d", key: "consumer" } }),
-  site("quota"),
-  site("tuned", "pair"),
-  httpRoute("sick", "sick.test", [rule("/", "sick", uses("path")), rule("/port", "web", uses("port"))]),
-  policy("path", { backend: { healthCheck: { path: "/healthz", interval: "100ms" } } }),
-  policy("port", { backend: { healthCheck: { path: "/healthz", port: sick.port, interval: "100ms" } } }),
-  policy("proxied", { backend: { proxyProtocol: "v1" } }),
-  site("proxied", "proxied"),
-  policy("queue", { backend: { maxConnections: 1, timeouts: { queue: "50ms" } } }),
-  site("queue"),
-  policy("slow", { backend: { timeouts: { server: "50ms" } } }),
-  site("slow"),
   policy("key", apiKey("keys")),
-  route("rpc", [{ backendRefs: [backendRef("rpc")], ...uses("key") }], on("edge", "rpc"), "GRPCRoute"),
 
   gateway("internal", [
     listener("http", "HTTP", 80, everyNamespace),
@@ -146,7 +75,7 @@ const objects = [
   httpRoute("partial", "partial.test", [
     rule("/", "web"),
     ...["mutable", "empty", "absent", "malformed", "missing"].map((name) => rule(`/${name}`, "web", uses(name))),
-    rule("/two", "web", uses("key", "staff")),
+    rule("/two", "web", uses("key", "orders")),
     rule("/backend", "web", { backendRefs: [backendRef("web", uses("key"))] }),
   ]),
   httpRoute("asks", "asks.test", [
@@ -178,42 +107,6 @@ trafficSuite(
         return run({ get, rendered, outcome: async (address, options) => (await get(address, options)).outcome });
       });
 
-    test("request and rewrites", async ({ get, outcome }) => {
-      const headers = { "x-tenant": "a" };
-      const post = (type, body) => ({
-        method: "POST",
-        body,
-        headers: { ...headers, "content-type": type, "content-length": body.length },
-      });
-      assert.is((await get("orders/orders/7", { headers })).echo.url, "/v2/order/7");
-      assert.is(await outcome("orders"), 400);
-      assert.is(await outcome("orders", { headers, method: "DELETE" }), 405);
-      assert.is(await outcome("orders", post("application/json", "{}")), "web");
-      assert.is(await outcome("orders", post("text/plain", "{}")), 415);
-      assert.is(await outcome("orders", post("application/json", " ".repeat(1025))), 413);
-    });
-
-    test("basic authentication", async ({ get, outcome }) => {
-      assert.match((await get("staff")).headers["www-authenticate"], 'realm="Staff"');
-      assert.is(await outcome("staff", basic("ann", "wrong")), 401);
-      assert.is(await outcome("staff", basic("ann")), "web");
-    });
-
-    test("the API key and the token must both pass", async ({ get, outcome }) => {
-      const sent = (claims, key = "key") => ({
-        headers: { authorization: bearer(claims), "x-key": key, "x-consumer": "other" },
-      });
-      const { echo } = await get("partners", sent({}));
-      assert.equal([echo.headers["x-consumer"], echo.headers["x-user"]], ["acme", "ann"]);
-      for (const options of [
-        sent({}, "wrong"),
-        sent({ iss: "other" }),
-        sent({ aud: "other" }),
-        sent({ sub: undefined }),
-      ])
-        assert.is(await outcome("partners", options), 401);
-    });
-
     test("ExternalAuth allows only on 200, and fails closed", async ({ get, outcome, rendered }) => {
       const answering = (authorization, more) => ({ headers: { authorization, "x-user": "forged", ...more } });
       const { echo } = await get("portal/a?b=1", { method: "PUT", ...answering("200", { cookie: "a=1" }) });
@@ -230,45 +123,6 @@ trafficSuite(
         assert.is(await outcome(`asks/${path}`, answering("200")), 500, path);
       const expected = "ResolvedRefs=False/BackendNotFound PartiallyInvalid=True/UnsupportedValue";
       assert.is(routeProblems(rendered, "asks"), expected);
-    });
-
-    test("a GRPCRoute takes a policy", async ({ get, outcome }) => {
-      const call = { method: "POST", headers: { "content-type": "application/grpc" } };
-      assert.is((await get("rpc/a.B/C", call)).headers["grpc-status"], "16");
-      assert.is(await outcome("rpc/a.B/C", { ...call, headers: { ...call.headers, "x-api-key": "key" } }), "rpc");
-    });
-
-    test("rateLimit", async ({ get, outcome }) => {
-      assert.equal(await repeat(4, () => get("limited")), ["web", "web", "web", 429]);
-      assert.is(await outcome("limited-too"), 429);
-      assert.is(await outcome("limited", { from: "127.0.1.1" }), "web");
-      const results = [];
-      for (const key of "xxxabacc") results.push(await outcome("quota", { headers: { "x-api-key": key } }));
-      assert.equal(results, [401, 401, 401, "web", "web", 429, "web", "web"]);
-    });
-
-    test("balancing, compression and the PROXY protocol", async ({ get }) => {
-      assert.is(new Set(await repeat(6, () => get("tuned", { headers: { "x-user": "ann" } }))).size, 1);
-      const { headers } = await get("tuned", { headers: { "accept-encoding": "deflate", "x-pad": "a".repeat(2000) } });
-      assert.is(headers["content-encoding"], "deflate");
-      assert.match((await get("proxied", { from: "127.0.1.1" })).body, /^PROXY TCP4 127\.0\.1\.1 /);
-    });
-
-    test("a pod that fails its health check gets no requests", async ({ outcome }) => {
-      for (const address of ["sick", "sick/port"]) {
-        for (let tries = 0; tries < 300 && (await outcome(address)) !== 503; tries++) await setTimeout(100);
-        assert.is(await outcome(address), 503);
-      }
-    });
-
-    test("connection limit and timeouts", async ({ outcome }) => {
-      const arrived = once(held, "arrived");
-      const first = outcome("queue/hold");
-      await Promise.race([arrived, first]);
-      assert.is(await outcome("queue"), 503);
-      assert.is(await outcome("slow/hold"), 504);
-      held.dispatchEvent(new Event("release"));
-      assert.is(await first, "web");
     });
 
     test("a route cannot weaken the guards of its Gateway or listener", async ({ outcome }) => {
@@ -341,21 +195,18 @@ plain("admission denies broken policies and the routes that name them", async ()
       () => "admitted",
       ({ message }) => message,
     );
-  assert.is(await admit("routePolicies", "partners"), "admitted");
+  assert.is(await admit("routePolicies", "key"), "admitted");
   assert.match(await admit("routePolicies", "mutable"), "Set immutable: true");
   assert.match(await admit("routePolicies", "malformed"), "spec.sourceAddress.allow is invalid");
   assert.match(await admit("httpRoutes", "missing"), 'the HAProxyRoutePolicy "missing" does not exist');
   assert.is(await admit("httpRoutes", "broken"), "admitted");
 });
 
-plain("a route follows its policy, whose addresses and limits change only maps", async () => {
-  const guards = (address, requests) => policy("app", { sourceAddress: { allow: [address] }, rateLimit: { requests } });
-  const live = withEdge().put(workload(web), site("app"), guards("10.0.0.1", 1));
-  const before = await live.render();
-  const after = await live.put(guards("10.0.0.2", 2)).render();
-  assert.is(after.cfg, before.cfg);
-  assert.not.equal([...after.files], [...before.files]);
-  assert.match(routeProblems(await live.remove(guards("10.0.0.2", 2)).render(), "app"), "PolicyNotFound");
+plain("a route follows its policy", async () => {
+  const guards = policy("app", { sourceAddress: { allow: ["10.0.0.1"] } });
+  const live = withEdge().put(workload(web), site("app"), guards);
+  assert.is(routeProblems(await live.render(), "app"), "");
+  assert.match(routeProblems(await live.remove(guards).render(), "app"), "PolicyNotFound");
 });
 
 plain.run();

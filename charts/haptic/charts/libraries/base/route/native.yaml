@@ -57,6 +57,9 @@ templateSnippets:
           return true
         }
 
+        // Host also changes the URI's authority, and set-headers-bin does not set Connection.
+        const needsLua = `^(?i)(host|connection)$`
+
         var addStep = func(form *nativeForm, words []string) bool {
           name, fields := words[0], append(words[1:], "", "", "", "")
           switch {
@@ -66,7 +69,7 @@ templateSnippets:
             form.Deny = fields[0]
           case name == "allow" and form.Allow == "":
             form.Allow = fields[0]
-          case name == "set_request_header" and fields[1] != "" and toLower(fields[0]) != "host":
+          case name == "set_request_header" and fields[1] != "" and not regex_search(fields[0], needsLua):
             form.RequestHeaders = appendField(appendField(form.RequestHeaders, toLower(fields[0])), fields[1])
           case name == "set_response_header" and fields[1] != "":
             form.ResponseHeaders = appendField(appendField(form.ResponseHeaders, toLower(fields[0])), fields[1])

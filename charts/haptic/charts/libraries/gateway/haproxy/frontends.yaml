@@ -164,14 +164,14 @@ templateSnippets:
           {% if client %}
           {% server += " send-proxy-v2" %}
           {% end %}
-          {% if client.hashKey %}
-          {% server += " set-proxy-v2-tlv-fmt(0xE0) %[" + client.hashKey + ",sha1,hex]" %}
+          {% if client.hasHashKey %}
+          {% server += " set-proxy-v2-tlv-fmt(0xE0) %[var(txn.hash_key),hex]" %}
           {% end %}
 
       frontend {{ relay.name }}-next from haptic-base
           mode {{ relay.nextMode }}
           bind {{ InternalSocket(relay.name) }}{% if client %} accept-proxy{% end %}
-          {% if client.hashKey %}
+          {% if client.hasHashKey %}
           tcp-request content set-var(txn.hash_key,ifnotempty) fc_pp_tlv(0xE0)
           {% end %}
           use_backend %[str({{ relay.next }})]

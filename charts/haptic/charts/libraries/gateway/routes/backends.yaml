@@ -115,7 +115,7 @@ templateSnippets:
         }
 
         // Returns a backend with these options that forwards to `next` through an internal socket. With
-        // `options.client`, it passes on the client's address, and the sample `client.hashKey` as txn.hash_key.
+        // `options.client`, it passes on the client's address, and with `client.hasHashKey` also txn.hash_key.
         var relay = func(next string, nextMode string, http2 bool, options map[string]any) string {
           request := map[string]any{"next": next, "nextMode": nextMode, "http2": http2, "options": options}
           name := "gateway-relay-" + sha256(toJSON(request))[:24]

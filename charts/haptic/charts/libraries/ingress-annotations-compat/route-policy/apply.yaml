@@ -92,7 +92,8 @@ templateSnippets:
             addGuards(policy, wide contains policy.id or narrow contains policy.id)
           } else {
             problem = "HAProxyRoutePolicy " + policy.id + ": " + problem
-            if not policy.problem {
+            // Admission then denies the policy. Routes of other tenants must not block a Gateway's.
+            if not policy.problem and own contains policy.id {
               shared.Publish("route-policy-conflicts/" + policy.id, ObjectKey(object), problem)
             }
           }

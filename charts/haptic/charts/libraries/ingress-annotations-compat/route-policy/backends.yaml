@@ -9,28 +9,28 @@ templateSnippets:
           serverOpts[option] = append(toSlice(serverOpts[option]), text)
         }
 
-        // The next hop balances, and sees neither the client nor the variables of its request.
-        balance := split(tostring(s["load-balance"]), " ")
-        hashKey := ""
+        // The hop after a relay balances, but sees neither the client nor the request's variables. A TCP backend
+        // cannot read the request either, so its relay takes the sample.
+        balance, sample := split(tostring(s["load-balance"]), " "), ""
         switch {
-        case tostring(s["consistent-hash-by"]) != "":
-          hashKey = "var(txn.hash_key)"
-        case hop == "" or hop == "deadline":
+        case hop != "http" and hop != "tcp":
         case balance[0] == "uri" and balance contains "whole":
-          hashKey = "pathq"
+          sample = "pathq"
         case balance[0] == "uri":
-          hashKey = "path"
+          sample = "path"
         case balance[0] == "url_param":
-          hashKey = "url_param(" + balance[1] + ")"
+          sample = "url_param(" + balance[1] + ")"
         case hasPrefix(balance[0], "hdr"):
-          hashKey = "req." + balance[0]
+          sample = "req." + balance[0]
         }
-        if hop == "deadline" or hop == "http" {
-          if hashKey != "" or balance[0] == "source" or s["proxy-protocol"] {
-            serverOpts["client"] = map[string]any{"hashKey": hashKey}
-          }
-        } else if hop == "tcp" {
-          s["consistent-hash-by"] = hashKey
+        if sample != "" and hop == "http" {
+          add("body", "http-request set-var(txn.hash_key) " + sample + ",sha1")
+        }
+        hasHashKey := sample != "" or s["consistent-hash-by"]
+        if hop == "tcp" {
+          s["consistent-hash-by"] = hasHashKey
+        } else if hop != "" and (hasHashKey or balance[0] == "source" or s["proxy-protocol"]) {
+          serverOpts["client"] = map[string]any{"hasHashKey": hasHashKey}
         }
         if hop == "deadline" {
           return
