@@ -560,6 +560,73 @@ spec:
                         type: integer
                         minimum: 400
                         maximum: 599
+                cache:
+                  type: object
+                  description: Serves GET and HEAD requests of HTTPRoutes from the shared cache, separately for each rule and consumer.
+                  properties:
+                    enabled:
+                      type: boolean
+                      description: If false, a less specific policy's cache is not used.
+                    ttlSeconds:
+                      type: integer
+                      description: Time to store status 200. The default follows the response.
+                      minimum: 1
+                      maximum: 999999999
+                    negativeTTLSeconds:
+                      type: integer
+                      description: Time to store 404 and 410. The default is 0.
+                      minimum: 0
+                      maximum: 999999999
+                    staleWhileRevalidateSeconds:
+                      type: integer
+                      description: Time to serve an expired entry while it is refreshed. The default is 10.
+                      minimum: 0
+                      maximum: 999999999
+                    staleIfErrorSeconds:
+                      type: integer
+                      description: Time to serve an expired entry in place of a 5xx response.
+                      minimum: 0
+                      maximum: 999999999
+                    revalidateSeconds:
+                      type: integer
+                      description: Time to keep an expired entry for a conditional request.
+                      minimum: 0
+                      maximum: 999999999
+                    maxObjectSizeBytes:
+                      type: integer
+                      description: Larger responses, and those of unknown length, are not stored.
+                      minimum: 1
+                      maximum: 999999999
+                    varyHeaders:
+                      type: array
+                      description: Request headers that are part of the key. X-Haptic-* headers are reserved.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    excludedPaths:
+                      type: array
+                      description: Path prefixes that bypass the cache.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    excludedContentTypes:
+                      type: array
+                      description: Media types that are not stored.
+                      minItems: 1
+                      maxItems: 32
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 256
+                    stripSetCookie:
+                      type: boolean
+                      description: Removes Set-Cookie from responses that can then be stored.
                 backend:
                   type: object
                   description: How HAProxy uses the pods. A more specific policy replaces each of these fields as a whole.

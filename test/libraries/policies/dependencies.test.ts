@@ -97,6 +97,7 @@ for (const [index, [message, spec]] of [
   [/more than an hour/, { rateLimit: { requests: 1, period: "1m", burst: 61 } }],
   [/address is invalid/, { backend: { healthCheck: { address: "127.0.0.1" } } }],
   [/both hashKey and loadBalancing/, { backend: { hashKey: "$uri", loadBalancing: "source" } }],
+  [/needs the shared cache/, { cache: {} }],
   [/has no settings/, {}],
 ].entries())
   cases.push({ name: `invalid-${index}`, reason: "Invalid", message, spec });

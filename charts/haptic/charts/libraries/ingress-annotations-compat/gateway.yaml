@@ -97,8 +97,18 @@ templateSnippets:
         var a map[string]any = options[attachment.Gateway.key]
         // The settings of policies replace those of annotations.
         if route.settings {
+          // A route's author knows which responses must not be shared, so a policy only adds to that.
+          overrides := merge(route.settings, nil)
+          for name in []string{"cache-key", "cache-exclude-paths", "cache-exclude-content-types"} {
+            if overrides[name] and a.settings[name] {
+              overrides[name] = append(toStringSlice(overrides[name]), toStringSlice(a.settings[name])...)
+            }
+          }
+          if not fallback(a.settings["cache-enable"], true) and not a.sources["cache-enable"].layer {
+            delete(overrides, "cache-enable")
+          }
           a = merge(a, nil)
-          a["settings"], a["sources"] = merge(a.settings, route.settings), merge(a.sources, route.sources)
+          a["settings"], a["sources"] = merge(a.settings, overrides), merge(a.sources, route.sources)
         }
         var s, settings map[string]any = a.settings, a.settings
         var ingress, path, canary any = object, nil, nil

@@ -41,7 +41,7 @@ templateSnippets:
 
         // TLS and TCP routes take only the address lists. Returns why the route cannot have this policy, or "".
         restrictToKind := func(policy map[string]any) string {
-          if object.kind == "GRPCRoute" and policy.sections.cache and own contains policy.id {
+          if object.kind == "GRPCRoute" and policy.sections.cache["cache-enable"] and own contains policy.id {
             return "cache cannot be used on a GRPCRoute"
           }
           if not IsStreamRoute(object) {

@@ -59,6 +59,17 @@ templateSnippets:
           "fixedResponse.contentType": "fixed-response-content-type",
           "errorPages.service": "default-backend",
           "errorPages.statusCodes": "custom-errors",
+          "cache": "cache-enable",
+          "cache.ttlSeconds": "cache-ttl",
+          "cache.negativeTTLSeconds": "cache-negative-ttl",
+          "cache.staleWhileRevalidateSeconds": "cache-stale-while-revalidate",
+          "cache.staleIfErrorSeconds": "cache-stale-if-error",
+          "cache.revalidateSeconds": "cache-revalidate",
+          "cache.maxObjectSizeBytes": "cache-max-object-size",
+          "cache.varyHeaders": "cache-key",
+          "cache.excludedPaths": "cache-exclude-paths",
+          "cache.excludedContentTypes": "cache-exclude-content-types",
+          "cache.stripSetCookie": "cache-strip-set-cookie",
 
           "backend.loadBalancing": "load-balance",
           "backend.hashKey": "consistent-hash-by",
@@ -117,6 +128,10 @@ templateSnippets:
           switch field {
           case "requestID", "hsts", "fixedResponse":
             return "true"
+          case "cache":
+            return tostring(fallback(value.enabled, true))
+          case "cache.varyHeaders":
+            return "header:" + join(toStringSlice(value), " header:")
           case "backend.affinity":
             return "cookie"
           case "rewrites":
@@ -169,6 +184,9 @@ templateSnippets:
             section := sectionOf(field)
             sections[section] = entry.defaults | merge(sections[section]) | merge(map[string]any{setting: value})
           }
+          if cache := sections.cache; cache {
+            cache["cache-key"] = append([]any{"consumer"}, toSlice(cache["cache-key"])...)
+          }
           return sections, ""
         }
       %%}
@@ -218,6 +236,7 @@ templateSnippets:
 
         // Why fields that are valid on their own cannot be combined, or "". `s` has the settings of the guards.
         var CombinationError = func(spec any, s any) string {
+          const unusableHeader = `^(?i)x-haptic-|[^-.\w]`
           addresses, authentication, backend := spec.sourceAddress, spec.authentication, spec.backend
           switch {
           case not (keys(spec) | filter(name => name != "targetRefs")):
@@ -228,6 +247,10 @@ templateSnippets:
             return "spec.authentication needs basic, apiKey or jwt, with a secretRef"
           case authentication.jwt.groupsClaim and not authentication.jwt.allowedGroups:
             return "spec.authentication.jwt.groupsClaim has no effect. Add allowedGroups"
+          case not isNil(spec.cache) and fallback(spec.cache.enabled, true) and not extraContext.sharedCache.enabled:
+            return "spec.cache needs the shared cache. Set the Helm value cache.varnish.enabled"
+          case len(toStringSlice(spec.cache.varyHeaders) | filter(name => regex_search(name, unusableHeader))) > 0:
+            return "spec.cache.varyHeaders is invalid. Use header names that do not start with X-Haptic-"
           case backend.hashKey and backend.loadBalancing:
             return "spec.backend has both hashKey and loadBalancing. Remove one"
           case backend.maxConnections and backend.maxTotalConnections:
