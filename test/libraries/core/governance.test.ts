@@ -4,7 +4,17 @@ import { readFileSync } from "node:fs";
 import { test as plain } from "uvu";
 import { parse } from "yaml";
 import { native, repeat } from "../annotations/fixtures.ts";
-import { ingress, Libraries, reasons, service, startBackend, explainedSuite, workload } from "../harness/index.ts";
+import {
+  explainedSuite,
+  ingress,
+  issue,
+  Libraries,
+  reasons,
+  secret,
+  service,
+  startBackend,
+  workload,
+} from "../harness/index.ts";
 
 const web = await startBackend("web");
 const site = (id, annotations = {}, spec = {}) =>
@@ -35,9 +45,12 @@ const rules = {
 };
 const sites = [site("unset"), site("low", { "rate-limit-requests": 3 }), site("high", { "rate-limit-requests": 50 })];
 
+// Without one, HAProxy 3.0 warns about the HTTPS listener.
+const defaultCertificate = secret("default-certificate", await issue(["default.test"]));
+
 explainedSuite(
   "governance",
-  (version) => governed({ rules }, version).put(workload(web), sites),
+  (version) => governed({ rules }, version).put(defaultCertificate, workload(web), sites),
   (test) => {
     test("defaults and clamped values take effect, and existing violators are served", async ({ proxy, rendered }) => {
       const served = async (host) => (await repeat(6, () => proxy.request({ host }))).filter((each) => each === "web");

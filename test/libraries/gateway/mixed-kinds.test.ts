@@ -2,7 +2,7 @@
 import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import * as assert from "uvu/assert";
-import { startBackend, explainedSuite, workload } from "../harness/index.ts";
+import { explainedSuite, issue, secret, startBackend, workload } from "../harness/index.ts";
 import { backendRef, gateway, listener, podPort, route, routeProblems, rule, withGatewayClass } from "./objects.ts";
 
 const [web, grpc] = await Promise.all([startBackend("web"), startBackend("grpc", { h2c: true })]);
@@ -20,9 +20,12 @@ const objects = [
   [http("method"), rpc("method", [rule({ method: { method: "Get" } }, "grpc")])],
 ];
 
+// Without one, HAProxy 3.0 warns about the HTTPS listener.
+const defaultCertificate = secret("default-certificate", await issue(["default.test"]));
+
 explainedSuite(
   "an HTTPRoute and a GRPCRoute on one host",
-  (version) => withGatewayClass({ version }).put(...objects),
+  (version) => withGatewayClass({ version }).put(defaultCertificate, ...objects),
   (test) => {
     for (const name of ["younger", "older", "service", "method"])
       test(`${name}: gRPC calls reach the GRPCRoute, other requests the HTTPRoute`, async ({ proxy, rendered }) => {
