@@ -6,7 +6,7 @@ templateSnippets:
     template: |
       {%%
         // The variables that backends read. A hop-variables-* snippet prints further names, without "txn.".
-        var hopVariables = func() []string {
+        var HopVariables = func() []string {
           more := on_own_lines(render_glob "hop-variables-*")
           return regexp(`\w+`).FindAll("backend_name host scheme hash_key route_id grpc client_sni " + more, -1)
         }
@@ -21,7 +21,7 @@ templateSnippets:
             "http-reuse never",
             "http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni",
           }
-          for name in hopVariables() {
+          for name in HopVariables() {
             lines = append(lines, sprintf("http-request set-header x-haptic-%s %%[var(txn.%s),base64]", name, name))
           }
           return join(lines, "\n    ")
@@ -29,7 +29,7 @@ templateSnippets:
 
         var HopFrontendLines = func() string {
           lines := []string{sprintf("maxconn %d", toint(extraContext.maxconn))}
-          for name in hopVariables() {
+          for name in HopVariables() {
             restore := sprintf("http-request set-var(txn.%s,ifnotempty) req.fhdr(x-haptic-%s),b64dec", name, name)
             lines = append(lines, restore, "http-request del-header x-haptic-" + name)
           }

@@ -62,10 +62,11 @@ templateSnippets:
   cache-proxies:
     template: |
       {% import "util-bind" for Bind %}
+      {% import "util-hop" for HopVariables %}
       {% import "util-internal-socket" for InternalSocket %}
       {%%
         addresses := []string{"src", "src_port", "dst", "dst_port"}
-        variables := []string{"backend_name", "host", "scheme", "hash_key", "route_id"}
+        variables := HopVariables() | reject(name => hasPrefix(name, "cache_"))
         fields := addresses | map(name => "%[" + name + "]")
         fields = append(fields, variables | map(name => "%[var(txn." + name + "),base64]")...)
         field := func(index int) string { return sprintf("req.fhdr(x-haptic-cache-route),field(%d,|)", index + 1) }
@@ -93,6 +94,7 @@ templateSnippets:
           http-request del-header x-haptic-cache -m beg
           # Varnish would remove the headers that this one names.
           http-request del-header connection
+          http-request set-var(txn.client_sni,ifnotset) ssl_fc_sni
           http-request set-header x-haptic-cache-key %[var(txn.cache_key)]
           http-request set-header x-haptic-cache-settings %[var(txn.cache_settings)]
           http-request set-header x-haptic-cache-route {{ join(fields, "|") }}

@@ -94,8 +94,8 @@ local function compute_key(txn, headers, key)
   local function var(name) return txn:get_var("txn." .. name) or "" end
   local parts = {
     var("route_id"), var("policy"), var("filters"), var("backend_name"), var("scheme"), var("host"), var("path"),
-    var("consumers"), txn.sf:pathq(), txn.sf:ssl_c_sha1(), key.src and txn.sf:src() or "",
-    keyed_headers(txn, headers, key),
+    var("consumers"), txn.sf:pathq(), txn.sf:ssl_fc_sni(), txn.sf:ssl_c_sha1(),
+    key.src and txn.sf:src() or "", keyed_headers(txn, headers, key),
   }
   for i, part in ipairs(parts) do parts[i] = part ~= "" and R.sha256(txn, part) or "" end
   return R.sha256(txn, table.concat(parts, " "))

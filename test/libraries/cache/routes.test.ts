@@ -1,0 +1,78 @@
+// runner: tier full
+/** The cache together with route policies, sessions and TLS to the pod. */
+import { generateKeyPairSync, sign } from "node:crypto";
+import * as assert from "uvu/assert";
+import { opaque } from "../annotations/fixtures.ts";
+import { filter, rule } from "../gateway/objects.ts";
+import { issue, service, startBackend, workload } from "../harness/index.ts";
+import { httpRoute } from "../routes/site.ts";
+import { cached, cacheSuite, hooks } from "./fleet.ts";
+
+const [group, kind] = ["haproxy-haptic.org", "HAProxyRoutePolicy"];
+const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+function bearer(sub) {
+  const text = [{ alg: "ES256" }, { sub }]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
+    .join(".");
+  const signature = sign("sha256", Buffer.from(text), { key: privateKey, dsaEncoding: "ieee-p1363" });
+  return { api: "HTTPRoute", headers: { authorization: `Bearer ${text}.${signature.toString("base64url")}` } };
+}
+const [ann, bob] = [bearer("ann"), bearer("bob")];
+const withHeader = (request, headers) => ({ ...request, headers: { ...request.headers, ...headers } });
+
+const { certificate: cert, key } = await issue(["secure"]);
+const secure = await startBackend("secure", {
+  tls: { cert, key },
+  handle: (_, response) => response.setHeader("x-sni", String(response.socket.servername)),
+});
+const policy = {
+  authentication: { jwt: { secretRef: { name: "jwt" }, algorithm: "ES256" } },
+  cache: { ttlSeconds: 600, maxObjectSizeBytes: 1024, varyHeaders: ["X-Region"] },
+};
+const toSamePath = filter("URLRewrite", { path: { type: "ReplacePrefixMatch", replacePrefixMatch: "/" } });
+const filters = [filter("ExtensionRef", { group, kind, name: "cached" }), toSamePath];
+const objects = [
+  { ...opaque("jwt", { "pubkey.pem": publicKey.export({ type: "spki", format: "pem" }) }), immutable: true },
+  { ...service("cached", policy), apiVersion: `${group}/v1alpha1`, kind },
+  httpRoute("policy", "policy.test", [rule("/a", "web", { filters }), rule("/b", "web", { filters })]),
+  httpRoute("sticky", "sticky.test", [rule("/", "web", { sessionPersistence: { sessionName: "cart" } })], {
+    "cache-enable": "true",
+    "cache-ttl": "600",
+    "cache-key": "consumer",
+  }),
+  workload(secure),
+  cached("secure", { "backend-protocol": "h1-ssl", "backend-sni": "sni" }, "secure.test/", "secure")[0],
+];
+
+cacheSuite("the cache on routes", objects, { shards: 1 }, (test) => {
+  test("a policy caches for each consumer, rule and vary header, behind its guard", async ({ results, get }) => {
+    hooks.set("/small", (_, response) => response.end("small"));
+    hooks.set("/large", (_, response) => response.end("x".repeat(1025)));
+    const requests = [ann, bob, withHeader(ann, { "x-region": "eu" }), { ...ann, target: "policy/b/small" }];
+    assert.is(await results("policy/a/small", requests), "MISS MISS MISS MISS");
+    assert.is(await results("policy/a/small", requests), "HIT HIT HIT HIT");
+    assert.is(await results("policy/a/large", [ann, ann]), "MISS MISS");
+    const { status, serial } = await get("policy/a/small", { api: "HTTPRoute" });
+    assert.equal([status, serial], [401, undefined]);
+  });
+
+  test("each client gets a session of its own, and keeps it", async ({ get }) => {
+    const start = () => get("sticky", { api: "HTTPRoute" });
+    const [first, second] = [await start(), await start()];
+    const cookies = [first, second].map(({ headers }) => headers["set-cookie"].join().split(";")[0]);
+    assert.equal([second.cache, new Set(cookies).size], ["MISS", 2]);
+    for (const expected of ["MISS", "HIT"]) {
+      const { cache, headers, echo } = await get("sticky", { api: "HTTPRoute", headers: { cookie: cookies[0] } });
+      assert.equal([cache, headers["set-cookie"], echo.headers.cookie], [expected, undefined, cookies[0]]);
+    }
+  });
+
+  test("the pod gets the client's SNI name, and each name has its own entry", async ({ get }) => {
+    const seen = [];
+    for (const servername of ["other.test", "secure.test", "secure.test"]) {
+      const { cache, headers } = await get("secure", { port: 8443, tls: { servername } });
+      seen.push(`${cache} ${headers["x-sni"]}`);
+    }
+    assert.equal(seen, ["MISS other.test", "MISS secure.test", "HIT secure.test"]);
+  });
+});
