@@ -1,7 +1,7 @@
 /** Two HAProxy pods, and Varnish shards that start as they do in the chart's pods. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -88,18 +88,15 @@ async function startFleet(version, objects, { shards: count = 2, responseTimeout
   const shards = addresses.map((address) => {
     let child;
     const signal = (name) => {
-      try {
-        process.kill(-child.pid, name);
-      } catch {
-        // The shard has already exited.
-      }
+      if ((child.exitCode ?? child.signalCode) !== null) return;
+      const workers = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, "utf8").match(/\d+/g) ?? [];
+      for (const pid of [...workers, child.pid]) process.kill(Number(pid), name);
     };
     const start = (token = TOKEN) => {
       const env = { LISTEN: `${address}:${SHARD_PORT}`, ORIGIN_HOST: block.api, ORIGIN_PORT, MALLOC: "32m" };
       child = spawn("sh", [START], {
         cwd: mkdtempSync(join(folder, "pod-")),
         env: { ...varnishEnvironment(), ...env, HAPTIC_CACHE_TOKEN: token },
-        detached: true,
       });
       for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk));
     };
