@@ -33,6 +33,11 @@ oracleSuite(
     path("rerouted-admin", "rerouted.test/admin", { "whitelist-source-range": "127.0.0.9" }),
     location("any", "satisfy any; allow 127.0.0.9; deny all;", authUrl),
     location("read", "limit_except GET { deny all; }"),
+    location("cookie", "if ($cookie_role = guest) { return 403; }"),
+    location("agent", "if ($http_x_client ~ scanner) { return 403; }"),
+    server("windows", "# Closed\r\nlocation /a {\r\n  deny all;\r\n}\r\n", {
+      "configuration-snippet": "add_header X-A a;\r\nadd_header X-B b;",
+    }),
     location("cached", "expires 1h;"),
     path("target", "~target.test/api/(.*)", {
       "rewrite-target": "/$1",
@@ -54,6 +59,27 @@ oracleSuite(
       for (const target of ["/metrics", "/api/Metrics", "/api/%6detrics"])
         assert.is((await same(`metrics.test${target}`)).status, 403);
       assert.is((await same("metrics.test/api/users")).outcome, "web");
+    });
+
+    test("a condition finds a cookie wherever NGINX does", async ({ same }) => {
+      for (const cookie of ["role = guest", "a=1, role=guest", "a=1;ROLE=guest; role=x"])
+        await same("cookie.test/", { headers: { cookie } });
+      assert.is((await same("cookie.test/", { headers: { cookie: "role = guest" } })).status, 403);
+      for (const cookie of ["a=role=guest", "xrole=guest", "role=x; role=guest", "role=guest, a=1"])
+        assert.is((await same("cookie.test/", { headers: { cookie } })).outcome, "web");
+    });
+
+    // Before 1.23, NGINX reads only the first.
+    test("a repeated header does not hide a value from a condition", async ({ proxy, same }) => {
+      assert.is((await same("agent.test/", { headers: { "x-client": ["scanner", "app"] } })).status, 403);
+      const headers = { "x-client": ["app", "scanner"] };
+      assert.is((await proxy.request({ host: "agent.test", headers })).status, 403);
+      assert.is((await same("agent.test/")).outcome, "web");
+    });
+
+    test("lines may end with CRLF", async ({ same }) => {
+      assert.is((await same("windows.test/a")).status, 403);
+      assert.is((await same("windows.test/")).headers["x-b"], "b");
     });
 
     test("rewrite redirects", async ({ same }) => {
@@ -108,6 +134,11 @@ const unsupported = [
   location("conditional", 'if ($request_method = POST) { set $proxy_upstream_name "other"; }'),
   location("variable", "if ($is_blocked) { return 403; }"),
   location("syntax", "deny all"),
+  location("lua", "set $a 1;\naccess_by_lua_block {\n  ngx.exit(403)\n}"),
+  location("address", "deny 10.0.0.300;"),
+  location("lookbehind", 'if ($uri ~ "(?<!a)b") { return 403; }'),
+  location("nested", "location /a { deny all; }"),
+  location("basic", 'auth_basic "Staff";'),
   location("cosmetic", "sub_filter a b;"),
   location("doubling", `set $a $request_uri; ${"set $a $a$a;".repeat(60)}`),
   server("foreign", "location /a { proxy_pass http://web.other.svc; }"),
@@ -140,6 +171,18 @@ trafficSuite("unsupported snippets", build, (test) => {
       "auth.test/": 503,
     });
     assert.is((await proxy.request({ host: "conditional.test", method: "POST" })).status, 503);
+  });
+
+  test("Events name the cause or the replacement", ({ rendered }) => {
+    for (const problem of [
+      /lua: .*line 2: Lua is not supported/,
+      /address: .*needs an address, a CIDR or all, not "10.0.0.300"/,
+      /lookbehind: .*without lookbehind or backreferences, not "\(\?.*!a\)b"/,
+      /nested: .*only at the top of a server-snippet/,
+      /basic: .*use auth-type and auth-secret/,
+      /foreign: .*in the namespace of the Ingress/,
+    ])
+      assert.match(rendered.events.join("\n"), problem);
   });
 
   test("Events and admission name the line", async ({ rendered }) => {

@@ -147,6 +147,7 @@ templatingSettings:
           configuration-snippet: &snippet
             status: different
             type: lines
+            replace: &crlf {"\r\n": "\n"}
             security: true
             optional: true
             note: Common directives are translated. Any other is reported, and closes the paths that it could protect.
@@ -154,6 +155,7 @@ templatingSettings:
           auth-snippet:
             status: different
             type: lines
+            replace: *crlf
             security: true
             optional: true
             note: Translates proxy_set_header. Any other directive is invalid.

@@ -78,17 +78,26 @@ local function query_argument(args, name)
   end
 end
 
+-- NGINX joins repeated headers, so a second one cannot hide the first from a condition.
+local function request_header(txn, name)
+  local values = {}
+  for i = 1, txn.f:req_fhdr_cnt(name) do values[i] = txn.sf:req_fhdr(name, i) end
+  return table.concat(values, name == "cookie" and "; " or ", ")
+end
+
+-- For NGINX, a name may follow a comma and have spaces around "=". Only a semicolon ends the value.
+local function cookie(txn, name)
+  local text = ";" .. request_header(txn, "cookie")
+  local _, last = text:lower():find("[;,] *" .. name .. " *= *")
+  return last and text:match("^[^;]*", last + 1)
+end
+
 local function look_up(context, state, name)
   if variables[name] then return variables[name](context.txn, state) end
   if state.variables[name] then return state.variables[name] end
   if R.has_prefix(name, "arg_") then return query_argument(state.args, name:sub(5)) end
-  if R.has_prefix(name, "cookie_") then
-    for line in context.txn.sf:req_hdrs():gmatch("%f[^\n%z]cookie: ([^\r]*)") do
-      local value = query_argument(line:gsub("&", "\0"):gsub(";%s*", "&"), name:sub(8))
-      if value then return (value:gsub("%z", "&")) end
-    end
-    return nil
-  end
+  if R.has_prefix(name, "cookie_") then return cookie(context.txn, name:sub(8)) end
+  if R.has_prefix(name, "http_") then return request_header(context.txn, (name:sub(6):gsub("_", "-"))) end
   local header = name:match("^upstream_http_(.+)")
   if header then return state.auth and state.auth.fields[header:gsub("_", "-")] end
   return R.expand(context, "${" .. name .. "}")

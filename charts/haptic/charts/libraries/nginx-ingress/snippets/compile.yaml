@@ -4,6 +4,7 @@ templateSnippets:
   util-nginx-snippet:
     template: |
       {%- import "util-annotation-urls" for ParseURL -%}
+      {%- import "util-nginx-advice" for Advice -%}
       {%- import "util-nginx-directives" -%}
       {%- import "util-service-backend" for UseService -%}
       {%%
@@ -24,6 +25,10 @@ templateSnippets:
           }
           directives, err := parse_nginx(text)
           if err != nil {
+            // Lua is not NGINX syntax, so the parser's complaint would mislead.
+            if before := regexp(`(?m)^[^#\n]*\w_by_lua_block\b`).Split(text, 2); len(before) == 2 {
+              return nil, "line " + len(split(before[0], "\n")) + ": Lua is not supported"
+            }
             return nil, trimPrefix(tostring(err), "parse_nginx: ")
           }
           return directives, ""
@@ -123,7 +128,7 @@ templateSnippets:
               }
               variable := UnknownVariable(templateOf(name, args), names)
               if not translated {
-                errors = append(errors, subject + " is not supported in this form or place")
+                errors = append(errors, subject + " " + Advice(name, args, scope))
               } else if variable != "" {
                 errors = append(errors, subject + " has the unsupported variable " + toJSON(abbreviate(variable, 60)))
               }
