@@ -18,13 +18,34 @@ files:
             {`\|[^()]*\)`, ")"},
             {`(\\d|\[0-9\])([*+]|\{[\d,]+\})?`, "1"},
             {`(\\w|\[[^\]]*\])([*+]|\{[\d,]+\})?|\.[*+]`, "a"},
-            {`[^-./\w~%@:=,;]`, ""},
+            {`[\\^$()\[\]{}|?*+]`, ""},
           }
           for step in steps {
             pattern = regexp(step[0]).ReplaceAll(pattern, step[1])
           }
           return "/" + trimPrefix(pattern, "/")
         }
+
+        // An example for each alternative, up to a limit.
+        examples := func(pattern string) []string {
+          pending, paths := []string{"(" + regexp(`\(\?(:|P?<\w+>)`).ReplaceAll(pattern, "(") + ")"}, []string{}
+          for i := 0; i < len(pending) and i < 200; i++ {
+            parts := regexp(`^(.*?)\(([^()]*)\)(.*)$`).FindSubmatch(pending[i])
+            if not parts {
+              paths = append(paths, example(pending[i]))
+            } else if hasPrefix(parts[2], "?") {
+              pending = append(pending, parts[1] + parts[3])
+            } else {
+              for choice in split(parts[2], "|") {
+                pending = append(pending, parts[1] + choice + parts[3])
+              }
+            }
+          }
+          return unique(append([]string{example(pattern)}, paths[:min(len(paths), 32)]...))
+        }
+
+        // A location, or a condition on the path. The groups are its operator and its operand.
+        guard := regexp(`(?:\blocation\s+|\$(?:request_|document_)?uri\s+!?)(=|\^~|~\*?|)\s*("[^"]*"|'[^']*'|[^\s{]+)`)
 
         probes := map[string]any{}
         for _, ingress := range resources.ingresses.List() | filter(each => IsSelected(each)) {
@@ -36,8 +57,19 @@ files:
             } else if hasSuffix(key, "/cors-allow-origin") and regex_search(words[0], `^https?://[!-~]+$`) {
               origin = replace(words[0], "*", Word)
             } else if hasSuffix(key, "-snippet") {
-              for rest in regexp(`\blocation\s+((=|\^~|~\*?)\s*)?["']?`).Split(value, -1)[1:] {
-                guarded = append(guarded, example(regexp(`[\s"'{]`).Split(rest, 2)[0]))
+              for text in guard.FindAll(value, -1) {
+                parts := guard.FindSubmatch(text)
+                operand := parts[2]
+                if regex_search(operand, `^["']`) {
+                  operand = regexp(`^.|["']$`).ReplaceAll(operand, "")
+                } else if hasPrefix(text, "$") {
+                  operand = trimSuffix(operand, ")")
+                }
+                if hasPrefix(parts[1], "~") {
+                  guarded = append(guarded, examples(operand)...)
+                } else if hasPrefix(operand, "/") {
+                  guarded = append(guarded, operand)
+                }
               }
             }
           }

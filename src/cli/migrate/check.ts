@@ -80,7 +80,8 @@ export async function deriveProbes(input: Input, rules: Rules, options: Options)
   const { result } = await render(loadWithRules(input, rules, options, true), rules);
   const probes = readJson(result, "migration-requests.json") as Probe[];
   if (probes.length === 0) throw nothingFound(rules);
-  return probes;
+  const encode = (path: string): string => path.toWellFormed().replaceAll(/[^!-~]+|[#?]/g, encodeURIComponent);
+  return probes.map((probe) => ({ ...probe, path: encode(probe.path) }));
 }
 
 export async function checkMigration(input: Input, rules: Rules, options: Options = {}): Promise<Report> {

@@ -36,8 +36,20 @@ const changed = [
   site("framed", {}),
   site("office", nginx({ "whitelist-source-range": "192.0.2.0/24" })),
 ];
+const guarded = site(
+  "guarded",
+  nginx({
+    "server-snippet": `location ~* "^/(actuator|metrics)" { deny all; } location ~ \\.(?:sql|env)$ { deny all; }
+      location "/my files" { deny all; } location /über { deny all; } location = /c++ { deny all; }`,
+    "configuration-snippet": "if ($request_uri ~* ^/(staff|ops)) { return 403; } if ($uri = /debug) { return 403; }",
+  }),
+);
 const list = (items) => JSON.stringify({ apiVersion: "v1", kind: "List", items });
-const folder = new Folder().write({ "unchanged.json": list(unchanged), "changed.json": list(changed) });
+const folder = new Folder().write({
+  "unchanged.json": list(unchanged),
+  "changed.json": list(changed),
+  "guarded.json": list([guarded]),
+});
 process.on("exit", () => folder.remove());
 const compare = (...args) => folder.haptic(["migrate-check", "--compare", ...args]);
 
@@ -66,6 +78,17 @@ trafficSuite(
       assert.match(exposed, /GET http:\/\/shop.test\/admin%2Fhaptic-check: 403 -> 200/);
       assert.match(blocked, /^BLOCKED.*\n {2}GET http:\/\/office.test\/: 200 -> 403/);
       assert.match(different, /framed.test\/: 200 -> 200 .*\n +x-frame-options: DENY -> \(none\)/);
+    });
+
+    test("every path that a snippet names is requested", async ({ proxy }) => {
+      const { err } = await compare(oldAddress, `http://${proxy.address}:8080`, "-f", "guarded.json");
+      const urls = new Set(old[0].requests.map(({ url }) => url));
+      const paths = "/actuator /metrics /.sql /.env /my%20files /%C3%BCber /c++ /staff /ops /debug".split(" ");
+      assert.deepEqual(
+        paths.filter((path) => !urls.has(path)),
+        [],
+        err,
+      );
     });
 
     test("an unreachable address is an error", async ({ proxy }) => {
