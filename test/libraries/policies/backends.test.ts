@@ -100,7 +100,8 @@ const objects = [
   checked("path", { path: "/sick" }),
   checked("port", { port: 1 }),
   checked("disabled", { path: "/sick", enabled: false }),
-  checked("timeout", { path: "/slow", interval: "2s" }, { timeouts: { check: "50ms" } }),
+  // HAProxy 3.0 may notice the timeout only when that of the connection has passed.
+  checked("timeout", { path: "/slow", interval: "2s" }, { timeouts: { check: "50ms", connect: "200ms" } }),
   checked("eager", { path: "/toggle", rise: 1, fall: 1 }),
   checked("tolerant", { path: "/toggle/counted", fall: 99_999 }).slice(0, 2),
   checked("wary", { path: "/toggle", rise: 99_999, fall: 1 }),
@@ -123,6 +124,10 @@ trafficSuite(
   (version) => withEdge({ version }).put(...objects),
   (suite) => {
     const [both, http] = [onKinds(suite), onKinds(suite, ["HTTPRoute"])];
+    suite.before.each(() => {
+      attempts.clear();
+      heads.length = 0;
+    });
     const distinct = async (count, send) => [...new Set(await repeat(count, send))].sort();
     const open = ({ proxy, rendered }, host, start, headers = "") => {
       const socket = connect({ host: proxy.address, port: podPort(rendered), allowHalfOpen: true });
@@ -243,7 +248,8 @@ trafficSuite(
     });
 
     both("a pod that fails its health or agent check gets no requests", async ({ outcome }) => {
-      for (const name of ["path", "port", "timeout", "agent"]) await eventually(() => outcome(name), 503);
+      for (const name of ["path", "port", "timeout", "agent"])
+        await eventually(async () => `${name} ${await outcome(name)}`, `${name} 503`);
       assert.is(await outcome("disabled"), "web");
     });
 

@@ -1,10 +1,10 @@
 /** The guards of an HAProxyRoutePolicy. */
 import { once } from "node:events";
 import * as assert from "uvu/assert";
-import { repeat } from "../annotations/fixtures.ts";
+import { native, repeat } from "../annotations/fixtures.ts";
 import { backendRef, filter, route, rule } from "../gateway/objects.ts";
 import { trafficSuite } from "../harness/index.ts";
-import { basic, BCRYPT, withEdge } from "../routes/site.ts";
+import { annotated, basic, BCRYPT, withEdge } from "../routes/site.ts";
 import {
   apiKey,
   bearer,
@@ -70,6 +70,20 @@ const objects = [
   guarded(
     "by-header",
     daily(1, { key: "$http_x_tenant", statusCode: 503, exempt: ["127.0.1.9"], maxClients: 200_000 }),
+  ),
+  site("annotated", "web", { filters: [] }).map((each) =>
+    annotated(
+      each,
+      native({
+        "jwt-secret": "issuer",
+        "jwt-algorithm": "ES256",
+        "jwt-allowed-groups": "a\nb",
+        "jwt-groups-claim": "roles",
+        "rate-limit-requests": 1,
+        "rate-limit-period": "1d",
+        "rate-limit-key": "consumer",
+      }),
+    ),
   ),
   guarded("concurrent", { rateLimit: { concurrentRequests: 1 } }),
   guarded("cors", { sourceAddress: { allow: ["127.0.1.1"] }, ...apiKey("keys") })[0],
@@ -194,6 +208,11 @@ trafficSuite(
       const as = (tenant, from) => ({ headers: { "x-tenant": kind + tenant }, from });
       assert.equal(await repeat(3, (i) => get("by-header", as("aba"[i]))), ["web", "web", 503]);
       assert.is(await outcome("by-header", as("a", "127.0.1.9")), "web");
+    });
+
+    both("annotations have groups and consumers too", async ({ get }) => {
+      const claims = [{ roles: "c" }, { roles: "b" }, { roles: "a" }, { roles: "a", sub: "bob" }];
+      assert.equal(await repeat(4, (i) => get("annotated", token(claims[i]))), [403, "web", 429, "web"]);
     });
 
     both("concurrent requests", async ({ outcome, kind }) => {
