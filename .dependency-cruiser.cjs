@@ -12,6 +12,7 @@ const layers = [
   ["config"],
   ["templating", "stores"],
   ["manifest"],
+  ["common"],
 ];
 const pure = "^src/(templating|stores|plan|config|manifest)/";
 
@@ -53,7 +54,10 @@ module.exports = {
       from: { path: "^src/([^/]+)/" },
       to: {
         path: "^src/([^/]+)/",
-        pathNot: ["^src/$1/", "^src/[^/]+/(index|types|api|ops|client|offline|generated|[^/]+\\.generated)\\.ts$"],
+        pathNot: [
+          "^src/($1|common)/",
+          "^src/[^/]+/(index|types|api|ops|client|offline|generated|[^/]+\\.generated)\\.ts$",
+        ],
         dependencyTypesNot: ["type-only"],
       },
     },

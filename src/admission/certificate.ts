@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { ControllerError } from "../errors.ts";
+import { ControllerError } from "../common/errors.ts";
 
 export class ServingCertificate {
   readonly #paths: readonly string[];

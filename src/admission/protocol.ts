@@ -1,5 +1,5 @@
 /** The admission.k8s.io/v1 wire format. */
-import { isRecord, parseJson } from "../json.ts";
+import { isRecord, parseJson } from "../common/json.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { AdmissionRequest, Decision } from "./types.ts";
 

@@ -1,5 +1,5 @@
 /** Decides concurrent requests with one render and one check of what they change, and splits the group when it fails. */
-import { ValidatorError } from "../errors.ts";
+import { ValidatorError } from "../common/errors.ts";
 import { findLocations, splitDiagnostics } from "../plan/index.ts";
 import type { CheckPlan } from "../render/index.ts";
 import type { RenderTransaction } from "../render/types.ts";

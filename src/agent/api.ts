@@ -64,7 +64,7 @@ export interface Manifest {
   plan_id: string;
   plan_schema_version: number;
   token: Token;
-  /** What the files of `plan_id` amount to (plan/set-proof.ts), in `revert_lkg` those of the last known good set. */
+  /** What the files of `plan_id` amount to (plan/tree/set-checksum.ts), in `revert_lkg` those of the last known good set. */
   plan_proof?: string;
   /** "" = the controller knows of no plan on this pod. */
   expected_prev_plan_id: string;

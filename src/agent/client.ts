@@ -1,7 +1,7 @@
 /** The controller's side of the agent's API: one keep-alive HTTP/1.1 pool a pod, mutual TLS 1.3, or HTTP Basic where that was chosen. */
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
-import { AgentClientError } from "../errors.ts";
+import { AgentClientError } from "../common/errors.ts";
 import type { AgentState, ApplyResult, Conflict, Manifest, Missing } from "./api.ts";
 import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";

@@ -1,6 +1,6 @@
 /** Where an agent's things lie. Relative paths in flags are relative to the base directory. */
 import { join, resolve } from "node:path";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths.ts";
 
 export interface AgentPaths {

@@ -10,7 +10,7 @@ import {
   prepareStart,
   runAgent,
 } from "../agent/index.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { byteCount, milliseconds } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand, type FlagValues } from "./program/command.ts";

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { packagePath } from "../package-path.ts";
+import { packagePath } from "../common/package-path.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { withCluster } from "./input/cluster.ts";
 import { defineCommand } from "./program/command.ts";

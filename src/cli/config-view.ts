@@ -1,7 +1,7 @@
 /** `haptic config view`: prints the published haproxy.cfg, or the merged input, from a cluster. */
 import { zstdDecompressSync } from "node:zlib";
 import { type HAProxyTemplateConfig, objectName } from "../config/index.ts";
-import { ConfigError } from "../errors.ts";
+import { ConfigError } from "../common/errors.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { MAX_FILE_BYTES } from "../publish/index.ts";
 import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";

@@ -12,8 +12,8 @@ import {
   proveOnce,
   startDevCluster,
 } from "../devcluster/index.ts";
-import { HapticError, UsageError } from "../errors.ts";
-import { packagePath } from "../package-path.ts";
+import { HapticError, UsageError } from "../common/errors.ts";
+import { packagePath } from "../common/package-path.ts";
 import { haproxyFlag, inspectFlag, integer, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";

@@ -2,7 +2,7 @@
 import { agentOpsBeside, chosenBasic } from "../agent/index.ts";
 import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import {
   diffInPlace,
   diffPlans,

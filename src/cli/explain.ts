@@ -1,6 +1,6 @@
 /** `haptic explain`: what HAProxy does with a request, and why. */
 import { checkStructure, objectName } from "../config/index.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { ClusterSides } from "./diff/cluster-sides.ts";
 import type { SideContent } from "./diff/rendering.ts";

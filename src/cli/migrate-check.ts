@@ -1,6 +1,6 @@
 /** `haptic migrate-check`: reports what changes when HAPTIC takes over from another controller. */
 import { loadFiles } from "../config/index.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { withCluster } from "./input/cluster.ts";
 import { checkMigration, deriveProbes } from "./migrate/check.ts";
 import { compareProxies } from "./migrate/compare.ts";

@@ -1,5 +1,5 @@
 /** `haptic playground`: a local page that renders a configuration while it is edited. */
-import { HaproxyNotFoundError } from "../errors.ts";
+import { HaproxyNotFoundError } from "../common/errors.ts";
 import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { say } from "./output/print.ts";
 import { readPage } from "./playground/assets.ts";

@@ -1,6 +1,6 @@
 /** `haptic preflight`: runs the controller's load checks on a Helm release before it is applied. */
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
-import { KubeConfigError, UsageError } from "../errors.ts";
+import { KubeConfigError, UsageError } from "../common/errors.ts";
 import { withCluster } from "./input/cluster.ts";
 import { loadObjects } from "./input/loading.ts";
 import { listing } from "./output/errors.ts";

@@ -1,6 +1,6 @@
 /** `haptic rate-limiter`: the sidecar that keeps shared rate limits in Valkey. */
 import { pino } from "pino";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { runRateLimiter, type StoreOptions } from "../ratelimit/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { milliseconds } from "./program/flags.ts";

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";
-import { HaproxyNotFoundError, UsageError } from "../errors.ts";
+import { HaproxyNotFoundError, UsageError } from "../common/errors.ts";
 import { capabilitiesOf, type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { joinBlocks } from "../plan/index.ts";
 import { findErrorOrigins, previewTemplate, type RenderContext, traceOrigins } from "../render/index.ts";

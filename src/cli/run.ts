@@ -5,7 +5,7 @@ import { pino } from "pino";
 import manifest from "../../package.json" with { type: "json" };
 import { type LeaseTimes, parseDuration } from "../config/index.ts";
 import { startController } from "../controller/index.ts";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";
 import { AllowList } from "../httpcontent/index.ts";
 import { createKubeClient, findConnection, selectProxy } from "../kube/index.ts";

@@ -1,6 +1,6 @@
 /** `haptic telemetry`: the sidecar for per-route metrics and traces. */
 import { pino } from "pino";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 import { runTelemetry } from "../telemetry/index.ts";
 import { defineCommand } from "./program/command.ts";
 import { integer } from "./program/flags.ts";

@@ -2,7 +2,7 @@
 import { dirname, relative, resolve } from "node:path";
 import { toConfigProblem } from "../config/index.ts";
 import { isMap, readDocuments, readText } from "../manifest/index.ts";
-import { TemplateError, UsageError } from "../errors.ts";
+import { TemplateError, UsageError } from "../common/errors.ts";
 import {
   type CompiledSet,
   createEngine,

@@ -1,5 +1,5 @@
 /** `haptic validate`: runs the validation tests of a configuration, without a cluster. */
-import { ConfigError, UsageError } from "../errors.ts";
+import { ConfigError, UsageError } from "../common/errors.ts";
 import { formatYaml, readDocuments } from "../manifest/index.ts";
 import { Profile } from "../templating/index.ts";
 import { load } from "./input/loading.ts";

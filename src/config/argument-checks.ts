@@ -2,7 +2,7 @@
  * Warns about misspelled names in the literal arguments of library functions, by the rules in `extraContext.argumentRules`.
  * It reads the templates' text, so it also covers code that no test runs. Computed names are not checked.
  */
-import { describeChoices } from "../spelling.ts";
+import { describeChoices } from "../common/spelling.ts";
 import type { Assembled } from "./assemble.ts";
 import type { JsonMap } from "./merge.ts";
 import type { ConfigProblem } from "./problems.ts";

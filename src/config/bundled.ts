@@ -2,8 +2,8 @@
 import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { UsageError } from "../errors.ts";
-import { packagePath } from "../package-path.ts";
+import { UsageError } from "../common/errors.ts";
+import { packagePath } from "../common/package-path.ts";
 import { type Document, parseDocuments, parseYaml, splitField } from "../manifest/index.ts";
 import { findTemplates, type LoadedObject, toConfigProblem } from "./files.ts";
 import { API_VERSION, ISOLATED_TESTS_ANNOTATION } from "./names.ts";

@@ -1,5 +1,5 @@
 /** Default values of a configuration. */
-import { parseDuration } from "../durations.ts";
+import { parseDuration } from "../common/durations.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /** `dataplane` with every field set. Durations as text, as templates see them. */

@@ -1,5 +1,5 @@
 /** Warns about settings and snippets that were probably meant for a library, but that it does not read as written. */
-import { nearestName } from "../spelling.ts";
+import { nearestName } from "../common/spelling.ts";
 import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
 import { deepMerge, type JsonMap } from "./merge.ts";

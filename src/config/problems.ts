@@ -1,5 +1,5 @@
 /** Configuration problems, with their object, field and source location. */
-import { ConfigError } from "../errors.ts";
+import { ConfigError } from "../common/errors.ts";
 
 /** A location in a file. Lines are 1-based. */
 export interface SourcePosition {

@@ -1,5 +1,5 @@
 /** Warns about settings that a library does not read as written: misspelled names, wrong types and unknown values. */
-import { describeChoices, nearestName } from "../spelling.ts";
+import { describeChoices, nearestName } from "../common/spelling.ts";
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath } from "./problems.ts";
 import { settingAt } from "./renamed-settings.ts";

@@ -1,5 +1,5 @@
 /** Warns about templates that read a setting which does not exist, but resembles one that does. */
-import { nearestName } from "../spelling.ts";
+import { nearestName } from "../common/spelling.ts";
 import type { Assembled } from "./assemble.ts";
 import { deepMerge, isMap, type Json } from "./merge.ts";
 import type { ConfigProblem } from "./problems.ts";

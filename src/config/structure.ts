@@ -1,10 +1,10 @@
 /** Rules that the CRD schema cannot express. They apply to the merged configuration. */
 import { posix } from "node:path";
-import { JsonPathError } from "../errors.ts";
+import { JsonPathError } from "../common/errors.ts";
 import { type JsonPath, parseFieldSelector, parseJsonPath, trims } from "../stores/index.ts";
 import type { Assembled } from "./assemble.ts";
 import { DATAPLANE_DURATIONS, dataplaneOf, LEADER_ELECTION_DEFAULTS } from "./defaults.ts";
-import { parseDuration } from "../durations.ts";
+import { parseDuration } from "../common/durations.ts";
 import { PODS_ALIAS } from "./names.ts";
 import { type ConfigProblem, fieldPath, objectName } from "./problems.ts";
 import { MAIN_TEMPLATE, NAME_PREFIX } from "./sources.ts";

@@ -1,5 +1,5 @@
 /** Warns about incremental snippets that publish values to a group which nothing reads. */
-import { nearestName } from "../spelling.ts";
+import { nearestName } from "../common/spelling.ts";
 import type { Assembled } from "./assemble.ts";
 import { type ConfigProblem, fieldPath } from "./problems.ts";
 import { toTemplateSources } from "./sources.ts";

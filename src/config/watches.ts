@@ -1,6 +1,6 @@
 /** What must be watched for a specification, and how each store is indexed. */
 import { DEBOUNCE_DEFAULT_MS } from "./defaults.ts";
-import { parseDuration } from "../durations.ts";
+import { parseDuration } from "../common/durations.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
 
 /** One alias of `watchedResources`, with everything that decides its watch and its store. */

@@ -1,7 +1,7 @@
 /** The controller: `startController` connects the charts to Kubernetes, HAProxy and the agents, and serves the debug page's variables. */
 import { type WebhookOptions, WebhookServer } from "../admission/index.ts";
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
-import { exportCertificateExpiry } from "../certificate-metric.ts";
+import { exportCertificateExpiry } from "../common/certificate-metric.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import { createChecker, createSpawner, haproxyVersion } from "../haproxy/index.ts";
 import type { AllowList } from "../httpcontent/index.ts";

@@ -1,6 +1,6 @@
 /** `haptic dev` as a thing that other code can hold: the command line, `--once`, and tests that want a whole cluster. */
 import { createActor, waitFor } from "xstate";
-import { DevClusterError, HapticError } from "../errors.ts";
+import { DevClusterError, HapticError } from "../common/errors.ts";
 import { ConsoleReporter, type Outlet } from "./console/reporter.ts";
 import { controllerNames } from "./workloads/controller-processes.ts";
 import { withPlaces } from "./console/error-locations.ts";

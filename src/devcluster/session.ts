@@ -7,10 +7,10 @@ import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseAllDocuments } from "yaml";
-import { DevClusterError } from "../errors.ts";
+import { DevClusterError } from "../common/errors.ts";
 import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../kube/index.ts";
-import { packagePath } from "../package-path.ts";
+import { packagePath } from "../common/package-path.ts";
 import { addBundledLibraries } from "./bundled-libraries.ts";
 import { type AddressBlock, takeAddresses } from "./host/addresses.ts";
 import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.ts";

@@ -1,5 +1,5 @@
 /** The haproxy binary: where it is, what it can do, and its judgement of a configuration. */
-export { capabilitiesOf } from "./capabilities.ts";
+export { capabilitiesOf } from "./binary/capabilities.ts";
 export {
   checkConfiguration,
   type Checker,
@@ -8,7 +8,7 @@ export {
   createChecker,
   judge,
   refusalWords,
-} from "./check.ts";
+} from "./binary/check.ts";
 export {
   cacheFolder,
   installableVersions,
@@ -16,20 +16,26 @@ export {
   type LocateOptions,
   locateHaproxy,
   type HaproxySource,
-} from "./locate.ts";
-export { haproxyEnvironment, maskVariables } from "./environment.ts";
-export { claimScratch } from "./scratch.ts";
+} from "./binary/locate.ts";
+export { haproxyEnvironment, maskVariables } from "./binary/environment.ts";
+export { claimScratch } from "./binary/scratch.ts";
 export { type Comparison, reducePlan } from "./reduce/reduce.ts";
-export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./spawner.ts";
-export { compareVersions, type HaproxyVersion, haproxyVersion, lowestVersion, parseHaproxyVersion } from "./version.ts";
-export { countIdleConnections, hasOnlyIdleConnections, oldWorkerDescriptors } from "./connections.ts";
-export { masterProcesses, masterReload, type ReloadVerdict } from "./master.ts";
-export { checkConfig } from "./process.ts";
-export { getEntry, parseMapFile } from "./runtime-maps.ts";
-export { runOps } from "./runtime-ops.ts";
-export { type OpOutcome, safeWord } from "./runtime-protocol.ts";
-export { type Removal, removeBackend, removeServer, unpublishBackend } from "./runtime-removal.ts";
-export { readServers, type ServerRow } from "./runtime-servers.ts";
-export { readServerStats, type ServerStats } from "./runtime-stats.ts";
-export { RuntimeSession, sameWorker, type WorkerIdentity, type WorkerInfo } from "./runtime.ts";
-export { connectWorker, type HaproxySockets } from "./worker-connection.ts";
+export { createSpawner, type Spawner, type SpawnRequest, type SpawnResult } from "./binary/spawner.ts";
+export {
+  compareVersions,
+  type HaproxyVersion,
+  haproxyVersion,
+  lowestVersion,
+  parseHaproxyVersion,
+} from "./binary/version.ts";
+export { countIdleConnections, hasOnlyIdleConnections, oldWorkerDescriptors } from "./runtime/connections.ts";
+export { masterProcesses, masterReload, type ReloadVerdict } from "./runtime/master.ts";
+export { checkConfig } from "./binary/process.ts";
+export { getEntry, parseMapFile } from "./runtime/maps.ts";
+export { runOps } from "./runtime/ops.ts";
+export { type OpOutcome, safeWord } from "./runtime/protocol.ts";
+export { type Removal, removeBackend, removeServer, unpublishBackend } from "./runtime/removal.ts";
+export { readServers, type ServerRow } from "./runtime/servers.ts";
+export { readServerStats, type ServerStats } from "./runtime/stats.ts";
+export { RuntimeSession, sameWorker, type WorkerIdentity, type WorkerInfo } from "./runtime/runtime.ts";
+export { connectWorker, type HaproxySockets } from "./runtime/worker-connection.ts";

@@ -1,6 +1,6 @@
 /** Decides which destinations templates may fetch from. No I/O. */
 import { BlockList, isIP } from "node:net";
-import { UsageError } from "../errors.ts";
+import { UsageError } from "../common/errors.ts";
 
 /** The default on a developer's machine, where sources often listen on loopback. */
 export const LOCAL_ALLOW_LIST = "*,127.0.0.0/8,::1";

@@ -1,5 +1,5 @@
 /** What the server serves: aggregated discovery in two requests, or one request a group version where that is not known. */
-import { KubeError } from "../errors.ts";
+import { KubeError } from "../common/errors.ts";
 import { groupVersionPath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
 import type { ServedResource } from "./types.ts";

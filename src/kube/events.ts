@@ -1,6 +1,6 @@
 /** Events on objects (core v1): one object for each story, counted up while the same thing goes on happening. */
 import { hash } from "node:crypto";
-import { KubeError } from "../errors.ts";
+import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 

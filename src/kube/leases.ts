@@ -1,6 +1,6 @@
 /** Leases (coordination.k8s.io/v1) by compare-and-swap, and the leader epoch that one of their annotations counts. */
 import { Observable } from "rxjs";
-import { KubeError } from "../errors.ts";
+import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 

@@ -4,8 +4,8 @@
  * longer knows that version (410), or where the versions it names show that it is not the same server any more.
  */
 import { Observable, type Subscriber } from "rxjs";
-import { KubeError } from "../errors.ts";
-import { parseJson } from "../json.ts";
+import { KubeError } from "../common/errors.ts";
+import { parseJson } from "../common/json.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { unreachable, watchRefusal } from "./http/errors.ts";
 import { Backoff, WATCH_BACKOFF, type BackoffOptions } from "./backoff.ts";

@@ -1,5 +1,5 @@
 /** Reads objects by name. */
-import { KubeError } from "../errors.ts";
+import { KubeError } from "../common/errors.ts";
 import { objectId } from "../stores/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";

@@ -1,5 +1,5 @@
 /** JSON values in a row, as `jq` prints them. Large JSON files cost far less here than in the YAML parser. */
-import { parseJson } from "../json.ts";
+import { parseJson } from "../common/json.ts";
 import { MAX_DEPTH } from "./limits.ts";
 
 export interface JsonValue {

@@ -1,5 +1,5 @@
 /** Types of YAML scalars as kubectl resolves them: YAML 1.1 booleans and octals, but no dates or base-60 numbers. */
-import { narrowInteger } from "../json.ts";
+import { narrowInteger } from "../common/json.ts";
 
 export type Scalar = string | number | bigint | boolean | null;
 

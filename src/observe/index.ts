@@ -11,6 +11,6 @@ export { LiveServer } from "./live/server.ts";
 export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } from "./tracing/render-traces.ts";
 export { isLogLevel, LOG_LEVELS, type LogLevel, readLogLevel } from "./logging/log-level.ts";
 export { ControllerMetrics, type MetricSources } from "./metrics.ts";
-export { type MetricsServer, startMetricsServer } from "../metrics-server.ts";
+export { type MetricsServer, startMetricsServer } from "../common/metrics-server.ts";
 export { connectInspector } from "./live/inspector-relay.ts";
 export { messageOf } from "./live/inspector.ts";

@@ -4,9 +4,9 @@
  * of files are left out, but for maps and crt-lists, whose entries are compared one by one.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
-import { PlanBlobError } from "../errors.ts";
-import { blockOf } from "./chunks.ts";
-import type { ChunkedTree } from "./keyed-tree.ts";
+import { PlanBlobError } from "../common/errors.ts";
+import { blockOf } from "./tree/chunks.ts";
+import type { ChunkedTree } from "./tree/keyed-tree.ts";
 import { assemblePlan, emptyTrees, PLAN_SCHEMA_VERSION } from "./plan.ts";
 import type { Block, FileKind, KeyedTree, PlanFile, RenderPlan, TreeChunk } from "./types.ts";
 

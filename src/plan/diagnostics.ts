@@ -1,5 +1,5 @@
 /** Relates the messages of HAProxy and of validator sidecars to the files of a plan. */
-import { joinBlocks } from "./chunks.ts";
+import { joinBlocks } from "./tree/chunks.ts";
 import { sectionKeyword } from "./structure.ts";
 import type { RenderPlan, PlanFile } from "./types.ts";
 

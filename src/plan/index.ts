@@ -10,14 +10,14 @@ export {
   rootDigest,
   splices,
   totalSize,
-} from "./chunks.ts";
-export { definitionsOf } from "./definitions.ts";
-export { canonicalJson, sha256 } from "./digest.ts";
-export { type DiffOptions, diffPlans } from "./diff.ts";
+} from "./tree/chunks.ts";
+export { definitionsOf } from "./diff/definitions.ts";
+export { canonicalJson, sha256 } from "./tree/digest.ts";
+export { type DiffOptions, diffPlans } from "./diff/diff.ts";
 export { diffInPlace, type InPlaceDiff, type WorkerView, workerView } from "./in-place/index.ts";
-export { formatProof, planProof, proofTerm, type ProvenFile } from "./set-proof.ts";
-export { ChunkedTree, compareKeys, isBorder, treeDifferences, type TreeDifference } from "./keyed-tree.ts";
-export type { LoadedFiles } from "./ledger.ts";
+export { formatProof, planProof, proofTerm, type ProvenFile } from "./tree/set-checksum.ts";
+export { ChunkedTree, compareKeys, isBorder, treeDifferences, type TreeDifference } from "./tree/keyed-tree.ts";
+export type { LoadedFiles } from "./diff/diff-builder.ts";
 export {
   assemblePlan,
   backendDigest,
@@ -49,10 +49,10 @@ export {
   UNKNOWN_BASELINE,
   WHOLE_SET,
   WORKER_BEHIND,
-} from "./reasons.ts";
-export { fewObjects, objectName } from "./makers.ts";
-export { RELOAD_RULES } from "./reload-rules.ts";
-export { isPayloadSafe } from "./maps.ts";
+} from "./reasons/reasons.ts";
+export { fewObjects, objectName } from "./diff/change-sources.ts";
+export { RELOAD_RULES } from "./reasons/reload-rules.ts";
+export { isPayloadSafe } from "./files/maps.ts";
 export { isSettingsMap, settingsMapName } from "./settings.ts";
 export {
   mountDiscriminator,
@@ -68,7 +68,7 @@ export {
 } from "./structure.ts";
 export type * from "./types.ts";
 export type * from "./ops.ts";
-export { LINE_LIMIT } from "./payloads.ts";
-export { pemBlocks, withoutEmptyLines } from "./pem.ts";
+export { LINE_LIMIT } from "./files/payloads.ts";
+export { pemBlocks, withoutEmptyLines } from "./files/pem.ts";
 export { annotateAlerts, findLocations, type Location, splitDiagnostics } from "./diagnostics.ts";
 export { redactOperations, redactSecrets } from "./redaction.ts";

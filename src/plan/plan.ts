@@ -1,7 +1,7 @@
 /** Making plans: the trees with their value digests, files from blocks, and the identity over all of it. */
-import { rootDigest, totalSize } from "./chunks.ts";
-import { sha256 } from "./digest.ts";
-import { ChunkedTree } from "./keyed-tree.ts";
+import { rootDigest, totalSize } from "./tree/chunks.ts";
+import { sha256 } from "./tree/digest.ts";
+import { ChunkedTree } from "./tree/keyed-tree.ts";
 import type {
   BackendRecord,
   Block,
@@ -14,7 +14,7 @@ import type {
   PlanSummary,
   RenderPlan,
 } from "./types.ts";
-import { containsPrivateKey } from "./pem.ts";
+import { containsPrivateKey } from "./files/pem.ts";
 
 /** Version of the plan's canonical encoding and of its blob. */
 export const PLAN_SCHEMA_VERSION = 1;

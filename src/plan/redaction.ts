@@ -1,5 +1,5 @@
 /** Keeps the content of secret files out of messages and reports. */
-import { joinBlocks } from "./chunks.ts";
+import { joinBlocks } from "./tree/chunks.ts";
 import type { Op } from "./ops.ts";
 import type { PlanFile } from "./types.ts";
 

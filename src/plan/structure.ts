@@ -2,7 +2,7 @@
  * The structure tree: text of haproxy.cfg outside declared backends and profiles, cut at section headers so that a
  * reload's reason can name the section. Only lines without indentation are looked at; nothing is parsed further.
  */
-import { sha256 } from "./digest.ts";
+import { sha256 } from "./tree/digest.ts";
 import type { Digest } from "./types.ts";
 
 /** First words of lines that begin a section. */

@@ -5,7 +5,7 @@
  */
 
 import type { Op } from "./ops.ts";
-import type { ReloadReason } from "./reasons.ts";
+import type { ReloadReason } from "./reasons/reasons.ts";
 
 /** Lower-case hex SHA-256. */
 export type Digest = string;
@@ -21,7 +21,7 @@ export interface Block {
 /** File kinds of the agent's contract. */
 export type FileKind = "config" | "map" | "cert" | "ca" | "crtlist" | "general";
 
-/** One rendered file. `digest` = SHA-256 over its blocks' digests and sizes (see plan/chunks.ts), not over the bytes. */
+/** One rendered file. `digest` = SHA-256 over its blocks' digests and sizes (see tree/chunks.ts), not over the bytes. */
 export interface PlanFile {
   /** Relative to the agent's base directory, canonical: `haproxy.cfg`, `maps/host.map`, `ssl/example_com.pem`. */
   readonly path: string;

@@ -3,7 +3,7 @@ import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
 import { constants, zstdCompress } from "node:zlib";
-import { PublishError } from "../errors.ts";
+import { PublishError } from "../common/errors.ts";
 import { joinBlocks } from "../plan/index.ts";
 import type { Pause, PlanFile } from "../plan/index.ts";
 

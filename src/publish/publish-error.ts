@@ -1,5 +1,5 @@
 /** What the API server refused, in one word. */
-import { KubeError, PublishError, type PublishFailure } from "../errors.ts";
+import { KubeError, PublishError, type PublishFailure } from "../common/errors.ts";
 
 /** One word for what the API server said, and its words. */
 export function troubleOf(error: unknown): { readonly reason: PublishFailure; readonly message: string } {

@@ -2,7 +2,7 @@
 import { sha256 } from "../plan/index.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { FileReference, HAProxyCfgStatus } from "../config/index.ts";
-import { PublishError } from "../errors.ts";
+import { PublishError } from "../common/errors.ts";
 import { type Bundle, bundleFiles, type PublishedFile } from "./bundles.ts";
 import { assertReadable, checksumOf } from "./content.ts";
 import { carrierOf, type FileList, fileObjectName } from "./names.ts";

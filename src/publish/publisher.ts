@@ -4,7 +4,7 @@
  */
 import type { HAProxyCfgStatus } from "../config/index.ts";
 import type { PublicationReport } from "../../machines/controller/leader/publisher.ts";
-import { PublishError } from "../errors.ts";
+import { PublishError } from "../common/errors.ts";
 import type { KubeClient } from "../kube/types.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import { PlanTracker, type PlanUpdate, remember } from "./plans.ts";

@@ -2,7 +2,7 @@
 import { promisify } from "node:util";
 import { zstdDecompress } from "node:zlib";
 import type { HAProxyCfg } from "../config/index.ts";
-import { KubeError, PublishError } from "../errors.ts";
+import { KubeError, PublishError } from "../common/errors.ts";
 import { ignoreNotFound, type KubeClient } from "../kube/index.ts";
 import { cutBytes, type FileKind, type PlanFile, planFile, sha256 } from "../plan/index.ts";
 import type { KubeObject } from "../stores/types.ts";

@@ -1,6 +1,6 @@
 /** The status of a HAProxyCfg: conditions and where it runs, and whether what is published says it already. Pure. */
 import type { Condition, DeployedToPod, HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
-import type { PublishFailure } from "../errors.ts";
+import type { PublishFailure } from "../common/errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 
 /** What HAProxy says of the newest render; a part is undefined while this term has not heard of it. */

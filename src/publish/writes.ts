@@ -1,6 +1,6 @@
 /** Reads and writes of published objects. Every write of the HAProxyCfg names the version that it changes. */
 import type { HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
-import { KubeError, PublishError } from "../errors.ts";
+import { KubeError, PublishError } from "../common/errors.ts";
 import type { KubeClient, ResourceTarget } from "../kube/types.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { Bundle } from "./bundles.ts";

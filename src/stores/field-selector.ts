@@ -1,5 +1,5 @@
 /** Client-side field selector of a watched resource: `path=value`, on any field. */
-import { JsonPathError } from "../errors.ts";
+import { JsonPathError } from "../common/errors.ts";
 import { allValues, parsePrefix, type JsonPath } from "./json-path.ts";
 
 export interface FieldSelector {

@@ -3,7 +3,7 @@
  * inside a key escaped (`metadata.labels.kubernetes\.io/service-name`), quoted keys (`metadata.annotations['a.b/c']`),
  * array elements (`spec.rules[0].host`, `[-1]` = the last) and every element (`endpoints[*].zone`, `.*`).
  */
-import { JsonPathError } from "../errors.ts";
+import { JsonPathError } from "../common/errors.ts";
 
 export type PathSegment =
   | { readonly type: "key"; readonly key: string }

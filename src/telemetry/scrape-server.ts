@@ -1,7 +1,7 @@
 /** Serves `/metrics` in chunks, and lets the event loop receive records between them. */
 import { pipeline } from "node:stream/promises";
 import type { Registry } from "prom-client";
-import { listenPlain, type PlainServer } from "../plain-server.ts";
+import { listenPlain, type PlainServer } from "../common/plain-server.ts";
 import type { RouteMetrics } from "./route-metrics.ts";
 
 const CHUNK_LENGTH = 16_384;

@@ -1,5 +1,5 @@
 /** The template engine: sources in, a compiled set out. */
-import { TemplateError } from "../errors.ts";
+import { TemplateError } from "../common/errors.ts";
 import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
 import type { CompileCache } from "./compile-cache.ts";

@@ -3,9 +3,9 @@
 import type { Profile } from "./profile.ts";
 import type { Provenance } from "./provenance.ts";
 import type { Place } from "./syntax/problems.ts";
-import type { TemplateProblem } from "./syntax/source.ts";
+import type { TemplateProblem } from "../common/template-source.ts";
 
-export type { TemplateProblem, TemplateSource } from "./syntax/source.ts";
+export type { TemplateProblem, TemplateSource } from "../common/template-source.ts";
 
 /** What one entry point may see. `root` = haproxy.cfg, maps, files …; `component` = an incremental snippet. */
 export type EntryKind = "root" | "component";

@@ -1,6 +1,6 @@
 /** Evaluates one assertion against a render. */
 import { MAIN_TEMPLATE, type TestAssertion } from "../config/index.ts";
-import { JsonPathError } from "../errors.ts";
+import { JsonPathError } from "../common/errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 import { describeErrorOrigin, findErrorOrigins } from "../render/index.ts";
 import { allValues, parseJsonPath } from "../stores/index.ts";

@@ -11,7 +11,7 @@ import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths } from "../../src/agent/index.ts";
 import type { ApplyResult, Manifest } from "../../src/agent/api.ts";
-import { RuntimeSession } from "../../src/haproxy/runtime.ts";
+import { RuntimeSession } from "../../src/haproxy/runtime/runtime.ts";
 import type { Op } from "../../src/plan/ops.ts";
 import {
   CLIENT_NAME,

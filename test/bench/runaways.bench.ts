@@ -4,7 +4,7 @@
  */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { TemplateError } from "../../src/errors.ts";
+import { TemplateError } from "../../src/common/errors.ts";
 import { createEngine, type TemplateSource } from "../../src/templating/index.ts";
 import { recordRow } from "../support/report.ts";
 import { runawayFiles, runaways } from "../support/runaways.ts";

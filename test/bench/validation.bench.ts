@@ -11,7 +11,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { compile } from "../../src/cli/input/compile.ts";
 import { capabilitiesOf } from "../../src/haproxy/index.ts";
-import { createMirror } from "../../src/haproxy/mirror.ts";
+import { createMirror } from "../../src/haproxy/binary/mirror.ts";
 import { createFixtureLoader } from "../../src/validation/fixtures.ts";
 import { Scenario } from "../../src/validation/scenario.ts";
 import { Folder } from "../e2e/cli/harness.ts";

@@ -1,6 +1,6 @@
 /** Runs generated and damaged programs on hostile inputs and looks whether anything but a template's own error comes out. */
 import { createHash } from "node:crypto";
-import { TemplateError } from "../../src/errors.ts";
+import { TemplateError } from "../../src/common/errors.ts";
 
 import { functionNames } from "../oracle/agreement.ts";
 import { compileFiles, runEngine } from "../oracle/compare.ts";

@@ -1,5 +1,5 @@
 /** Programs that must be stopped or interrupted, for the proof that the bounds of a run hold. */
-import { TemplateError } from "../../src/errors.ts";
+import { TemplateError } from "../../src/common/errors.ts";
 import {
   createEngine,
   hostObject,

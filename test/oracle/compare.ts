@@ -2,7 +2,7 @@
 import { generateKeyPairSync, webcrypto } from "node:crypto";
 import "reflect-metadata";
 import * as x509 from "@peculiar/x509";
-import { TemplateError } from "../../src/errors.ts";
+import { TemplateError } from "../../src/common/errors.ts";
 import { callFunction, createEngine, hostObject, runSync, type CompiledSet } from "../../src/templating/index.ts";
 import { parseTemplate } from "../../src/templating/syntax/parser.ts";
 import { frozen, GLOBALS } from "./generate/data.ts";

@@ -3,7 +3,7 @@ import { Observable, Subject } from "rxjs";
 import { SimulatedClock } from "xstate";
 import { createController } from "../../src/controller/index.ts";
 import type { AgentPort, ControllerCore } from "../../src/controller/index.ts";
-import { KubeError } from "../../src/errors.ts";
+import { KubeError } from "../../src/common/errors.ts";
 import type { KubeClient, PatchOptions, ResourceTarget, WatchSignal } from "../../src/kube/types.ts";
 import type { KubeObject } from "../../src/stores/types.ts";
 import type { FakeAgent, World } from "./world.ts";

@@ -5,7 +5,7 @@ import { SimulatedClock } from "xstate";
 import type { AgentState, ApplyResult, Manifest } from "../../src/agent/api.ts";
 import { createController } from "../../src/controller/index.ts";
 import type { AgentPort, ApplyAnswer, ControllerCore, ControllerPorts } from "../../src/controller/index.ts";
-import { KubeError } from "../../src/errors.ts";
+import { KubeError } from "../../src/common/errors.ts";
 import type { KubeClient, OpenApiAnswer, ResourceTarget, WatchSignal } from "../../src/kube/types.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../src/plan/index.ts";
 import type { RenderPlan } from "../../src/plan/types.ts";

@@ -21,7 +21,7 @@ const sources = globSync("../../src/**/*.ts", { cwd: import.meta.dirname })
   .map((file) => readFileSync(resolve(import.meta.dirname, file), "utf8"));
 for (const rule of Object.keys(RELOAD_RULES)) {
   if (sources.some((text) => text.includes(`"${rule}"`))) continue;
-  console.error(`src/plan/reload-rules.ts: nothing reloads for the reason ${rule}`);
+  console.error(`src/plan/reasons/reload-rules.ts: nothing reloads for the reason ${rule}`);
   process.exitCode = 1;
 }
 
@@ -34,7 +34,7 @@ if (!process.argv.includes("--check")) {
   if (after !== before) writeFileSync(page, after);
 } else if (after !== before) {
   console.error(
-    "docs/concepts/reloads.md: the table of reasons is not that of src/plan/reload-rules.ts; run node tools/generate/reloads-page.ts",
+    "docs/concepts/reloads.md: the table of reasons is not that of src/plan/reasons/reload-rules.ts; run node tools/generate/reloads-page.ts",
   );
   process.exitCode = 1;
 }

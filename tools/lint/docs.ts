@@ -11,14 +11,15 @@ const problems: string[] = [];
 
 /** Every code has exactly one row, every row a code. */
 function checkErrors(): void {
-  const inCode = [...read("src/errors.ts").matchAll(/"(HAPTIC_E_[A-Z0-9_]+)"/g)].map(([, code]) => code!);
+  const inCode = [...read("src/common/errors.ts").matchAll(/"(HAPTIC_E_[A-Z0-9_]+)"/g)].map(([, code]) => code!);
   const inDocs = [...read("docs/reference/errors.md").matchAll(/^\| `(HAPTIC_E_[A-Z0-9_]+)` \|(.*)\|$/gm)];
   const documented = inDocs.map(([, code]) => code!);
   for (const code of new Set(inCode)) {
-    if (!documented.includes(code)) problems.push(`docs/reference/errors.md: no row for ${code} of src/errors.ts`);
+    if (!documented.includes(code))
+      problems.push(`docs/reference/errors.md: no row for ${code} of src/common/errors.ts`);
   }
   for (const code of new Set(documented)) {
-    if (!inCode.includes(code)) problems.push(`docs/reference/errors.md: ${code} is not in src/errors.ts`);
+    if (!inCode.includes(code)) problems.push(`docs/reference/errors.md: ${code} is not in src/common/errors.ts`);
     if (documented.filter((other) => other === code).length > 1)
       problems.push(`docs/reference/errors.md: ${code} has two rows`);
   }

@@ -215,7 +215,7 @@ if (flags.list) {
 
 const copy = mkdtempSync(join(tmpdir(), "haptic-faults-"));
 try {
-  for (const path of ["src/templating", "src/errors.ts", "test/oracle", "package.json"]) {
+  for (const path of ["src/templating", "src/common", "test/oracle", "package.json"]) {
     mkdirSync(join(copy, path, ".."), { recursive: true });
     cpSync(join(root, path), join(copy, path), { recursive: true });
   }

@@ -3,7 +3,7 @@
  * calls; what a step needs of the request is on its ticket.
  */
 import { rmSync } from "node:fs";
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";

@@ -1,5 +1,5 @@
 /** The steps of one apply, of a reload and of a roll back, on what the agent holds. The charts call them in their order. */
-import { AgentRequestError, AgentTreeError, RuntimeError, RuntimeTokenError } from "../../errors.ts";
+import { AgentRequestError, AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
 import {
   masterReload,
   sameWorker,

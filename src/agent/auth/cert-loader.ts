@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { AgentTreeError } from "../../errors.ts";
+import { AgentTreeError } from "../../common/errors.ts";
 
 export interface Credentials {
   readonly cert: Buffer;

@@ -1,6 +1,6 @@
 /** How long a request's body may take: one slow client holds no memory and no room on the disk for ever. */
 import type { IncomingMessage } from "node:http";
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 
 export interface BodyTimeouts {
   /** Milliseconds without a byte. */

@@ -7,8 +7,8 @@
 import { mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer as createGuard, type Server as Guard, type Socket } from "node:net";
 import { basename, dirname } from "node:path";
-import { AgentRequestError, AgentTreeError } from "../../errors.ts";
-import { listenPlain, type PlainServer } from "../../plain-server.ts";
+import { AgentRequestError, AgentTreeError } from "../../common/errors.ts";
+import { listenPlain, type PlainServer } from "../../common/plain-server.ts";
 import type { Answer } from "../apply/context.ts";
 import { answerOf } from "./server.ts";
 

@@ -1,5 +1,5 @@
 /** Addresses to listen on, as flags write them. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 
 /** `host:port`, `:port` (every address) or `[v6]:port`. @throws UsageError naming the flag. */
 export function parseListen(flag: string, listen: string): { host: string; port: number } {

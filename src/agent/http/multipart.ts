@@ -5,7 +5,7 @@
 import type { IncomingMessage } from "node:http";
 import { rmSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 import { LIMITS, type Manifest } from "../api.ts";
 import type { Part } from "../apply/staging.ts";
 

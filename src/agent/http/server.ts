@@ -4,7 +4,7 @@
  */
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
-import { AgentRequestError, HapticError } from "../../errors.ts";
+import { AgentRequestError, HapticError } from "../../common/errors.ts";
 import { LIMITS } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";

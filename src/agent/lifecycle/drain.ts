@@ -2,7 +2,7 @@
 import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
 import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
-import { RuntimeError } from "../../errors.ts";
+import { RuntimeError } from "../../common/errors.ts";
 import {
   connectWorker,
   countIdleConnections,
@@ -10,7 +10,7 @@ import {
   oldWorkerDescriptors,
   type HaproxySockets,
 } from "../../haproxy/index.ts";
-import { listenPlain } from "../../plain-server.ts";
+import { listenPlain } from "../../common/plain-server.ts";
 import { answerOf } from "../http/server.ts";
 
 export interface DrainOptions extends HaproxySockets {

@@ -1,5 +1,5 @@
 /** The start wrapper's requests to a living agent: make the files whole, or go back to the last known good set. */
-import { AgentTreeError } from "../../errors.ts";
+import { AgentTreeError } from "../../common/errors.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { foldForStart, returnToLastGood } from "./prepare-files.ts";
 

@@ -5,7 +5,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { firstValueFrom, timer } from "rxjs";
-import { AgentTreeError } from "../../errors.ts";
+import { AgentTreeError } from "../../common/errors.ts";
 import { checkConfig } from "../../haproxy/index.ts";
 import { StateStore } from "../state/state-store.ts";
 import { askAgent, LocalLock } from "../http/control-socket.ts";

@@ -1,5 +1,5 @@
 /** Is an operation of a manifest of the right form? Whether HAProxy's command line takes its words is judged where they are written. */
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 import type { Op, OpKind } from "../../plan/ops.ts";
 import { LIMITS } from "../api.ts";
 import { AGENT_OPS_34 } from "../capabilities.ts";

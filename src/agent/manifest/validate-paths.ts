@@ -1,5 +1,5 @@
 /** Which paths a manifest may name. The agent owns one tree; nothing may leave it or meet the agent's own files. */
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 import { LIMITS } from "../api.ts";
 
 /** The link that HAProxy loads through; no file of a manifest may lie there. */

@@ -1,5 +1,5 @@
 /** Is what came a manifest within the limits? Types, numbers and paths; the fence and the digests come later. */
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 import { IDENTITY_VERSION, LIMITS, type BlockRef, type Manifest, type ManifestFile, type Token } from "../api.ts";
 import { checkOp } from "./validate-ops.ts";
 import { checkPath, checkPathSet } from "./validate-paths.ts";

@@ -1,5 +1,5 @@
 /** Optional manifest fields that carry the configuration's reload timings. Each overrides its flag until the next apply. */
-import { AgentRequestError } from "../../errors.ts";
+import { AgentRequestError } from "../../common/errors.ts";
 
 export interface ReloadTimings {
   /** Overrides `--reload-interval-min`. */

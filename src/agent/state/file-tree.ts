@@ -19,7 +19,7 @@ import {
 } from "node:fs";
 import { open, readFile, rm, writeFile, type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { AgentTreeError } from "../../errors.ts";
+import { AgentTreeError } from "../../common/errors.ts";
 import { sha256 } from "./digests.ts";
 import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
 import { discard, linkTarget, readLink, turnLink } from "./symlinks.ts";

@@ -17,7 +17,7 @@ import {
   writeSync,
 } from "node:fs";
 import { crc32 } from "node:zlib";
-import { AgentTreeError } from "../../errors.ts";
+import { AgentTreeError } from "../../common/errors.ts";
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
 import type { Op } from "../../plan/ops.ts";

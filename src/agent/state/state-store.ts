@@ -3,7 +3,7 @@
  * that leaves the old set or the new one after a kill at any point; which step comes when is the charts' affair.
  */
 import { join } from "node:path";
-import { AgentTreeError, RuntimeError, RuntimeTokenError } from "../../errors.ts";
+import { AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
 import {
   connectWorker,
   type RuntimeSession,

@@ -1,7 +1,7 @@
 /** Serves the agent's metrics. The packages that this needs are loaded only where somebody may ask. */
 import type { Logger } from "pino";
-import { exportCertificateExpiry } from "../../certificate-metric.ts";
-import { startMetricsServer } from "../../metrics-server.ts";
+import { exportCertificateExpiry } from "../../common/certificate-metric.ts";
+import { startMetricsServer } from "../../common/metrics-server.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { parseListen } from "../http/listen-address.ts";
 import { AgentMetrics } from "./metrics.ts";

@@ -1,7 +1,7 @@
 /** Does the worker hold what operations were to bring about? Only the objects that they touched are read. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
-import { RuntimeError } from "../../errors.ts";
+import { RuntimeError } from "../../common/errors.ts";
 import { getEntry, parseMapFile, readServers, type RuntimeSession, type ServerRow } from "../../haproxy/index.ts";
 import { pemBlocks } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";

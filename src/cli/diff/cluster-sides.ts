@@ -12,7 +12,7 @@ import {
   type WatchSpec,
 } from "../../config/index.ts";
 import { readResourceSchemas } from "../../controller/index.ts";
-import { KubeError } from "../../errors.ts";
+import { KubeError } from "../../common/errors.ts";
 import { PLAN_ANNOTATION } from "../../publish/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore } from "../../stores/index.ts";
 import { type Cluster, getConfig, getPublished, mergeLibraries } from "../input/cluster.ts";

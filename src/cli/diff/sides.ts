@@ -2,7 +2,7 @@
 import type { AgentState } from "../../agent/api.ts";
 import { type AgentClientOptions, createAgentClient } from "../../agent/client.ts";
 import { type PodState, podStateOf } from "../../controller/index.ts";
-import { AgentClientError, UsageError } from "../../errors.ts";
+import { AgentClientError, UsageError } from "../../common/errors.ts";
 import { readText } from "../../manifest/index.ts";
 import { decodePlan } from "../../plan/index.ts";
 import type { Loaded } from "../input/loading.ts";

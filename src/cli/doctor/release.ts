@@ -10,7 +10,7 @@ import {
   resolveConfig,
   type ResolvedConfig,
 } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { ignoreNotFound, type KubeClient, type ResourceTarget } from "../../kube/index.ts";
 import { CONFIG_LABEL } from "../../publish/index.ts";
 import type { KubeObject } from "../../stores/index.ts";

@@ -1,5 +1,5 @@
 /** Runs the checks and formats their findings. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { checkCertificates } from "./checks/certificates.ts";
 import { checkClasses } from "./checks/classes.ts";
 import { checkConfig, checkQuarantine } from "./checks/config.ts";

@@ -1,5 +1,5 @@
 /** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on socket files in its folder. */
-import { ConfigError } from "../../errors.ts";
+import { ConfigError } from "../../common/errors.ts";
 import { sectionKeyword } from "../../plan/index.ts";
 
 export interface Bind {

@@ -1,5 +1,5 @@
 /** Finds the ports of the HAProxy pods that a URL's port leads to. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import type { RenderResult } from "../../render/index.ts";
 import type { Bind } from "./isolate.ts";
 

@@ -1,7 +1,7 @@
 /** The Lua of the private HAProxy: which scripts may run, and the probe that reports their decisions. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 
 const COMMENT_OR_STRING = /(--)?\[(=*)\[[^]*?\]\2\]|(--).*|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'/g;
 

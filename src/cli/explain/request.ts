@@ -1,7 +1,7 @@
 /** Turns the arguments of `haptic explain` into a request. */
 import { validateHeaderName, validateHeaderValue } from "node:http";
 import { isIP } from "node:net";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import type { Probe } from "./sandbox.ts";
 
 export function parseHeader(flag: string, text: string): readonly [name: string, value: string] {

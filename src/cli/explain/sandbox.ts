@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
-import { ConfigError } from "../../errors.ts";
+import { ConfigError } from "../../common/errors.ts";
 import { claimScratch, haproxyEnvironment, judge, maskVariables } from "../../haproxy/index.ts";
 import { joinBlocks, redactSecrets, type RenderPlan } from "../../plan/index.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";

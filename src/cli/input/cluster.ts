@@ -7,7 +7,7 @@ import {
   type HAProxyTemplateConfig,
   type HAProxyTemplateLibrary,
 } from "../../config/index.ts";
-import { ConfigError } from "../../errors.ts";
+import { ConfigError } from "../../common/errors.ts";
 import { createKubeClient, findConnection, type KubeClient, type ResourceTarget } from "../../kube/index.ts";
 import { CONFIG_LABEL } from "../../publish/index.ts";
 import type { KubeObject } from "../../stores/index.ts";

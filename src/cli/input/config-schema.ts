@@ -11,7 +11,7 @@ import {
 import { normalizeCustom, type StructuralSchema } from "../../devcluster/offline.ts";
 import { splitField } from "../../manifest/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import { specSchemas, validateConfigSpec, validateLibrarySpec } from "./crd-validator.generated.ts";
 
 type Finding = Pick<ConfigProblem, "kind" | "field" | "message" | "hint">;

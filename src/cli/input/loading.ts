@@ -20,7 +20,7 @@ import {
   toTemplateSources,
   withBundledLibraries,
 } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import type { SettingOrigin } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { InputError } from "../output/errors.ts";

@@ -1,6 +1,6 @@
 /** Renders the input with the annotation libraries and builds the report. */
 import { EMPTY_CONFIG, mergeAll, parseObjects, PODS_ALIAS } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
 import { joinBlocks } from "../../plan/index.ts";
 import type { RenderResult } from "../../render/index.ts";

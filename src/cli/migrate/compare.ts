@@ -1,5 +1,5 @@
 /** Replays the same requests against the old and the new proxy, and classifies the differences. */
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { VERDICTS } from "./findings.ts";
 import { type Address, assertReachable, type Outcome, replay, type Scheme } from "./replay.ts";
 import type { Probe, Verdict } from "./types.ts";

@@ -1,11 +1,11 @@
 /** Collects the objects to check, from files or from a cluster. */
 import { readFileSync } from "node:fs";
 import { type LoadedFiles, type LoadedObject, mergeAll } from "../../config/index.ts";
-import { KubeError } from "../../errors.ts";
+import { KubeError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/index.ts";
 import { parseYaml } from "../../manifest/index.ts";
-import { packagePath } from "../../package-path.ts";
-import { editDistance } from "../../spelling.ts";
+import { packagePath } from "../../common/package-path.ts";
+import { editDistance } from "../../common/spelling.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
 import type { Input, Rules } from "./types.ts";

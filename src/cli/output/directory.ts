@@ -1,6 +1,6 @@
 /** Creates the directory of `--output-dir`. */
 import { mkdirSync } from "node:fs";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 
 export function createOutputDirectory(directory: string): void {
   try {

@@ -1,5 +1,5 @@
 /** Reports the error that ended a command. */
-import { HapticError } from "../../errors.ts";
+import { HapticError } from "../../common/errors.ts";
 import { printJson } from "./print.ts";
 
 /** Invalid input files or templates. Each problem has its text for terminals and more members for `-o json`. */

@@ -1,5 +1,5 @@
 /** Converts the commands' problems to those that the editor marks. */
-import { HapticError } from "../../errors.ts";
+import { HapticError } from "../../common/errors.ts";
 import { InputError } from "../output/errors.ts";
 import type { ReportedProblem } from "../output/problems.ts";
 import type { Position, Problem, SourceFile } from "./protocol.ts";

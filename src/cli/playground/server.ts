@@ -9,7 +9,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { extname, resolve } from "node:path";
 import { isMap } from "../../manifest/index.ts";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 import { complete } from "./completions.ts";
 import type { Evaluator } from "./evaluator.ts";
 import type { SourceFile, Workspace } from "./protocol.ts";

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { CONFIG_KIND } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
-import { packagePath } from "../../package-path.ts";
+import { UsageError } from "../../common/errors.ts";
+import { packagePath } from "../../common/package-path.ts";
 import type { SourceFile, Workspace } from "./protocol.ts";
 
 const EXAMPLES: Readonly<Record<string, readonly string[]>> = {

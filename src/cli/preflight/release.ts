@@ -8,8 +8,8 @@ import {
   type LoadedFiles,
   parseObjects,
 } from "../../config/index.ts";
-import { ConfigError, UsageError } from "../../errors.ts";
-import { packagePath } from "../../package-path.ts";
+import { ConfigError, UsageError } from "../../common/errors.ts";
+import { packagePath } from "../../common/package-path.ts";
 import { type Cluster, listLibraries } from "../input/cluster.ts";
 import { decodeConfigObject } from "../input/config-schema.ts";
 import type { LoadOptions } from "../input/loading.ts";

@@ -1,6 +1,6 @@
 /** Value parsers and flag declarations that several commands share. */
-import { parseDuration } from "../../durations.ts";
-import { UsageError } from "../../errors.ts";
+import { parseDuration } from "../../common/durations.ts";
+import { UsageError } from "../../common/errors.ts";
 
 /** The flags of every command that connects to a cluster. `namespaceHelp` describes what the namespace selects. */
 export function clusterFlags(namespaceHelp: string) {

@@ -1,6 +1,6 @@
 /** Builds the commander program from the command table and maps its outcome to an exit code. */
 import { Argument, CommanderError, Option, Command as Program } from "commander";
-import { UnknownCommandError, UsageError } from "../../errors.ts";
+import { UnknownCommandError, UsageError } from "../../common/errors.ts";
 import { reportError } from "../output/errors.ts";
 import type { Command, CommandTable, Flag, Flags, FlagValues } from "./command.ts";
 

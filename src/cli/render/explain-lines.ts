@@ -1,6 +1,6 @@
 /** `haptic render --explain-lines`: prints the origin of each line. */
 import { isAbsolute, relative } from "node:path";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 import type { ExplainedFile } from "../../render/index.ts";
 import type { ExplainedLine } from "../../templating/index.ts";
 

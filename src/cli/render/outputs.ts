@@ -1,6 +1,6 @@
 /** The outputs of a render, in the order in which commands show them. */
 import { MAIN_TEMPLATE } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { formatYaml } from "../../manifest/index.ts";
 import { cutBlocks } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";

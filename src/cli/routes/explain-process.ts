@@ -1,5 +1,5 @@
 /** Entry point of the process that explains one request for the live page. It exits when the IPC channel closes. */
-import { ConfigError, UsageError } from "../../errors.ts";
+import { ConfigError, UsageError } from "../../common/errors.ts";
 import { assemblePlan, blockOf, ChunkedTree, emptyTrees, fileDigest, planFile } from "../../plan/index.ts";
 import { explain } from "../explain/explanation.ts";
 import { findListeners } from "../explain/listeners.ts";

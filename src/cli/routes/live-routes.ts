@@ -1,6 +1,6 @@
 /** The data of the live page's Routes view. Both kinds of request are computed on demand, within a share of the time. */
 import type { DeployedRender } from "../../controller/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "../../observe/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import type { PortSettings } from "../explain/listeners.ts";

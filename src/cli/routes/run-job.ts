@@ -4,7 +4,7 @@ import { addAbortListener } from "node:events";
 import { setPriority, tmpdir } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import { claimScratch } from "../../haproxy/index.ts";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 import type { FilePart, Job, JobResult } from "./messages.ts";
 import type { PublicFile } from "./public-files.ts";
 

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, mergeAll } from "../../config/index.ts";
 import { isMap, parseYaml } from "../../manifest/index.ts";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 import { buildSettingsSchema, type JsonSchema } from "./settings-schema.ts";
 
 const DRAFT = { $schema: "http://json-schema.org/draft-07/schema#" };

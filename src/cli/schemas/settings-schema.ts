@@ -15,7 +15,7 @@ import {
   settingAt,
 } from "../../config/index.ts";
 import { isMap } from "../../manifest/index.ts";
-import { editDistance } from "../../spelling.ts";
+import { editDistance } from "../../common/spelling.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 

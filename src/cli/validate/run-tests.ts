@@ -1,9 +1,9 @@
 /** Compiles a loaded configuration and runs its validation tests. */
 import { fieldPath } from "../../config/index.ts";
-import { UsageError } from "../../errors.ts";
+import { UsageError } from "../../common/errors.ts";
 import { locateHaproxy } from "../../haproxy/index.ts";
 import type { RenderServiceOptions } from "../../render/index.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import { listTests, runSuite, type SuiteOptions, type SuiteResult } from "../../validation/index.ts";
 import { type Loaded, locateField } from "../input/loading.ts";
 import { compile } from "../input/compile.ts";

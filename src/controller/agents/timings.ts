@@ -2,7 +2,7 @@
 import type { ReloadTimings } from "../../agent/client.ts";
 import { dataplaneOf, dataplaneTimings } from "../../config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { Clock } from "../../kube/index.ts";
 import type { AgentConnect } from "./port.ts";
 

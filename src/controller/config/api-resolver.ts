@@ -1,7 +1,7 @@
 /** Resolves a configuration's API versions against the cluster, and detects when that result is out of date. */
 import { candidateVersions, fieldPath, resolveConfig } from "../../config/index.ts";
 import type { ApiCatalog, Assembled, ResolvedConfig } from "../../config/index.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { readSchemas } from "../../templating/index.ts";
 

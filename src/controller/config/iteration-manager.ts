@@ -1,7 +1,7 @@
 /** The serving iteration, and the one that was tried last. */
 import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { candidatesOf } from "../agents/pod-candidates.ts";
 import { isInconclusive } from "../isolation/first-render.ts";
 import type { ConfigSource } from "./source.ts";

@@ -1,7 +1,7 @@
 /** The watches that a configuration needs, and waiting for their initial sync. */
 import { watchSpecs } from "../../config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { PODS_ALIAS } from "./iteration.ts";
 import type { Acquired, WatchRequest } from "./watch-pool.ts";
 

@@ -1,7 +1,7 @@
 /** From a plan and what a pod is known to hold to the one request that brings the pod there. Pure. */
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { diffPlans, planProof, splices, WORKER_BEHIND } from "../../plan/index.ts";
 import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";

@@ -1,7 +1,7 @@
 /** The controller's side of each pod: one connection, what the pod said last, and the requests that `podApply` asks for. */
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import {
   agentVersion,
   decodePlan,

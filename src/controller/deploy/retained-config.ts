@@ -3,7 +3,7 @@ import { fromPromise } from "xstate";
 import type { RetainedConfigEmitted } from "../../../machines/controller/events.ts";
 import { retainedConfigMachine, retainedConfigReads } from "../../../machines/controller/leader/retainedConfig.ts";
 import { dataplaneOf } from "../../config/index.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import { readPublished } from "../../publish/index.ts";

@@ -1,6 +1,6 @@
 /** Runs HAProxy's check at most once for each plan, and remembers the verdicts. */
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { PlanCache } from "../reconcile/plan-cache.ts";
 import { ChangeChecker, type CheckFiles } from "./change-checker.ts";

@@ -2,8 +2,8 @@
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { API_VERSION, CONFIG_KIND } from "../../config/index.ts";
-import { KubeError } from "../../errors.ts";
-import { isRecord } from "../../json.ts";
+import { KubeError } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import { sha256 } from "../../plan/index.ts";
 import type { QuarantineRecord } from "./records.ts";

@@ -11,7 +11,7 @@ import type {
 } from "../../../machines/controller/leaderElection.ts";
 import { electionTimings, leaseNameOf } from "../../config/index.ts";
 import type { HAProxyTemplateConfigSpec } from "../../config/index.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { claimLease, isHeldBy, releaseLease, renewLease, watchLease } from "../../kube/index.ts";
 import type { Candidate, LeaseRecord } from "../../kube/index.ts";
 import type { Bus } from "../runtime/bus.ts";

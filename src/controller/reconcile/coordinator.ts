@@ -2,7 +2,7 @@
 import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";
-import { ControllerError, ValidatorError } from "../../errors.ts";
+import { ControllerError, ValidatorError } from "../../common/errors.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";

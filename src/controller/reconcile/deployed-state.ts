@@ -1,5 +1,5 @@
 /** Supplies `currentConfig` and `currentFiles`: the published files at first, then this leader's own renders. */
-import { KubeError, PublishError } from "../../errors.ts";
+import { KubeError, PublishError } from "../../common/errors.ts";
 import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import { readPublished } from "../../publish/index.ts";
 import { type DeployedState, deployedStateFromPlan } from "../../render/index.ts";

@@ -2,7 +2,7 @@
 import { fromPromise } from "xstate";
 import { warmerMachine, warmerReads } from "../../../machines/controller/warmer.ts";
 import type { WarmReply } from "../../../machines/controller/warmer.ts";
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { Bus } from "../runtime/bus.ts";
 import { onBus } from "../runtime/component.ts";
 import type { ActorRegistry } from "../runtime/component.ts";

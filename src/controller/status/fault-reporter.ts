@@ -2,7 +2,7 @@
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import { EMPTY_BOOK, noteEvent } from "./condition.ts";
 import type { ConditionState } from "./condition.ts";
-import type { PublishFailure } from "../../errors.ts";
+import type { PublishFailure } from "../../common/errors.ts";
 import { EventQueue } from "./event-queue.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { Warning } from "./event-queue.ts";

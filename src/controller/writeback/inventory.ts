@@ -1,5 +1,5 @@
 /** The kinds that this configuration has written to, kept in `status.writeBack`. A later leader looks there for objects to clean up. */
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { sameJson } from "../../stores/index.ts";
 import type { ConfigSource } from "../config/source.ts";

@@ -1,5 +1,5 @@
 /** Applies and prunes the objects that `k8sResources` templates render. */
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import { FIELD_MANAGER } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, RenderedResource } from "../../render/types.ts";

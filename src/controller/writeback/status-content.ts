@@ -1,5 +1,5 @@
 /** Builds the status to apply from a template's variants and the live status. Pure functions. */
-import { ControllerError } from "../../errors.ts";
+import { ControllerError } from "../../common/errors.ts";
 import type { StatusPatch, StatusVariant } from "../../render/types.ts";
 import { asList, contains, getPath, isObject, withPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";

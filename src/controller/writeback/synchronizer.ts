@@ -1,6 +1,6 @@
 /** Keeps live objects equal to their desired state, and cleans up those that are no longer desired. Lives for one term. */
 import { hash } from "node:crypto";
-import { ControllerError, KubeError } from "../../errors.ts";
+import { ControllerError, KubeError } from "../../common/errors.ts";
 import { ignoreNotFound } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget, ServedResource } from "../../kube/types.ts";
 import type { KubeObject } from "../../stores/types.ts";

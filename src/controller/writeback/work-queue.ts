@@ -1,5 +1,5 @@
 /** Keyed tasks with per-key backoff. Tasks of one key are coalesced and never run concurrently. The `writeBack` machine owns the timer. */
-import { KubeError } from "../../errors.ts";
+import { KubeError } from "../../common/errors.ts";
 
 type Task = (signal: AbortSignal) => Promise<void> | void;
 

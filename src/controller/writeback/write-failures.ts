@@ -1,5 +1,5 @@
 /** Reports the failed writes of one writer as faults, and those that need a person as Events on the object's owner. */
-import { ControllerError, KubeError } from "../../errors.ts";
+import { ControllerError, KubeError } from "../../common/errors.ts";
 import type { EventSubject } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import type { ControllerServices } from "../services.ts";

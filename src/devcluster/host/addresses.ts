@@ -3,7 +3,7 @@
  * SO_REUSEPORT, so two clusters on one address would share their traffic without a word; the block's lock prevents that.
  */
 import { createServer, type Server } from "node:net";
-import { DevClusterError } from "../../errors.ts";
+import { DevClusterError } from "../../common/errors.ts";
 
 const LOCK_PORT = 6442;
 const BLOCKS = 100;

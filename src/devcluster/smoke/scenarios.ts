@@ -1,5 +1,5 @@
 /** The hosts and objects that the smoke test uses for each bundled example. */
-import { DevClusterError } from "../../errors.ts";
+import { DevClusterError } from "../../common/errors.ts";
 import type { DevCluster } from "../cluster.ts";
 
 export const NEW_HOST = "once.localhost";

@@ -3,7 +3,7 @@
  * failed requests and reloads; timings are only reported.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { DevClusterError } from "../../errors.ts";
+import { DevClusterError } from "../../common/errors.ts";
 import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";

@@ -1,6 +1,6 @@
 /** The controllers of one `haptic dev`: a process each, with its own debug page and metrics. */
 import { join } from "node:path";
-import { DevClusterError } from "../../errors.ts";
+import { DevClusterError } from "../../common/errors.ts";
 import { LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
 import type { ProcessSupervisor, RunningProcess } from "../host/process-supervisor.ts";
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";

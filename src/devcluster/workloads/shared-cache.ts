@@ -1,7 +1,7 @@
 /** One Varnish, if the configuration enables the shared cache. It starts as it does in the chart's pods. */
 import { existsSync, mkdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { packagePath } from "../../package-path.ts";
+import { packagePath } from "../../common/package-path.ts";
 import type { ProcessSpec } from "../host/process-supervisor.ts";
 
 /** Not 6081, which an installed Varnish may hold on all addresses. */

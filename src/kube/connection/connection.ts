@@ -1,7 +1,7 @@
 /** The API server's address and the credentials for it. */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { KubeConfigError } from "../../errors.ts";
+import { KubeConfigError } from "../../common/errors.ts";
 
 /** What one request needs besides its address. PEM texts. */
 export interface Credentials {

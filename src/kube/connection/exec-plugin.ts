@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { isatty } from "node:tty";
-import { KubeConfigError } from "../../errors.ts";
+import { KubeConfigError } from "../../common/errors.ts";
 import type { Cluster, ExecConfig, SelectedContext } from "./kubeconfig-files.ts";
 
 export interface ExecCredential {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { delimiter, dirname, resolve } from "node:path";
 import { parse } from "yaml";
-import { KubeConfigError } from "../../errors.ts";
+import { KubeConfigError } from "../../common/errors.ts";
 
 export interface Cluster {
   readonly server: string;

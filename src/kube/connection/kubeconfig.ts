@@ -1,7 +1,7 @@
 /** A connection from a kubeconfig. */
 import type { RequestOptions } from "node:https";
 import { resolve } from "node:path";
-import { KubeConfigError } from "../../errors.ts";
+import { KubeConfigError } from "../../common/errors.ts";
 import { type KubeConnection, readCredentialFile } from "./connection.ts";
 import { type ExecCredential, runExecPlugin } from "./exec-plugin.ts";
 import { loadContext, type SelectedContext, type User } from "./kubeconfig-files.ts";

@@ -1,6 +1,6 @@
 /** Chooses the proxy for the API server by the rules of Go's `http.ProxyFromEnvironment`, which kubectl and client-go follow. */
 import { BlockList, isIP } from "node:net";
-import { KubeConfigError } from "../../errors.ts";
+import { KubeConfigError } from "../../common/errors.ts";
 import type { KubeConnection } from "./connection.ts";
 
 /** Undefined = connect directly. The URL may hold a password: log only its `host`. */

@@ -1,6 +1,6 @@
 /** Turns failed requests into KubeErrors that name the verb and object, but never the object's content. */
 import { errors as undici } from "undici";
-import { HapticError, KubeError, type KubeErrorCode } from "../../errors.ts";
+import { HapticError, KubeError, type KubeErrorCode } from "../../common/errors.ts";
 
 interface StatusBody {
   readonly kind?: string;

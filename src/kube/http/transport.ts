@@ -5,8 +5,8 @@
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import { Agent, ProxyAgent, type Dispatcher } from "undici";
-import { KubeError } from "../../errors.ts";
-import { parseJson } from "../../json.ts";
+import { KubeError } from "../../common/errors.ts";
+import { parseJson } from "../../common/json.ts";
 import { brokenConnection, refusal, unreachable } from "./errors.ts";
 import { type Clock, sleep } from "../clock.ts";
 import { selectProxy } from "../connection/proxy.ts";

@@ -1,8 +1,8 @@
 /** Keeps the backends of a worker that waits for a reload as close to the plan as the runtime API allows. */
-import { BackendEditor } from "../diff-backends.ts";
-import { canonicalJson } from "../digest.ts";
-import { treeDifferences } from "../keyed-tree.ts";
-import type { Ledger } from "../ledger.ts";
+import { BackendEditor } from "../diff/backends.ts";
+import { canonicalJson } from "../tree/digest.ts";
+import { treeDifferences } from "../tree/keyed-tree.ts";
+import type { Ledger } from "../diff/diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
 import { Protections } from "./protections.ts";

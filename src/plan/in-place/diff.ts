@@ -2,12 +2,12 @@
  * The operations for a worker whose reload is deferred. Endpoints, maps and certificates change at once. A route whose
  * backend is not loaded keeps its previous one if that is safe, and is closed otherwise.
  */
-import { definitionsOf } from "../definitions.ts";
-import { createLedger, type DiffOptions } from "../diff.ts";
-import { diffFile } from "../diff-files.ts";
-import { treeDifferences } from "../keyed-tree.ts";
-import type { Ledger } from "../ledger.ts";
-import { Makers } from "../makers.ts";
+import { definitionsOf } from "../diff/definitions.ts";
+import { createLedger, type DiffOptions } from "../diff/diff.ts";
+import { diffFile } from "../diff/files.ts";
+import { treeDifferences } from "../tree/keyed-tree.ts";
+import type { Ledger } from "../diff/diff-builder.ts";
+import { Makers } from "../diff/change-sources.ts";
 import type { Op } from "../ops.ts";
 import { fileDigest } from "../plan.ts";
 import { isSettingsMap } from "../settings.ts";

@@ -1,10 +1,10 @@
 /** Updates one loaded map of a worker that waits for a reload. Entries can get other values than the file has. */
-import { changedEntries, changedMap, stagesOf } from "../diff-maps.ts";
-import { compareKeys } from "../keyed-tree.ts";
-import type { Ledger, Stage } from "../ledger.ts";
-import { isLineSafe, isPayloadSafe } from "../maps.ts";
+import { changedEntries, changedMap, stagesOf } from "../diff/maps.ts";
+import { compareKeys } from "../tree/keyed-tree.ts";
+import type { Ledger, Stage } from "../diff/diff-builder.ts";
+import { isLineSafe, isPayloadSafe } from "../files/maps.ts";
 import type { Op } from "../ops.ts";
-import { hasLongLine, isTooLong } from "../payloads.ts";
+import { hasLongLine, isTooLong } from "../files/payloads.ts";
 import type { PlanFile } from "../types.ts";
 import type { EntryOverride } from "./worker-view.ts";
 

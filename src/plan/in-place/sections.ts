@@ -1,5 +1,5 @@
 /** The sections of haproxy.cfg that are not declared backends or profiles. */
-import { treeDifferences } from "../keyed-tree.ts";
+import { treeDifferences } from "../tree/keyed-tree.ts";
 import { structureDigest } from "../plan.ts";
 import { isDeferredRemoval, POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";

@@ -1,5 +1,5 @@
 /** The files of a plan: the output of root templates, and the files that roots and components register. */
-import { TemplateError } from "../../errors.ts";
+import { TemplateError } from "../../common/errors.ts";
 import { cutBytes, emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees } from "../../plan/index.ts";
 import type { Block, PlanFile } from "../../plan/types.ts";
 import { bytesOfText } from "../../templating/index.ts";

@@ -1,5 +1,5 @@
 /** Validates the arguments of `statusPatch` and `recordEvent`. */
-import { parseDuration } from "../../durations.ts";
+import { parseDuration } from "../../common/durations.ts";
 import { plainJson, TemplateFault } from "../../templating/index.ts";
 import type { ObjectReference, StatusPatch, StatusVariant, TemplateEvent } from "../types.ts";
 

@@ -1,5 +1,5 @@
 /** Runs templates in time slices under the watchdog. Only templates run under it, so a kill never leaves state half written. */
-import { TemplateError } from "../../errors.ts";
+import { TemplateError } from "../../common/errors.ts";
 import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { OutputSink, resolveText } from "../assembly/segments.ts";

@@ -2,7 +2,7 @@
  * Post-processors of a root's output. `regex_replace` works line by line. A `template` sees one section of haproxy.cfg, or with
  * `scope: file` all of it; it always sees the whole of any other file. Results are cached by block or section.
  */
-import { TemplateError } from "../../errors.ts";
+import { TemplateError } from "../../common/errors.ts";
 import { cutBlocks, planBackend, sha256 } from "../../plan/index.ts";
 import type { Block, Digest, PlanBackend } from "../../plan/types.ts";
 import { type CompiledSet, createEngine, type TemplateProblem, type TemplateSource } from "../../templating/index.ts";

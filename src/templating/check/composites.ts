@@ -1,6 +1,6 @@
 /** Literals of lists, maps and structs; pointers to variables and parts of values. */
 import { commas, literal, type Code } from "../emit/code.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { Fraction } from "./constants.ts";
 import { Operators } from "./operators.ts";

@@ -1,7 +1,7 @@
 /** Checks expressions and lowers them to code. */
 import { literal, type Code } from "../emit/code.ts";
 import { hostileNames } from "../runtime/guards.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import type { Expression, Named, RenderExpression, Statement } from "../syntax/tree.ts";
 import { Composites } from "./composites.ts";
 import { parseFloat_, parseInteger } from "./constants.ts";

@@ -1,7 +1,7 @@
 /** Snippets in expressions: render, render_glob, and what `default` stands for. */
 import { literal, type Code } from "../emit/code.ts";
 import { globMatches } from "../runtime/glob.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import { findPrintedText } from "../syntax/printed-text.ts";
 import type { Expression, RenderExpression } from "../syntax/tree.ts";
 import { Expressions } from "./expressions.ts";

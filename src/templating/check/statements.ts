@@ -4,7 +4,7 @@ import type { Expression, MacroStatement, Statement } from "../syntax/tree.ts";
 import { Functions } from "./functions.ts";
 import { Scope, type MacroInfo, type Symbol_, type Value } from "./scope.ts";
 import { ANY, isNumber, isString, STRING, typeName, VOID, type StructType, type Type, isDuration } from "./types.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import { CheckFault, finish, type Steps } from "./unit.ts";
 import { declaresVariable, initializationOrder, visitNodes } from "../syntax/names.ts";
 

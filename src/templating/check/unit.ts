@@ -1,7 +1,7 @@
 /** What all parts of the checker share while one unit (a rendered or an imported file) is checked. */
 import type { Code, FunctionNode } from "../emit/code.ts";
 import { literal, site } from "../emit/code.ts";
-import { nearestName } from "../../spelling.ts";
+import { nearestName } from "../../common/spelling.ts";
 import { type Place } from "../syntax/problems.ts";
 import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";

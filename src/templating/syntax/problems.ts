@@ -1,6 +1,6 @@
 /** Positions in template texts and the problems found there. */
 import { hintFor } from "./hints.ts";
-import type { TemplateProblem, TemplateSource } from "./source.ts";
+import type { TemplateProblem, TemplateSource } from "../../common/template-source.ts";
 
 /** A place in a template: its source and a UTF-16 offset. `from` is the include or macro call that led here. */
 export interface Place {

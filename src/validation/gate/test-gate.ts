@@ -2,8 +2,8 @@
 import { fork } from "node:child_process";
 import { hash } from "node:crypto";
 import { addAbortListener } from "node:events";
-import { ControllerError } from "../../errors.ts";
-import { packagePath } from "../../package-path.ts";
+import { ControllerError } from "../../common/errors.ts";
+import { packagePath } from "../../common/package-path.ts";
 import { findRepeatedFailures } from "../failures.ts";
 import { listTests } from "../run-suite.ts";
 import type { SuiteResult } from "../types.ts";

@@ -1,5 +1,5 @@
 /** Validator protocol version 1: JSON frames with a 4-byte big-endian length. See docs/guides/validators.md. */
-import { isRecord } from "../../json.ts";
+import { isRecord } from "../../common/json.ts";
 import { joinBlocks } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 

@@ -1,7 +1,7 @@
 /** Sends rendered files to the sidecars in `spec.validators`. Verdicts are never cached: a sidecar's rules can change. */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
 import { compileFileGlob, type Validator } from "../../config/index.ts";
-import { ValidatorError } from "../../errors.ts";
+import { ValidatorError } from "../../common/errors.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import { Connections } from "./connections.ts";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { parse } from "yaml";
 import { withBundledLibraries } from "../../../src/config/bundled.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { packagePath } from "../../../src/package-path.ts";
+import { packagePath } from "../../../src/common/package-path.ts";
 import { options } from "./options.ts";
 
 export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000, minimal: 8090, webhook: 9443 };

@@ -6,7 +6,7 @@ import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join } from "node:path";
 import { masterReload } from "../../../src/haproxy/index.ts";
-import { RuntimeSession } from "../../../src/haproxy/runtime.ts";
+import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
 
 const STRUCTURE = "structure ";
 const RELOAD_MS = 30_000;

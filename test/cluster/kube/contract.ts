@@ -3,7 +3,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Subscription } from "rxjs";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
-import { KubeError } from "../../../src/errors.ts";
+import { KubeError } from "../../../src/common/errors.ts";
 import {
   applyStatus,
   claimLease,

@@ -4,7 +4,7 @@ import { suite } from "uvu";
 import * as assert from "uvu/assert";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 import type { EmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import { KubeError } from "../../../src/errors.ts";
+import { KubeError } from "../../../src/common/errors.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 import type { KubeClient } from "../../../src/kube/index.ts";
 import { ObjectStore } from "../../../src/stores/index.ts";

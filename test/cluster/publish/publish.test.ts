@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { parse } from "yaml";
 import type { HAProxyCfg } from "../../../src/config/index.ts";
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
-import type { KubeError } from "../../../src/errors.ts";
+import type { KubeError } from "../../../src/common/errors.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../../../src/kube/index.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, RenderPlan } from "../../../src/plan/index.ts";

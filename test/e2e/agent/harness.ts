@@ -10,8 +10,8 @@ import type { Manifest, ManifestFile, Token } from "../../../src/agent/api.ts";
 import { createAgentClient, type AgentClient, type BasicCredentials } from "../../../src/agent/client.ts";
 import { agentPaths, prepareStart, runAgent, type AgentOptions, type RunningAgent } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity, type Authority } from "../../../src/devcluster/host/certificates.ts";
-import { RuntimeSession } from "../../../src/haproxy/runtime.ts";
-import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/chunks.ts";
+import { RuntimeSession } from "../../../src/haproxy/runtime/runtime.ts";
+import { blockOf, cutBytes, rootDigest, splices, totalSize } from "../../../src/plan/tree/chunks.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import type { Block, FileKind } from "../../../src/plan/types.ts";
 

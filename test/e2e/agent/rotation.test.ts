@@ -10,7 +10,7 @@ import * as assert from "uvu/assert";
 import { createAgentClient, type AgentClient } from "../../../src/agent/client.ts";
 import { runAgent } from "../../../src/agent/index.ts";
 import { createAuthority, type Authority } from "../../../src/devcluster/host/certificates.ts";
-import type { AgentClientError } from "../../../src/errors.ts";
+import type { AgentClientError } from "../../../src/common/errors.ts";
 import { CLIENT_NAME, removeScratch, scratch, SERVER_NAME } from "./harness.ts";
 
 const root = scratch("rotation");

@@ -6,7 +6,7 @@ import * as assert from "uvu/assert";
 import { type ClientTls, createAgentClient } from "../../../src/agent/client.ts";
 import { agentPaths, askAgent, prepareStart } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
-import { AgentClientError } from "../../../src/errors.ts";
+import { AgentClientError } from "../../../src/common/errors.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
 import { conflictOf, resultOf, TestController } from "./controller.ts";

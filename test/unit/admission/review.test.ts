@@ -9,7 +9,7 @@ import { assembleAndCheck, EMPTY_CONFIG, toTemplateSources, watchSpecs } from ".
 import { ChangeChecker } from "../../../src/controller/gate/change-checker.ts";
 import { AcceptedInputs } from "../../../src/controller/isolation/accepted-inputs.ts";
 import { InputCatalog } from "../../../src/controller/isolation/inputs.ts";
-import { ValidatorError } from "../../../src/errors.ts";
+import { ValidatorError } from "../../../src/common/errors.ts";
 import { createChecker, createSpawner } from "../../../src/haproxy/index.ts";
 import { compileConfiguration } from "../../../src/render/index.ts";
 import { createStoreSet, ObjectStore } from "../../../src/stores/index.ts";

@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { byteCount, milliseconds, integer } from "../../../src/cli/program/flags.ts";
-import { UsageError } from "../../../src/errors.ts";
+import { UsageError } from "../../../src/common/errors.ts";
 
 function usageErrorOf(act: () => unknown): string {
   try {

@@ -1,6 +1,6 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { ConfigError } from "../../../src/errors.ts";
+import { ConfigError } from "../../../src/common/errors.ts";
 import {
   assertUsable,
   type HAProxyTemplateConfig,

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { haproxyEnvironment } from "../../../src/haproxy/environment.ts";
+import { haproxyEnvironment } from "../../../src/haproxy/binary/environment.ts";
 import { createSpawner } from "../../../src/haproxy/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 

@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { HaproxyNotFoundError } from "../../../src/errors.ts";
-import { locateHaproxy } from "../../../src/haproxy/locate.ts";
+import { HaproxyNotFoundError } from "../../../src/common/errors.ts";
+import { locateHaproxy } from "../../../src/haproxy/binary/locate.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 

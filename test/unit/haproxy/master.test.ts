@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { parseProcesses, parseReloadVerdict } from "../../../src/haproxy/master.ts";
+import { parseProcesses, parseReloadVerdict } from "../../../src/haproxy/runtime/master.ts";
 
 test("Success=1 without an [ALERT] is the only success", () => {
   assert.equal(parseReloadVerdict("Success=1\n--\n[NOTICE]   (1) : Loading success.\n\n"), {

@@ -10,7 +10,7 @@ import {
   safePayloadText,
   safeWord,
   tooLong,
-} from "../../../src/haproxy/runtime-protocol.ts";
+} from "../../../src/haproxy/runtime/protocol.ts";
 
 function frames(stream: string, cuts: readonly number[] = []): string[] {
   const framer = new ReplyFramer();

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { claimScratch } from "../../../src/haproxy/scratch.ts";
+import { claimScratch } from "../../../src/haproxy/binary/scratch.ts";
 
 const parent = mkdtempSync(join(tmpdir(), "haptic-scratch-test-"));
 test.after(() => rmSync(parent, { recursive: true, force: true }));

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { KubeConfigError, KubeError } from "../../../src/errors.ts";
+import { KubeConfigError, KubeError } from "../../../src/common/errors.ts";
 import {
   createKubeClient,
   directConnection,

@@ -2,7 +2,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Subscription } from "rxjs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import type { KubeError } from "../../../src/errors.ts";
+import type { KubeError } from "../../../src/common/errors.ts";
 import {
   createKubeClient,
   directConnection,

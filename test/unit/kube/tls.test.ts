@@ -8,7 +8,7 @@ import type { TLSSocket } from "node:tls";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { KubeError } from "../../../src/errors.ts";
+import { KubeError } from "../../../src/common/errors.ts";
 import { createKubeClient, directConnection } from "../../../src/kube/index.ts";
 
 const TARGET = { apiVersion: "v1", resource: "things" };

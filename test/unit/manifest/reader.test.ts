@@ -6,7 +6,7 @@ import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { formatProblem, parseObjects } from "../../../src/config/index.ts";
-import { parseJson } from "../../../src/json.ts";
+import { parseJson } from "../../../src/common/json.ts";
 import { formatYaml, parseDocuments, parseYaml, readDocuments } from "../../../src/manifest/index.ts";
 import { Folder } from "../../e2e/cli/harness.ts";
 import { missingPrograms, programPath } from "../../parts/index.ts";

@@ -1,7 +1,7 @@
 /** Which lines keep a CA file's new content from taking effect at run time; e2e tests show that HAProxy is so. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { deafTo } from "../../../src/plan/authorities.ts";
+import { deafTo } from "../../../src/plan/files/ca-files.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, diffPlans, emptyTrees, planFile } from "../../../src/plan/index.ts";
 import { fileDigest } from "../../../src/plan/plan.ts";
 import { ALL_OPS, kinds } from "./worlds.ts";

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { affectedEntries } from "../../../src/plan/crt-list-changes.ts";
+import { affectedEntries } from "../../../src/plan/files/crt-list-changes.ts";
 import { cutBlocks } from "../../../src/plan/index.ts";
 
 const lines = Array.from({ length: 10_000 }, (_, i) => `${i}.pem h${i}.example`);

@@ -13,7 +13,7 @@ import {
   type RenderPlan,
   structureKey,
 } from "../../../src/plan/index.ts";
-import { blockOf } from "../../../src/plan/chunks.ts";
+import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import { ALL_OPS, diff, kinds, OPTIONS, plan, PROFILE, server, type World } from "./worlds.ts";
 
 test("equal plans need nothing, an unknown baseline needs everything and a reload", () => {

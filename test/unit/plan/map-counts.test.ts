@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { assemblePlan, diffPlans, emptyTrees, planFile, type RenderPlan } from "../../../src/plan/index.ts";
-import { blockOf } from "../../../src/plan/chunks.ts";
+import { blockOf } from "../../../src/plan/tree/chunks.ts";
 import type { Block } from "../../../src/plan/types.ts";
 import { OPTIONS } from "./worlds.ts";
 

@@ -2,7 +2,7 @@ import { createHash, randomBytes } from "node:crypto";
 import { zstdDecompressSync } from "node:zlib";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { PublishError } from "../../../src/errors.ts";
+import { PublishError } from "../../../src/common/errors.ts";
 import { blockOf, cutBlocks, planFile } from "../../../src/plan/index.ts";
 import type { PlanFile } from "../../../src/plan/index.ts";
 import {

@@ -1,7 +1,7 @@
 /** The publisher's desk before an API server made up here: what is written when, and what is not. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { KubeError } from "../../../src/errors.ts";
+import { KubeError } from "../../../src/common/errors.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { FileKind, PlanFile, RenderPlan } from "../../../src/plan/index.ts";
 import { Publisher, readPublished } from "../../../src/publish/index.ts";

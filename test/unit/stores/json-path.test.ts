@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { JsonPathError } from "../../../src/errors.ts";
+import { JsonPathError } from "../../../src/common/errors.ts";
 import {
   allValues,
   firstValue,

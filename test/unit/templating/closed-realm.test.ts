@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { resolve } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { hostObject } from "../../../src/templating/index.ts";
 import { compileInRealm } from "../../../src/templating/runtime/realm.ts";
 import { hostileNames } from "../../../src/templating/runtime/guards.ts";

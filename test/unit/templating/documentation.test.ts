@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { providedFamilies } from "../../../src/render/index.ts";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { functionsPage, hostObject, readSchemas, valueMethods } from "../../../src/templating/index.ts";
 import { compile, render, type Setup } from "./engine.ts";
 

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { createEngine } from "../../../src/templating/index.ts";
 import { compile, problems, render, type Setup } from "./engine.ts";
 

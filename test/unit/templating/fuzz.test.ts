@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { families } from "../../../src/templating/index.ts";
 import { compile, run } from "./engine.ts";
 import { isFullTier, testSeed } from "../../support/tier.ts";

@@ -3,7 +3,7 @@ import { basename, join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { parse } from "yaml";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { compile, run } from "./engine.ts";
 
 /** Pairs `NAME.in.yaml` (template, snippets, data) and `NAME.out`; `UPDATE_GOLDEN=1` rewrites the outputs. */

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { createEngine, type RunEnvironment, runSync } from "../../../src/templating/index.ts";
 
 function engine(sources: Readonly<Record<string, string>>): ReturnType<typeof createEngine> {

@@ -2,7 +2,7 @@
 // runner: tier full
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { TemplateError } from "../../../src/errors.ts";
+import { TemplateError } from "../../../src/common/errors.ts";
 import { drive, sliceClock } from "../../support/sliced-run.ts";
 import { runawayFiles, runaways } from "../../support/runaways.ts";
 import { compile, render } from "./engine.ts";

@@ -4,7 +4,7 @@ import { lexTemplate } from "../../../src/templating/syntax/lexer.ts";
 import { parseTemplate } from "../../../src/templating/syntax/parser.ts";
 import type { Expression } from "../../../src/templating/syntax/tree.ts";
 import { scanCode } from "../../../src/templating/syntax/tokens.ts";
-import { nearestName } from "../../../src/spelling.ts";
+import { nearestName } from "../../../src/common/spelling.ts";
 import { lineColumn } from "../../../src/templating/syntax/problems.ts";
 
 const tokens = (code: string, close: "}}" | "%}" | "%%}" = "%%}"): string[] =>

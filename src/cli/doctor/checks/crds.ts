@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { candidateVersions, type Condition } from "../../../config/index.ts";
 import { parseYaml } from "../../../manifest/index.ts";
-import { packagePath } from "../../../package-path.ts";
+import { packagePath } from "../../../common/package-path.ts";
 import type { KubeObject } from "../../../stores/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";
 import type { Release } from "../release.ts";

@@ -1,5 +1,5 @@
 /** Decoding of request bodies: JSON (also without a Content-Type), YAML and the protobuf of typed clients. */
-import { parseJson as parseExactJson } from "../../../json.ts";
+import { parseJson as parseExactJson } from "../../../common/json.ts";
 import { parseYaml as parseManifests } from "../../../manifest/index.ts";
 import { decodeProtobuf, isProtobuf } from "../protobuf/envelope.ts";
 import { StatusError, badRequest } from "../status.ts";

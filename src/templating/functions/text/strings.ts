@@ -1,6 +1,6 @@
 /** Strings. Functions marked lenient take any scalar and make text of it first. */
 import { createHash } from "node:crypto";
-import { editDistance } from "../../../spelling.ts";
+import { editDistance } from "../../../common/spelling.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { byteLength, format, textOf } from "../../runtime/text.ts";

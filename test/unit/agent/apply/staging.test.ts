@@ -5,7 +5,7 @@ import type { Manifest, ManifestFile } from "../../../../src/agent/api.ts";
 import { emptyModel, replay, takeEntry, type StoredFile, type Model } from "../../../../src/agent/state/model.ts";
 import { decodeRecords, encodeRecord, type EntryRecord } from "../../../../src/agent/state/journal.ts";
 import { stage, type Part } from "../../../../src/agent/apply/staging.ts";
-import { AgentRequestError } from "../../../../src/errors.ts";
+import { AgentRequestError } from "../../../../src/common/errors.ts";
 import { blockOf, rootDigest, splices, totalSize } from "../../../../src/plan/index.ts";
 import type { Block } from "../../../../src/plan/types.ts";
 

@@ -13,7 +13,7 @@ import { PlanStore } from "../../../../src/agent/state/plan-store.ts";
 import { returnToLastGood } from "../../../../src/agent/lifecycle/prepare-files.ts";
 import { reconcile } from "../../../../src/agent/worker/reconcile.ts";
 import type { Part } from "../../../../src/agent/apply/staging.ts";
-import { blockOf } from "../../../../src/plan/chunks.ts";
+import { blockOf } from "../../../../src/plan/tree/chunks.ts";
 import type { FileKind } from "../../../../src/plan/types.ts";
 import { generator, whole } from "../../../support/random.ts";
 import { deltaShipment, fullShipment, type Shipment, type TestFile, type TestSet } from "../../../e2e/agent/harness.ts";

@@ -8,7 +8,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { Manifest } from "../../../../src/agent/api.ts";
 import { encodeApply } from "../../../../src/agent/client.ts";
-import { AgentRequestError } from "../../../../src/errors.ts";
+import { AgentRequestError } from "../../../../src/common/errors.ts";
 import { readApplyBody, type ApplyBody } from "../../../../src/agent/http/multipart.ts";
 import type { Part } from "../../../../src/agent/apply/staging.ts";
 

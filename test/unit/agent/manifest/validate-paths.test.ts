@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { checkPath, checkPathSet } from "../../../../src/agent/manifest/validate-paths.ts";
-import { AgentRequestError } from "../../../../src/errors.ts";
+import { AgentRequestError } from "../../../../src/common/errors.ts";
 
 const refused = (path: string, reserved?: ReadonlySet<string>): void => {
   assert.throws(

@@ -2,7 +2,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { IDENTITY_VERSION, type Manifest } from "../../../../src/agent/api.ts";
 import { checkManifest } from "../../../../src/agent/manifest/validate.ts";
-import { AgentRequestError } from "../../../../src/errors.ts";
+import { AgentRequestError } from "../../../../src/common/errors.ts";
 
 const digest = "ab".repeat(32);
 const block = { digest, size: 6 };

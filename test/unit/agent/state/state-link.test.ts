@@ -15,7 +15,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { StateStore } from "../../../../src/agent/state/state-store.ts";
 import { agentPaths } from "../../../../src/agent/options.ts";
-import { UsageError } from "../../../../src/errors.ts";
+import { UsageError } from "../../../../src/common/errors.ts";
 import { linkState } from "../../../../src/agent/state/state-link.ts";
 
 const root = mkdtempSync(join(tmpdir(), "haptic-state-link-"));

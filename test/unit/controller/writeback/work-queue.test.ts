@@ -2,7 +2,7 @@ import { setImmediate as pause } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { WorkQueue } from "../../../../src/controller/writeback/work-queue.ts";
-import { KubeError } from "../../../../src/errors.ts";
+import { KubeError } from "../../../../src/common/errors.ts";
 
 function setUp() {
   const state = { now: 0, errors: new Map(), abort: new AbortController() };

@@ -1,0 +1,101 @@
+/**
+ * Keeps one `haproxy -c` started and waiting for its configuration, because HAProxy spends half of a small check before it reads a line.
+ * A shell starts it on a pipe, feeds the pipe when we send a line, reports the exit status and starts the next. Both end with our process.
+ */
+import { type ChildProcessByStdio, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { symlinkSync } from "node:fs";
+import type { Readable, Writable } from "node:stream";
+import { HaproxyBinaryError } from "../../common/errors.ts";
+import { haproxyEnvironment, maskVariables } from "./environment.ts";
+import type { Mirror } from "./mirror.ts";
+import type { SpawnResult } from "./spawner.ts";
+
+const SCRIPT = `
+marker=$1 config=$2
+shift 2
+while :; do
+  { read -r go && exec cat "$config"; } | "$@" 2>&1
+  printf '%s%s\\n' "$marker" "$?" || exit
+done
+`;
+const MAX_OUTPUT = 64 * 1024;
+
+export class CheckLoop {
+  readonly #command: readonly string[];
+  readonly #mirror: Mirror;
+  /** A link to standard input. It lies beside the configuration, for `default-path config`. */
+  readonly #pipe: string;
+  // oxlint-disable-next-line haptic/no-ambient-time -- text that HAProxy quotes must not be able to imitate it
+  readonly #marker = randomUUID();
+  #shell: ChildProcessByStdio<Writable, Readable, null> | undefined;
+
+  /** `command` lacks the `-f` option. */
+  constructor(command: readonly string[], mirror: Mirror) {
+    this.#mirror = mirror;
+    this.#pipe = `${mirror.config}.pipe`;
+    this.#command = [...command, "-f", this.#pipe];
+    symlinkSync("/dev/stdin", this.#pipe);
+  }
+
+  /** Checks the mirror's current content. Calls must not overlap. */
+  async run(signal: AbortSignal): Promise<SpawnResult> {
+    signal.throwIfAborted();
+    const shell = (this.#shell ??= this.#start());
+    const { promise, resolve, reject } = Promise.withResolvers<{ code: number; text: string }>();
+    let text = "";
+    const onData = (chunk: string): void => {
+      text += chunk;
+      const end = new RegExp(`${this.#marker}(\\d+)\\n`).exec(text);
+      if (end !== null) resolve({ code: Number(end[1]), text: text.slice(0, Math.min(end.index, MAX_OUTPUT)) });
+      // The tail may hold the start of the marker.
+      else if (text.length > 2 * MAX_OUTPUT) text = text.slice(0, MAX_OUTPUT) + text.slice(-64);
+    };
+    const onLost = (cause?: unknown): void => reject(new HaproxyBinaryError("the check's shell exited", { cause }));
+    const onAbort = (): void => reject(signal.reason);
+    shell.stdout.on("data", onData);
+    shell.on("error", onLost).on("exit", onLost);
+    signal.addEventListener("abort", onAbort);
+    try {
+      shell.stdin.write("\n");
+      const { code, text: raw } = await promise;
+      const output = raw.replaceAll(this.#pipe, this.#mirror.config);
+      return { code, cpuMs: 0, output: code === 0 ? output : maskVariables(output, process.env) };
+    } catch (error) {
+      this.close();
+      throw error;
+    } finally {
+      shell.stdout.off("data", onData);
+      shell.off("error", onLost).off("exit", onLost);
+      signal.removeEventListener("abort", onAbort);
+    }
+  }
+
+  /** Kills the shell and HAProxy. A later `run` starts them again. */
+  close(): void {
+    const pid = this.#shell?.pid;
+    this.#shell = undefined;
+    try {
+      if (pid !== undefined) process.kill(-pid, "SIGKILL");
+    } catch {
+      // The process group has already ended.
+    }
+  }
+
+  #start(): ChildProcessByStdio<Writable, Readable, null> {
+    const { config, directory } = this.#mirror;
+    const shell = spawn("/bin/sh", ["-c", SCRIPT, "haptic-check", this.#marker, config, ...this.#command], {
+      cwd: directory,
+      detached: true,
+      env: haproxyEnvironment(process.env),
+      stdio: ["pipe", "pipe", "ignore"],
+    });
+    const onLost = (): void => {
+      if (this.#shell === shell) this.close();
+    };
+    shell.on("error", onLost).on("exit", onLost);
+    shell.stdin.on("error", onLost);
+    shell.stdout.setEncoding("utf8");
+    return shell;
+  }
+}

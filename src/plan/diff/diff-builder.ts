@@ -1,0 +1,170 @@
+/** Collects what a difference asks for: operations in their order of safety, and reasons for a reload. */
+import type { Op, OpKind } from "../ops.ts";
+import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
+import type { ReloadRuleName } from "../reasons/reload-rules.ts";
+
+/** The worker's inventory as the agent reports it; paths as in the manifest. */
+export interface LoadedFiles {
+  readonly maps: ReadonlySet<string>;
+  /** Pattern files of ACLs. */
+  readonly acls?: ReadonlySet<string>;
+  readonly certs: ReadonlySet<string>;
+  readonly caFiles: ReadonlySet<string>;
+  readonly crtLists: ReadonlySet<string>;
+  /** Absent where the agent does not say. */
+  readonly crlFiles?: ReadonlySet<string>;
+}
+
+/**
+ * The order in which operations are safe: what new entries point to comes first (certificates and settings before the backends
+ * and servers that use them; servers that start before servers that stop, so that no backend is without one in between), then the
+ * entries, then what nothing points to any more goes.
+ */
+const STAGES = [
+  "certs",
+  // HAProxy validates a certificate only here, and a rejection must come before any endpoint changes.
+  "crtAdd",
+  "settings",
+  "create",
+  "servers",
+  "stop",
+  "mapAdd",
+  "mapDel",
+  "crtDel",
+  "remove",
+  "settingsDel",
+  "certDel",
+] as const;
+export type Stage = (typeof STAGES)[number];
+
+export interface LedgerOptions {
+  readonly version: number;
+  readonly supported: ReadonlySet<OpKind>;
+  readonly loaded: LoadedFiles | undefined;
+  readonly waitMs: number;
+}
+
+export class Ledger {
+  readonly version: number;
+  readonly waitMs: number;
+  /** Backends added or removed: each costs more than other operations the more backends there are. */
+  backendChanges = 0;
+  readonly #supported: ReadonlySet<OpKind>;
+  readonly #loaded: LoadedFiles | undefined;
+  /** By rule, and of each as many as can be told. */
+  readonly #reasons = new Map<ReloadRuleName, ReloadReason[]>();
+  readonly #reasonTexts = new Set<string>();
+  readonly #stages = new Map<Stage, Op[]>(STAGES.map((stage) => [stage, []]));
+  readonly #loading = new Set<string>();
+  readonly #stopped: Op[] = [];
+  #count = 0;
+  #obstacles = 0;
+
+  constructor({ version, supported, loaded, waitMs }: LedgerOptions) {
+    this.version = version;
+    this.#supported = supported;
+    this.#loaded = loaded;
+    this.waitMs = waitMs;
+  }
+
+  /** Notes why a reload is needed. The text names a section, backend or file, never content; `details` are asked of what is told. */
+  reload(rule: ReloadRuleName, text: string, details: () => ReasonDetails = () => ({})): void {
+    this.#obstacles += 1;
+    if (this.#reasonTexts.has(text)) return;
+    this.#reasonTexts.add(text);
+    const told = this.#reasons.get(rule) ?? [];
+    if (told.length === 0) this.#reasons.set(rule, told);
+    if (told.length < MAX_REASONS) told.push(reloadReason(rule, text, details()));
+  }
+
+  add(stage: Stage, ops: readonly Op[]): void {
+    for (const op of ops) {
+      if (!this.supports(op.kind))
+        this.reload("agent-operation", `the agent does not know the operation ${op.kind}`, () => ({ field: op.kind }));
+    }
+    (this.#stages.get(stage) as Op[]).push(...ops);
+    this.#count += ops.length;
+  }
+
+  /** Runs a part of the diff. If it needs a reload, its operations are dropped and the result is false. */
+  attempt(diff: () => void): boolean {
+    const lengths = Array.from(this.#stages.values(), (ops) => [ops, ops.length] as const);
+    const [count, obstacles, loading] = [this.#count, this.#obstacles, this.#loading.size];
+    diff();
+    if (this.#obstacles === obstacles) return true;
+    for (const [ops, length] of lengths) ops.length = length;
+    if (this.#loading.size > loading) for (const path of [...this.#loading].slice(loading)) this.#loading.delete(path);
+    this.#count = count;
+    return false;
+  }
+
+  supports(kind: OpKind): boolean {
+    return this.#supported.has(kind);
+  }
+
+  /** Whether the worker has the file; undefined = nobody says. An agent without operations for CA files does not list them. */
+  holds(kind: keyof LoadedFiles, path: string): boolean | undefined {
+    if (kind === "caFiles" && !this.supports("ca_set")) return undefined;
+    return this.#loaded?.[kind]?.has(path);
+  }
+
+  /** A certificate or CA file that the worker is to have before servers and crt-lists name it. */
+  load(kind: "cert" | "ca", path: string): void {
+    if (this.#loading.has(path)) return;
+    this.#loading.add(path);
+    const verb = this.holds(kind === "cert" ? "certs" : "caFiles", path) === true ? "set" : "new";
+    this.add("certs", [{ kind: `${kind}_${verb}`, path }]);
+  }
+
+  /** At least one of each kind before a second one of any, so that many of one kind do not hide another. */
+  get reasons(): readonly ReloadReason[] {
+    const lists = [...this.#reasons.values()];
+    const deepest = Math.max(0, ...lists.map((list) => list.length));
+    const chosen = Array.from({ length: deepest }, (_, i) => lists.flatMap((list) => list.slice(i, i + 1))).flat();
+    const count = this.#reasonTexts.size;
+    if (count <= MAX_REASONS) return chosen;
+    return [...chosen.slice(0, MAX_REASONS - 1), moreReasons(count - MAX_REASONS + 1)];
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  ops(): Op[] {
+    // Entries are added in path order and deleted in reverse, so an entry may refer to one in a map that sorts earlier.
+    const pathOf = (op: Op): string => ("path" in op ? op.path : "");
+    const byPathDescending = (a: Op, b: Op): number => Number(pathOf(a) < pathOf(b)) - Number(pathOf(a) > pathOf(b));
+    return STAGES.flatMap((stage) => {
+      const ops = this.#stages.get(stage) as Op[];
+      return stage === "mapDel" ? ops.toSorted(byPathDescending) : ops;
+    });
+  }
+
+  /** A server of a backend that stays is gone: until a reload removes it, it takes no traffic. */
+  stopInPlace(backend: string, server: string): void {
+    this.#stopped.push({ kind: "server_disable", backend, server });
+  }
+
+  /**
+   * The server operations on backends that exist before and after a reload. They are safe on any worker that waits for
+   * it, and are used where `diffInPlace` cannot be.
+   */
+  inPlace(): Op[] {
+    const servers = this.#stages.get("servers") as Op[];
+    const ops = [...servers, ...(this.#stages.get("stop") as Op[]), ...this.#stopped].filter(
+      (op) => !this.#waiting(op, servers),
+    );
+    return ops.every((op) => this.#supported.has(op.kind)) ? ops : [];
+  }
+
+  /** A new server that names a file which comes with the reload. */
+  #waiting(op: Op, servers: readonly Op[]): boolean {
+    if (this.#loading.size === 0 || (op.kind !== "server_add" && op.kind !== "server_enable")) return false;
+    const add = op.kind === "server_add" ? op : servers.find((other) => isAddOf(other, op));
+    return add?.keywords?.some(({ args }) => args.some((arg) => this.#loading.has(arg))) === true;
+  }
+}
+
+function isAddOf(add: Op, op: Op): boolean {
+  return add.kind === "server_add" && add.backend === op.backend && add.server === op.server;
+}

@@ -1,0 +1,149 @@
+/** The operations that bring a loaded map from one content to another. */
+import { splices } from "../tree/chunks.ts";
+import type { Ledger, Stage } from "./diff-builder.ts";
+import {
+  type BlockIndex,
+  blockIndex,
+  countKeys,
+  isLineSafe,
+  isPayloadSafe,
+  ownEntries,
+  parseMapText,
+  textOf,
+  valuesIn,
+  valuesOf,
+} from "../files/maps.ts";
+import type { Op } from "../ops.ts";
+import { hasLongLine, isTooLong } from "../files/payloads.ts";
+import type { ReasonDetails } from "../reasons/reasons.ts";
+import { isSettingsMap } from "../settings.ts";
+import type { PlanFile } from "../types.ts";
+
+/** Single entries are changed up to this many; above, the whole map is replaced when that is the smaller part of it. */
+const ENTRY_OPS = 500;
+
+/** What a backend's rules read is there before the backend, and goes after it. */
+const SETTINGS_STAGES = { add: "settings", del: "settingsDel" } as const;
+const MAP_STAGES = { add: "mapAdd", del: "mapDel" } as const;
+
+export const stagesOf = (path: string): { readonly add: Stage; readonly del: Stage } =>
+  isSettingsMap(path) ? SETTINGS_STAGES : MAP_STAGES;
+
+export interface EntryChange {
+  readonly was: string | undefined;
+  readonly is: string | undefined;
+}
+
+/** The keys whose first value differs, in the changed blocks. */
+export function changedEntries(before: PlanFile, after: PlanFile): Map<string, EntryChange> {
+  const [lost, come]: [BlockIndex[], BlockIndex[]] = [[], []];
+  for (const { index, remove, insert } of splices(before.blocks, after.blocks)) {
+    const own = ownEntries(before.blocks.slice(index, index + remove), insert);
+    lost.push(...own[0]);
+    come.push(...own[1]);
+  }
+  const [old, now] = [firstValues(lost), firstValues(come)];
+  const changes = new Map<string, EntryChange>();
+  for (const key of [...now.keys(), ...old.keys()])
+    if (old.get(key) !== now.get(key)) changes.set(key, { was: old.get(key), is: now.get(key) });
+  return changes;
+}
+
+function firstValues(indexes: readonly BlockIndex[]): Map<string, string> {
+  const values = new Map<string, string>();
+  for (const index of indexes) for (const [key, [value = ""]] of index) if (!values.has(key)) values.set(key, value);
+  return values;
+}
+
+export function changedMap(
+  before: PlanFile,
+  after: PlanFile,
+  ordered: boolean,
+  ledger: Ledger,
+  details: () => ReasonDetails,
+): void {
+  const stages = stagesOf(after.path);
+  const reload = (): void => ledger.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
+  const replace = (): void =>
+    hasLongLine(after) ? reload() : ledger.add(stages.add, [{ kind: "map_replace", path: after.path }]);
+  const old = before.blocks;
+  const now = after.blocks;
+  if (old.some((block) => block.bytes.length !== block.size)) return replace();
+  const keys = new Set<string>();
+  const [oldOnly, nowOnly]: [BlockIndex[], BlockIndex[]] = [[], []];
+  for (const splice of splices(old, now)) {
+    const gone = old.slice(splice.index, splice.index + splice.remove);
+    const atEnd = splice.index + splice.remove === old.length;
+    if (ordered && !keepsOrder(gone, splice.insert, atEnd, old)) return replace();
+    const [lost, come] = ownEntries(gone, splice.insert);
+    differingKeys(lost, come, keys);
+    oldOnly.push(...lost);
+    nowOnly.push(...come);
+  }
+  const counts = countKeys(old, now, oldOnly, nowOnly, keys);
+  const edits: [Stage, Op][] = [];
+  for (const key of keys) {
+    let [was, is] = [valuesIn(oldOnly, key), valuesIn(nowOnly, key)];
+    // Blocks that both have are looked at where they hold the key, which is seldom.
+    if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
+    if (was.length === is.length && was.every((value, index) => value === is[index])) continue;
+    // Duplicates have an order, and a single-entry command may touch the wrong one of them.
+    if (was.length > 1 || is.length > 1 || !isLineSafe(key)) return replace();
+    const value = is[0];
+    if (isTooLong(`${key} ${value ?? ""}`)) return reload();
+    if (value === undefined) edits.push([stages.del, { kind: "map_del", path: after.path, key }]);
+    else if (was.length === 0 && isPayloadSafe(value))
+      edits.push([stages.add, { kind: "map_add", path: after.path, key, value }]);
+    else if (was.length === 1 && isLineSafe(value))
+      edits.push([stages.add, { kind: "map_set", path: after.path, key, value }]);
+    else return replace();
+  }
+  if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();
+  for (const [stage, op] of edits) ledger.add(stage, [op]);
+}
+
+/** Keys that do not have the same values in both. */
+function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[], into: Set<string>): void {
+  const single = gone.length === 1 && come.length === 1 ? come[0] : undefined;
+  for (const index of gone) {
+    for (const [key, values] of index) {
+      const others = single?.get(key);
+      if (others === undefined || others.length !== values.length || values.some((value, i) => value !== others[i]))
+        into.add(key);
+    }
+  }
+  for (const index of come)
+    for (const key of index.keys()) if (!into.has(key) && !gone.some((each) => each.has(key))) into.add(key);
+}
+
+/**
+ * Whether single entries can turn the one list into the other although their order matters: what stays keeps its order,
+ * and what is new comes last in the file, where the runtime puts it.
+ */
+function keepsOrder(
+  gone: PlanFile["blocks"],
+  inserted: PlanFile["blocks"],
+  atEnd: boolean,
+  old: PlanFile["blocks"],
+): boolean {
+  const before = entryKeys(gone);
+  const after = entryKeys(inserted);
+  const was = new Set(before);
+  const is = new Set(after);
+  if (was.size !== before.length || is.size !== after.length) return before.join("\n") === after.join("\n");
+  const kept = after.filter((key) => was.has(key));
+  const fresh = after.slice(kept.length);
+  if (kept.some((key, i) => key !== after[i])) return false;
+  if (before.filter((key) => is.has(key)).some((key, i) => key !== kept[i])) return false;
+  return fresh.length === 0 || (atEnd && fresh.every((key) => valuesOf(old, key).length === 0));
+}
+
+function entryKeys(blocks: PlanFile["blocks"]): string[] {
+  return blocks.flatMap((block) => parseMapText(textOf(block)).map((entry) => entry.key));
+}
+
+function entryCount(file: PlanFile): number {
+  let count = 0;
+  for (const block of file.blocks) count += blockIndex(block).size;
+  return count;
+}

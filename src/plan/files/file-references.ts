@@ -1,0 +1,32 @@
+/** Finds files that the configuration reads although the worker's inventory does not list them. */
+import type { RenderPlan } from "../types.ts";
+
+const NAME_CHARACTER = /[\w.-]/;
+const MAP_CONVERTER = /\bmap\w*\([^\s,()]*$/;
+
+/**
+ * Whether haproxy.cfg names the file outside comments. A plan that was read back from a pod has no text, so it may
+ * name any file.
+ */
+export function isReferenced(path: string, plan: RenderPlan): boolean {
+  for (const file of plan.files.values()) {
+    if (file.kind !== "config") continue;
+    for (const { bytes, size } of file.blocks) {
+      if (bytes.length !== size) return true;
+      const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+      if (!text.includes(path)) continue;
+      const lines = text.toString("utf8").split("\n");
+      if (lines.some((line) => namesFile(line, path))) return true;
+    }
+  }
+  return false;
+}
+
+/** A map converter does not count: the inventory lists its file if the worker has loaded that rule. */
+function namesFile(line: string, path: string): boolean {
+  if (line.trimStart().startsWith("#")) return false;
+  const parts = line.split(path);
+  return parts
+    .slice(1)
+    .some((rest, index) => !NAME_CHARACTER.test(rest.charAt(0)) && !MAP_CONVERTER.test(parts[index]!));
+}

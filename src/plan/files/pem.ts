@@ -1,0 +1,32 @@
+/** Reads PEM texts as HAProxy's runtime CLI takes them. */
+import type { Block } from "../types.ts";
+
+const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
+
+/** The blocks of a PEM text, each ended by a line feed and without empty lines: one of those would end the payload. */
+export function pemBlocks(pem: Uint8Array): { readonly label: string; readonly text: string }[] {
+  const text = Buffer.from(pem.buffer, pem.byteOffset, pem.length).toString("utf8");
+  return [...text.matchAll(PEM_BLOCK)].map(([block, label = ""]) => ({ label, text: withoutEmptyLines(block) }));
+}
+
+/** Each line trimmed, the last one ended by a line feed. */
+export function withoutEmptyLines(text: string): string {
+  const lines = text
+    .split(/\r?\n/)
+    .map((line) => line.trim())
+    .filter((line) => line !== "");
+  return `${lines.join("\n")}\n`;
+}
+
+const scanned = new WeakMap<Block, boolean>();
+
+/** Blocks end at line ends, so a PEM header never spans two. Each block is scanned once. */
+export function containsPrivateKey(block: Block): boolean {
+  let found = scanned.get(block);
+  if (found === undefined) {
+    const bytes = Buffer.from(block.bytes.buffer, block.bytes.byteOffset, block.bytes.length);
+    found = bytes.includes("PRIVATE KEY") && /-----BEGIN [A-Z0-9 ]{0,40}PRIVATE KEY/.test(bytes.toString("latin1"));
+    scanned.set(block, found);
+  }
+  return found;
+}

@@ -1,0 +1,46 @@
+/** Certificates and CA files that a new server names: a dynamic server takes only what the process has loaded already. */
+import type { Ledger } from "../diff/diff-builder.ts";
+import type { Op } from "../ops.ts";
+import type { Obstacle } from "./servers.ts";
+import type { RenderPlan } from "../types.ts";
+
+const KINDS = { crt: "certs", "ca-file": "caFiles", "crl-file": "crlFiles" } as const;
+type FileKeyword = keyof typeof KINDS;
+
+const isFileKeyword = (name: string): name is FileKeyword => Object.hasOwn(KINDS, name);
+
+/** Has files loaded that the worker lacks and the plan holds; an obstacle where nobody could load them. */
+export function loadServerFiles(ops: readonly Op[], next: RenderPlan, ledger: Ledger): Obstacle | undefined {
+  for (const { name, args } of ops.flatMap((op) => op.keywords ?? [])) {
+    const path = args[0];
+    // A name with an @ is HAProxy's own, such as @system-ca.
+    if (!isFileKeyword(name) || path === undefined || path.startsWith("@")) continue;
+    if (ledger.holds(KINDS[name], path) !== false) continue;
+    const file = next.files.get(path);
+    if (name === "crt" && file?.kind === "cert") ledger.load("cert", path);
+    else if (name === "ca-file" && file?.kind === "ca") ledger.load("ca", path);
+    else return { what: `it names ${name} ${path}, which HAProxy has not loaded`, rule: "server-file", key: "extra" };
+  }
+  return undefined;
+}
+
+const filesIn = (text = ""): string[] =>
+  Array.from(text.matchAll(/(?:^|\s)(?:crt|ca-file|crl-file)\s+(\S+)/g), (match) => match[1] as string);
+
+const filesByChunk = new WeakMap<object, readonly string[]>();
+
+/** Files that the plan's servers refer to. Only backend chunks that no earlier plan had are searched. */
+export function namedByServers(plan: RenderPlan): ReadonlySet<string> {
+  const paths = new Set([...plan.profiles.values()].flatMap(({ text }) => filesIn(text)));
+  for (const chunk of plan.backends.chunks) {
+    let files = filesByChunk.get(chunk);
+    if (files === undefined) {
+      files = chunk.values
+        .flatMap(({ record }) => [record.defaultServer, record.body, ...record.servers.map(({ extra }) => extra)])
+        .flatMap((text) => filesIn(text));
+      filesByChunk.set(chunk, files);
+    }
+    for (const path of files) paths.add(path);
+  }
+  return paths;
+}
