@@ -83,45 +83,45 @@ export const agentMachine = setup({
       starts: ({ context, event }) =>
         event.type === "START.REQUESTED" ? [...context.starts, event.id] : context.starts,
     }),
-    takeApply: assign(({ context }) => ({ current: context.applies[0], applies: context.applies.slice(1) })),
-    takeStart: assign(({ context }) => ({ current: context.starts[0], starts: context.starts.slice(1) })),
-    queueRemovals: sendTo("removals", { type: "REMOVALS.QUEUED" }),
-    clearCurrent: assign({ current: undefined }),
-    noteRest: assign({ restMs: (_args, params: { readonly restMs: number }) => params.restMs }),
-    dropApplies: assign({ applies: [], current: undefined }),
+    dequeueApply: assign(({ context }) => ({ current: context.applies[0], applies: context.applies.slice(1) })),
+    dequeueStart: assign(({ context }) => ({ current: context.starts[0], starts: context.starts.slice(1) })),
+    forwardToRemovals: sendTo("removals", { type: "REMOVALS.QUEUED" }),
+    clearCurrentRequest: assign({ current: undefined }),
+    storeExtraReloadDelay: assign({ restMs: (_args, params: { readonly restMs: number }) => params.restMs }),
+    clearApplyQueue: assign({ applies: [], current: undefined }),
     /** 503 to the sender of the event. */
-    refuseBusy: (_args, _params: ById) => {},
+    rejectAsBusy: (_args, _params: ById) => {},
     /** 503 to all who wait for an apply: HAProxy is not there. */
-    refuseWaiting: (_args, _params: { readonly ids: readonly number[] }) => {},
+    rejectAsUnavailable: (_args, _params: { readonly ids: readonly number[] }) => {},
     /** 500 to one. */
-    answerFailure: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
+    respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
     /** The old worker's connection ended while the new one is looked for. */
-    noteHandover: () => {},
+    recordWorkerHandover: () => {},
     /** From the first time on the agent accepts applies. */
     markReady: () => {},
     /** Lets go of what the last applies left in memory, while nobody waits: the next one finds room. */
-    tidyMemory: () => {},
+    releaseMemory: () => {},
     logFailure: (_args, _params: { readonly what: string; readonly error: unknown }) => {},
   },
   guards: {
-    isCrowded: ({ context }) => context.applies.length >= context.maxWaiting,
-    hasApply: ({ context }) => context.applies.length > 0,
-    hasStart: ({ context }) => context.starts.length > 0,
-    hasDiverged: (_args, params: { end: FoldEnd }) => params.end === "diverged",
-    hasMore: (_args, params: { end: FoldEnd }) => params.end === "more",
-    isOwed: (_args, params: { end: FoldEnd }) => params.end === "owed",
-    isTrue: (_args, params: { value: boolean }) => params.value,
-    followedByReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
-    isLost: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
-    paceAllows: stateIn({ ready: { pacing: "open" } }),
-    reloadIsDue: stateIn({ ready: { pacing: "due" } }),
-    reloadIsPending: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
-    isStretched: (_args, params: { restMs: number }) => params.restMs > 0,
+    isApplyQueueFull: ({ context }) => context.applies.length >= context.maxWaiting,
+    hasQueuedApply: ({ context }) => context.applies.length > 0,
+    hasQueuedStart: ({ context }) => context.starts.length > 0,
+    hasWorkerDiverged: (_args, params: { end: FoldEnd }) => params.end === "diverged",
+    hasUnwrittenChanges: (_args, params: { end: FoldEnd }) => params.end === "more",
+    isReloadPending: (_args, params: { end: FoldEnd }) => params.end === "owed",
+    workerNeedsReload: (_args, params: { value: boolean }) => params.value,
+    applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
+    isWorkerLost: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",
+    isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
+    isReloadDue: stateIn({ ready: { pacing: "due" } }),
+    wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
+    mustWaitForOldWorkers: (_args, params: { restMs: number }) => params.restMs > 0,
   },
   delays: {
     reloadInterval: ({ context }) => context.reloadIntervalMs,
     // Looked at again meanwhile: an old worker may have ended.
-    stretch: ({ context }) => Math.min(context.restMs, 5_000),
+    oldWorkerRecheck: ({ context }) => Math.min(context.restMs, 5_000),
     attachRetry: 100,
     recoverRetry: 1_000,
     foldDelay: 200,
@@ -134,7 +134,7 @@ export const agentMachine = setup({
   initial: "recovering",
   on: {
     "APPLY.REQUESTED": [
-      { guard: "isCrowded", actions: { type: "refuseBusy", params: ({ event }) => ({ id: event.id }) } },
+      { guard: "isApplyQueueFull", actions: { type: "rejectAsBusy", params: ({ event }) => ({ id: event.id }) } },
       { actions: "enqueueApply" },
     ],
     "START.REQUESTED": { actions: "enqueueStart" },
@@ -157,13 +157,13 @@ export const agentMachine = setup({
     },
     detached: {
       description: "HAProxy is not running or its worker is unknown. The journal is checkpointed only for a start.",
-      entry: [{ type: "refuseWaiting", params: ({ context }) => ({ ids: waiting(context) }) }, "dropApplies"],
+      entry: [{ type: "rejectAsUnavailable", params: ({ context }) => ({ ids: waiting(context) }) }, "clearApplyQueue"],
       initial: "choosing",
       on: {
-        "APPLY.REQUESTED": { actions: { type: "refuseWaiting", params: ({ event }) => ({ ids: [event.id] }) } },
+        "APPLY.REQUESTED": { actions: { type: "rejectAsUnavailable", params: ({ event }) => ({ ids: [event.id] }) } },
       },
       states: {
-        choosing: { always: [{ guard: "hasStart", target: "starting" }, { target: "attaching" }] },
+        choosing: { always: [{ guard: "hasQueuedStart", target: "starting" }, { target: "attaching" }] },
         attaching: {
           on: { "START.REQUESTED": { target: "choosing", actions: "enqueueStart" } },
           invoke: {
@@ -178,20 +178,20 @@ export const agentMachine = setup({
           after: { attachRetry: "choosing" },
         },
         starting: {
-          entry: "takeStart",
+          entry: "dequeueStart",
           invoke: {
             id: "prepareStart",
             src: "prepareStart",
             input: ({ context }) => ({ id: context.current ?? 0 }),
-            onDone: { target: "pausing", actions: "clearCurrent" },
+            onDone: { target: "pausing", actions: "clearCurrentRequest" },
             onError: {
               target: "pausing",
               actions: [
                 {
-                  type: "answerFailure",
+                  type: "respondWithError",
                   params: ({ context, event }) => ({ id: context.current, error: event.error }),
                 },
-                "clearCurrent",
+                "clearCurrentRequest",
               ],
             },
           },
@@ -205,7 +205,7 @@ export const agentMachine = setup({
         src: "reconcile",
         onDone: [
           {
-            guard: { type: "isTrue", params: ({ event }) => ({ value: event.output }) },
+            guard: { type: "workerNeedsReload", params: ({ event }) => ({ value: event.output }) },
             target: "ready",
             actions: raise({ type: "RELOAD.WANTED" }),
           },
@@ -225,30 +225,30 @@ export const agentMachine = setup({
         src: "removals",
         onError: { actions: { type: "logFailure", params: ({ event }) => ({ what: "removals", error: event.error }) } },
       },
-      on: { "WORKER.LOST": "detached", "REMOVALS.QUEUED": { actions: "queueRemovals" } },
+      on: { "WORKER.LOST": "detached", "REMOVALS.QUEUED": { actions: "forwardToRemovals" } },
       states: {
         work: {
           initial: "idle",
           states: {
             idle: {
-              entry: "clearCurrent",
+              entry: "clearCurrentRequest",
               // Nobody is at it: the files could not be made ready for it at that moment. Else its end says so again.
               on: { "RELOAD.OWED": { actions: raise({ type: "RELOAD.WANTED" }) } },
               always: [
-                { guard: "hasStart", target: "starting" },
-                { guard: "reloadIsDue", target: "reloading" },
-                { guard: "hasApply", target: "applying" },
+                { guard: "hasQueuedStart", target: "starting" },
+                { guard: "isReloadDue", target: "reloading" },
+                { guard: "hasQueuedApply", target: "applying" },
               ],
             },
             applying: {
-              entry: "takeApply",
+              entry: "dequeueApply",
               invoke: {
                 id: "apply",
                 src: "apply",
                 input: ({ context }) => ({ id: context.current ?? 0 }),
                 onDone: [
                   {
-                    guard: { type: "followedByReload", params: ({ event }) => ({ next: event.output.next }) },
+                    guard: { type: "applyNeedsReload", params: ({ event }) => ({ next: event.output.next }) },
                     target: "deciding",
                   },
                   { target: "idle", actions: raise({ type: "FILES.CHANGED" }) },
@@ -257,7 +257,7 @@ export const agentMachine = setup({
                   target: "idle",
                   actions: [
                     {
-                      type: "answerFailure",
+                      type: "respondWithError",
                       params: ({ context, event }) => ({ id: context.current, error: event.error }),
                     },
                   ],
@@ -265,7 +265,7 @@ export const agentMachine = setup({
               },
             },
             deciding: {
-              always: [{ guard: "paceAllows", target: "reloading" }, { target: "scheduling" }],
+              always: [{ guard: "isReloadAllowedNow", target: "reloading" }, { target: "scheduling" }],
             },
             scheduling: {
               entry: raise({ type: "RELOAD.WANTED" }),
@@ -278,7 +278,7 @@ export const agentMachine = setup({
                 onError: {
                   target: "idle",
                   actions: {
-                    type: "answerFailure",
+                    type: "respondWithError",
                     params: ({ context, event }) => ({ id: context.current, error: event.error }),
                   },
                 },
@@ -288,14 +288,14 @@ export const agentMachine = setup({
               entry: raise({ type: "RELOAD.STARTED" }),
               exit: raise({ type: "FILES.CHANGED" }),
               // The reload itself ends the connection to the old worker.
-              on: { "WORKER.LOST": { actions: "noteHandover" } },
+              on: { "WORKER.LOST": { actions: "recordWorkerHandover" } },
               invoke: {
                 id: "reload",
                 src: "reload",
                 input: ({ context }) => ({ id: context.current, attempts: context.reloadAttempts }),
                 onDone: [
                   {
-                    guard: { type: "isLost", params: ({ event }) => ({ end: event.output.end }) },
+                    guard: { type: "isWorkerLost", params: ({ event }) => ({ end: event.output.end }) },
                     target: "#agent.detached",
                   },
                   { target: "idle" },
@@ -307,7 +307,7 @@ export const agentMachine = setup({
               },
             },
             starting: {
-              entry: "takeStart",
+              entry: "dequeueStart",
               invoke: {
                 id: "prepareStart",
                 src: "prepareStart",
@@ -316,7 +316,7 @@ export const agentMachine = setup({
                 onError: {
                   target: "idle",
                   actions: {
-                    type: "answerFailure",
+                    type: "respondWithError",
                     params: ({ context, event }) => ({ id: context.current, error: event.error }),
                   },
                 },
@@ -331,19 +331,22 @@ export const agentMachine = setup({
             dirty: { after: { foldDelay: "folding" } },
             folding: {
               description: "Runtime changes are verified first; a reload repairs any difference.",
-              exit: "tidyMemory",
+              exit: "releaseMemory",
               invoke: {
                 id: "fold",
                 src: "fold",
                 onDone: [
                   {
-                    guard: { type: "hasDiverged", params: ({ event }) => ({ end: event.output }) },
+                    guard: { type: "hasWorkerDiverged", params: ({ event }) => ({ end: event.output }) },
                     target: "dirty",
                     actions: raise({ type: "RELOAD.WANTED" }),
                   },
-                  { guard: { type: "hasMore", params: ({ event }) => ({ end: event.output }) }, target: "dirty" },
                   {
-                    guard: { type: "isOwed", params: ({ event }) => ({ end: event.output }) },
+                    guard: { type: "hasUnwrittenChanges", params: ({ event }) => ({ end: event.output }) },
+                    target: "dirty",
+                  },
+                  {
+                    guard: { type: "isReloadPending", params: ({ event }) => ({ end: event.output }) },
                     target: "clean",
                     actions: raise({ type: "RELOAD.OWED" }),
                   },
@@ -366,7 +369,7 @@ export const agentMachine = setup({
                 src: "fold",
                 onDone: [
                   {
-                    guard: { type: "hasMore", params: ({ event }) => ({ end: event.output }) },
+                    guard: { type: "hasUnwrittenChanges", params: ({ event }) => ({ end: event.output }) },
                     target: "dirty",
                     actions: raise({ type: "RELOAD.WANTED" }),
                   },
@@ -403,22 +406,25 @@ export const agentMachine = setup({
                         src: "weigh",
                         onDone: [
                           {
-                            guard: { type: "isStretched", params: ({ event }) => ({ restMs: event.output }) },
+                            guard: { type: "mustWaitForOldWorkers", params: ({ event }) => ({ restMs: event.output }) },
                             target: "stretched",
-                            actions: { type: "noteRest", params: ({ event }) => ({ restMs: event.output }) },
+                            actions: {
+                              type: "storeExtraReloadDelay",
+                              params: ({ event }) => ({ restMs: event.output }),
+                            },
                           },
-                          { guard: "reloadIsPending", target: "#agent.ready.pacing.due" },
+                          { guard: "wasReloadRequested", target: "#agent.ready.pacing.due" },
                           { target: "#agent.ready.pacing.open" },
                         ],
                         onError: [
-                          { guard: "reloadIsPending", target: "#agent.ready.pacing.due" },
+                          { guard: "wasReloadRequested", target: "#agent.ready.pacing.due" },
                           { target: "#agent.ready.pacing.open" },
                         ],
                       },
                     },
                     stretched: {
                       description: "Old workers could exhaust the pod's memory.",
-                      after: { stretch: "weighing" },
+                      after: { oldWorkerRecheck: "weighing" },
                     },
                   },
                 },

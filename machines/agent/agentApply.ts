@@ -51,15 +51,15 @@ export const agentApplyMachine = setup({
   },
   actions: {
     /** Answers the request with what went wrong; the old set stays. */
-    answerFailure: (_args, _params: Failure) => {},
+    respondWithError: (_args, _params: Failure) => {},
     /** Says in the log and in the answer why a reload is owed. */
-    tellFailure: (_args, _params: Failure) => {},
-    noteReload: assign({ next: "reload" }),
+    reportReloadCause: (_args, _params: Failure) => {},
+    requestReload: assign({ next: "reload" }),
   },
   guards: {
-    isAnswered: (_args, params: { decision: StageDecision }) => params.decision === "answered",
-    wantsReload: (_args, params: { decision: StageDecision }) => params.decision === "reload",
-    tookAll: (_args, params: { ok: boolean }) => params.ok,
+    isResponseSent: (_args, params: { decision: StageDecision }) => params.decision === "answered",
+    needsReload: (_args, params: { decision: StageDecision }) => params.decision === "reload",
+    allOperationsSucceeded: (_args, params: { ok: boolean }) => params.ok,
   },
 }).createMachine({
   id: "agentApply",
@@ -74,17 +74,20 @@ export const agentApplyMachine = setup({
         src: "stage",
         input: ({ context }) => ({ id: context.id }),
         onDone: [
-          { guard: { type: "isAnswered", params: ({ event }) => ({ decision: event.output }) }, target: "done" },
+          { guard: { type: "isResponseSent", params: ({ event }) => ({ decision: event.output }) }, target: "done" },
           {
-            guard: { type: "wantsReload", params: ({ event }) => ({ decision: event.output }) },
+            guard: { type: "needsReload", params: ({ event }) => ({ decision: event.output }) },
             target: "done",
-            actions: "noteReload",
+            actions: "requestReload",
           },
           { target: "writing" },
         ],
         onError: {
           target: "done",
-          actions: { type: "answerFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "respondWithError",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },
@@ -96,7 +99,10 @@ export const agentApplyMachine = setup({
         onDone: "operating",
         onError: {
           target: "done",
-          actions: { type: "answerFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "respondWithError",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },
@@ -106,12 +112,18 @@ export const agentApplyMachine = setup({
         src: "operate",
         input: ({ context }) => ({ id: context.id }),
         onDone: [
-          { guard: { type: "tookAll", params: ({ event }) => ({ ok: event.output }) }, target: "committing" },
+          {
+            guard: { type: "allOperationsSucceeded", params: ({ event }) => ({ ok: event.output }) },
+            target: "committing",
+          },
           { target: "owing" },
         ],
         onError: {
           target: "owing",
-          actions: { type: "tellFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "reportReloadCause",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },
@@ -123,7 +135,10 @@ export const agentApplyMachine = setup({
         onDone: "done",
         onError: {
           target: "owing",
-          actions: { type: "tellFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "reportReloadCause",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },
@@ -132,10 +147,13 @@ export const agentApplyMachine = setup({
         id: "owe",
         src: "owe",
         input: ({ context }) => ({ id: context.id }),
-        onDone: { target: "done", actions: "noteReload" },
+        onDone: { target: "done", actions: "requestReload" },
         onError: {
           target: "done",
-          actions: { type: "answerFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "respondWithError",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },

@@ -37,26 +37,26 @@ export const agentDrainMachine = setup({
     countIdle: fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
-    note: assign(({ context }, params: { reading: DrainReading }) => ({
+    countNewConnections: assign(({ context }, params: { reading: DrainReading }) => ({
       last: params.reading,
       came: context.came + cameSince(context.last, params.reading),
     })),
     /** To who asked. */
-    answer: (_args, _params: { readonly end: DrainEnd; readonly came: number }) => {},
+    reportDrainResult: (_args, _params: { readonly end: DrainEnd; readonly came: number }) => {},
     /** The agent's connection to the worker ends. */
-    letGo: () => {},
+    disconnectFromWorker: () => {},
   },
   guards: {
     hasClients: ({ context }) => context.last?.hasClients === true,
     hasIdleConnections: (_args, params: { count: number }) => params.count > 0,
-    someCame: ({ context }, params: { reading: DrainReading }) => cameSince(context.last, params.reading) > 0,
+    hasNewConnections: ({ context }, params: { reading: DrainReading }) => cameSince(context.last, params.reading) > 0,
   },
   delays: {
     quietPeriod: ({ context }) => context.quietMs,
     limit: ({ context }) => context.limitMs,
     lookInterval: 250,
     countInterval: 1_000,
-    patience: 60_000,
+    stopTimeout: 60_000,
   },
 }).createMachine({
   id: "agentDrain",
@@ -69,7 +69,7 @@ export const agentDrainMachine = setup({
       after: {
         limit: {
           target: "stopping",
-          actions: { type: "answer", params: ({ context }) => ({ end: "limit", came: context.came }) },
+          actions: { type: "reportDrainResult", params: ({ context }) => ({ end: "limit", came: context.came }) },
         },
       },
       states: {
@@ -81,7 +81,7 @@ export const agentDrainMachine = setup({
               { guard: "hasClients", target: "closing" },
               {
                 target: "#agentDrain.stopping",
-                actions: { type: "answer", params: ({ context }) => ({ end: "quiet", came: context.came }) },
+                actions: { type: "reportDrainResult", params: ({ context }) => ({ end: "quiet", came: context.came }) },
               },
             ],
           },
@@ -92,13 +92,13 @@ export const agentDrainMachine = setup({
                 src: "look",
                 onDone: [
                   {
-                    guard: { type: "someCame", params: ({ event }) => ({ reading: event.output }) },
+                    guard: { type: "hasNewConnections", params: ({ event }) => ({ reading: event.output }) },
                     target: "#agentDrain.draining.counting",
-                    actions: { type: "note", params: ({ event }) => ({ reading: event.output }) },
+                    actions: { type: "countNewConnections", params: ({ event }) => ({ reading: event.output }) },
                   },
                   {
                     target: "pausing",
-                    actions: { type: "note", params: ({ event }) => ({ reading: event.output }) },
+                    actions: { type: "countNewConnections", params: ({ event }) => ({ reading: event.output }) },
                   },
                 ],
                 // An HAProxy that is not there takes no connections.
@@ -124,7 +124,10 @@ export const agentDrainMachine = setup({
                   },
                   {
                     target: "#agentDrain.stopping",
-                    actions: { type: "answer", params: ({ context }) => ({ end: "quiet", came: context.came }) },
+                    actions: {
+                      type: "reportDrainResult",
+                      params: ({ context }) => ({ end: "quiet", came: context.came }),
+                    },
                   },
                 ],
                 onError: "pausing",
@@ -138,14 +141,14 @@ export const agentDrainMachine = setup({
     stopping: {
       description: "HAProxy may be stopped now, and listens until it is.",
       initial: "watching",
-      after: { patience: "ended" },
+      after: { stopTimeout: "ended" },
       states: {
         watching: {
           invoke: {
             id: "watch",
             src: "look",
             onDone: "waiting",
-            onError: { target: "#agentDrain.ended", actions: "letGo" },
+            onError: { target: "#agentDrain.ended", actions: "disconnectFromWorker" },
           },
         },
         waiting: { after: { lookInterval: "watching" } },

@@ -26,10 +26,10 @@ export const agentOldWorkersMachine = setup({
     inspect: fromPromise<OldWorkerReading>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
-    stopWorkers: (_args, _params: { readonly pids: readonly number[] }) => {},
-    noteIdle: assign({ idle: (_args, params: { readonly idle: readonly number[] }) => params.idle }),
-    noteReload: assign({ isOutdated: true }),
-    clearReload: assign({ isOutdated: false }),
+    stopIdleWorkers: (_args, _params: { readonly pids: readonly number[] }) => {},
+    storeIdleWorkers: assign({ idle: (_args, params: { readonly idle: readonly number[] }) => params.idle }),
+    markInspectionOutdated: assign({ isOutdated: true }),
+    markInspectionCurrent: assign({ isOutdated: false }),
   },
   guards: {
     mayHaveOldWorkers: ({ context }, params: { readonly count: number }) => params.count > 0 || context.isOutdated,
@@ -44,8 +44,8 @@ export const agentOldWorkersMachine = setup({
     none: { on: { "WORKER.REPLACED": "waiting" } },
     waiting: { after: { inspectionInterval: "inspecting" } },
     inspecting: {
-      entry: "clearReload",
-      on: { "WORKER.REPLACED": { actions: "noteReload" } },
+      entry: "markInspectionCurrent",
+      on: { "WORKER.REPLACED": { actions: "markInspectionOutdated" } },
       invoke: {
         id: "inspect",
         src: "inspect",
@@ -55,18 +55,18 @@ export const agentOldWorkersMachine = setup({
             target: "waiting",
             actions: [
               {
-                type: "stopWorkers",
+                type: "stopIdleWorkers",
                 params: ({ context, event }) => ({
                   pids: event.output.idle.filter((pid) => context.idle.includes(pid)),
                 }),
               },
-              { type: "noteIdle", params: ({ event }) => ({ idle: event.output.idle }) },
+              { type: "storeIdleWorkers", params: ({ event }) => ({ idle: event.output.idle }) },
             ],
           },
-          { target: "none", actions: { type: "noteIdle", params: { idle: [] } } },
+          { target: "none", actions: { type: "storeIdleWorkers", params: { idle: [] } } },
         ],
         // The master does not listen while it reloads.
-        onError: { target: "waiting", actions: { type: "noteIdle", params: { idle: [] } } },
+        onError: { target: "waiting", actions: { type: "storeIdleWorkers", params: { idle: [] } } },
       },
     },
   },

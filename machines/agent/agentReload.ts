@@ -54,18 +54,20 @@ export const agentReloadMachine = setup({
   actions: {
     countAttempt: assign({ attempts: ({ context }) => context.attempts + 1 }),
     resetAttempts: assign({ attempts: 0 }),
-    noteLoaded: assign({ end: ({ context }) => (context.restored ? ("refused" as const) : ("loaded" as const)) }),
-    noteRefused: assign({ end: "refused" }),
-    noteRestored: assign({ restored: true, end: "refused" as const }),
+    setResultLoadedUnlessRolledBack: assign({
+      end: ({ context }) => (context.restored ? ("refused" as const) : ("loaded" as const)),
+    }),
+    setResultRejected: assign({ end: "refused" }),
+    markRolledBack: assign({ restored: true, end: "refused" as const }),
     /** Nothing has changed yet. */
-    answerFailure: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
+    respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
   },
   guards: {
-    isOwed: (_args, params: { owed: boolean }) => params.owed,
-    isLoaded: (_args, params: { ok: boolean }) => params.ok,
-    mustLoadFormer: (_args, params: { touched: boolean }) => params.touched,
-    isRestored: ({ context }) => context.restored,
-    mayTryAgain: ({ context }) => context.attempts < context.maxAttempts,
+    isReloadPending: (_args, params: { owed: boolean }) => params.owed,
+    didReloadSucceed: (_args, params: { ok: boolean }) => params.ok,
+    rollbackNeedsReload: (_args, params: { touched: boolean }) => params.touched,
+    wasRolledBack: ({ context }) => context.restored,
+    hasAttemptsLeft: ({ context }) => context.attempts < context.maxAttempts,
   },
   delays: { retryPause: 20 },
 }).createMachine({
@@ -81,14 +83,14 @@ export const agentReloadMachine = setup({
         src: "take",
         input: ({ context }) => ({ id: context.id }),
         onDone: [
-          { guard: { type: "isOwed", params: ({ event }) => ({ owed: event.output }) }, target: "loading" },
-          { target: "answering", actions: "noteLoaded" },
+          { guard: { type: "isReloadPending", params: ({ event }) => ({ owed: event.output }) }, target: "loading" },
+          { target: "answering", actions: "setResultLoadedUnlessRolledBack" },
         ],
         onError: {
           target: "answering",
           actions: [
-            { type: "answerFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
-            "noteRefused",
+            { type: "respondWithError", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+            "setResultRejected",
           ],
         },
       },
@@ -100,14 +102,17 @@ export const agentReloadMachine = setup({
         input: ({ context }) => ({ id: context.id }),
         onDone: [
           {
-            guard: { type: "isLoaded", params: ({ event }) => ({ ok: event.output }) },
+            guard: { type: "didReloadSucceed", params: ({ event }) => ({ ok: event.output }) },
             target: "adopting",
             actions: "resetAttempts",
           },
-          { guard: "isRestored", target: "answering" },
+          { guard: "wasRolledBack", target: "answering" },
           { target: "restoring" },
         ],
-        onError: [{ guard: "mayTryAgain", target: "loadPausing", actions: "countAttempt" }, { target: "answering" }],
+        onError: [
+          { guard: "hasAttemptsLeft", target: "loadPausing", actions: "countAttempt" },
+          { target: "answering" },
+        ],
       },
     },
     loadPausing: { after: { retryPause: "loading" } },
@@ -116,8 +121,11 @@ export const agentReloadMachine = setup({
         id: "adopt",
         src: "adopt",
         input: ({ context }) => ({ id: context.id }),
-        onDone: { target: "answering", actions: "noteLoaded" },
-        onError: [{ guard: "mayTryAgain", target: "adoptPausing", actions: "countAttempt" }, { target: "answering" }],
+        onDone: { target: "answering", actions: "setResultLoadedUnlessRolledBack" },
+        onError: [
+          { guard: "hasAttemptsLeft", target: "adoptPausing", actions: "countAttempt" },
+          { target: "answering" },
+        ],
       },
     },
     adoptPausing: { after: { retryPause: "adopting" } },
@@ -128,13 +136,13 @@ export const agentReloadMachine = setup({
         input: ({ context }) => ({ id: context.id }),
         onDone: [
           {
-            guard: { type: "mustLoadFormer", params: ({ event }) => ({ touched: event.output }) },
+            guard: { type: "rollbackNeedsReload", params: ({ event }) => ({ touched: event.output }) },
             target: "loading",
-            actions: "noteRestored",
+            actions: "markRolledBack",
           },
-          { target: "answering", actions: "noteRefused" },
+          { target: "answering", actions: "setResultRejected" },
         ],
-        onError: { target: "answering", actions: "noteRefused" },
+        onError: { target: "answering", actions: "setResultRejected" },
       },
     },
     answering: {
@@ -145,7 +153,10 @@ export const agentReloadMachine = setup({
         onDone: "ended",
         onError: {
           target: "ended",
-          actions: { type: "answerFailure", params: ({ context, event }) => ({ id: context.id, error: event.error }) },
+          actions: {
+            type: "respondWithError",
+            params: ({ context, event }) => ({ id: context.id, error: event.error }),
+          },
         },
       },
     },

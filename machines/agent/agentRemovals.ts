@@ -14,10 +14,10 @@ export const agentRemovalsMachine = setup({
     remove: fromPromise<number | undefined>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
-    setDelay: assign({ delayMs: (_args, params: { delayMs: number }) => params.delayMs }),
+    setRetryDelay: assign({ delayMs: (_args, params: { delayMs: number }) => params.delayMs }),
   },
   guards: {
-    hasDraining: (_args, params: { delayMs: number | undefined }) => params.delayMs !== undefined,
+    hasPendingRemovals: (_args, params: { delayMs: number | undefined }) => params.delayMs !== undefined,
   },
   delays: { removalSettle: 100, nextAttempt: ({ context }) => context.delayMs },
 }).createMachine({
@@ -38,13 +38,13 @@ export const agentRemovalsMachine = setup({
         src: "remove",
         onDone: [
           {
-            guard: { type: "hasDraining", params: ({ event }) => ({ delayMs: event.output }) },
+            guard: { type: "hasPendingRemovals", params: ({ event }) => ({ delayMs: event.output }) },
             target: "draining",
-            actions: { type: "setDelay", params: ({ event }) => ({ delayMs: event.output ?? 0 }) },
+            actions: { type: "setRetryDelay", params: ({ event }) => ({ delayMs: event.output ?? 0 }) },
           },
           { target: "idle" },
         ],
-        onError: { target: "draining", actions: { type: "setDelay", params: { delayMs: 2_000 } } },
+        onError: { target: "draining", actions: { type: "setRetryDelay", params: { delayMs: 2_000 } } },
       },
     },
     draining: { on: { "REMOVALS.QUEUED": "settling" }, after: { nextAttempt: "removing" } },

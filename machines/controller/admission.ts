@@ -43,14 +43,14 @@ export const admissionMachine = setup({
       batch: queue.slice(0, maxBatch),
       queue: queue.slice(maxBatch),
     })),
-    shed: (_args, _params: { id: number }) => {},
+    rejectAsOverloaded: (_args, _params: { id: number }) => {},
     failBatch: (_args, _params: Batch & { error: unknown }) => {},
     resumeReview: () => {},
     reportIsolationFailure: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isFull: ({ context }) => context.queue.length >= context.maxQueued,
-    hasQueued: ({ context }) => context.queue.length > 0,
+    isQueueFull: ({ context }) => context.queue.length >= context.maxQueued,
+    hasQueuedRequests: ({ context }) => context.queue.length > 0,
   },
   delays: { retry: 1_000, isolationWait: 1_000 },
 }).createMachine({
@@ -62,7 +62,7 @@ export const admissionMachine = setup({
       invoke: { id: "requests", src: "requests", onError: "detached" },
       on: {
         "REQUEST.RECEIVED": [
-          { guard: "isFull", actions: { type: "shed", params: ({ event }) => ({ id: event.id }) } },
+          { guard: "isQueueFull", actions: { type: "rejectAsOverloaded", params: ({ event }) => ({ id: event.id }) } },
           { actions: { type: "enqueue", params: ({ event }) => ({ id: event.id }) } },
         ],
         "REQUEST.CLOSED": { actions: { type: "dequeue", params: ({ event }) => ({ id: event.id }) } },
@@ -72,7 +72,7 @@ export const admissionMachine = setup({
         queue: {
           initial: "idle",
           states: {
-            idle: { always: { guard: "hasQueued", target: "reviewing" } },
+            idle: { always: { guard: "hasQueuedRequests", target: "reviewing" } },
             reviewing: {
               entry: "takeBatch",
               invoke: {

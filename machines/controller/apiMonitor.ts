@@ -26,7 +26,7 @@ export const apiMonitorMachine = setup({
     reloadConfig: () => {},
     reportFailure: (_args, _params: { message: string }) => {},
   },
-  guards: { changed: (_, params: { changed: boolean }) => params.changed },
+  guards: { haveApisChanged: (_, params: { changed: boolean }) => params.changed },
   delays: { interval: ({ context }) => context.intervalMs },
 }).createMachine({
   id: "apiMonitor",
@@ -49,7 +49,7 @@ export const apiMonitorMachine = setup({
         src: "check",
         onDone: [
           {
-            guard: { type: "changed", params: ({ event }) => ({ changed: event.output }) },
+            guard: { type: "haveApisChanged", params: ({ event }) => ({ changed: event.output }) },
             target: "waiting",
             actions: "reloadConfig",
           },

@@ -44,8 +44,8 @@ export const configLoaderMachine = setup({
     announceMissing: emit({ type: "CONFIG.MISSING" }),
   },
   guards: {
-    assembled: (_, params: { reply: AssembleReply }) => params.reply.kind === "assembled",
-    held: (_, params: { reply: AssembleReply }) => params.reply.kind === "held",
+    isConfigAssembled: (_, params: { reply: AssembleReply }) => params.reply.kind === "assembled",
+    isLibraryRevisionPending: (_, params: { reply: AssembleReply }) => params.reply.kind === "held",
   },
   delays: { sourceRestart: 5_000 },
 }).createMachine({
@@ -71,7 +71,7 @@ export const configLoaderMachine = setup({
             src: "assemble",
             onDone: [
               {
-                guard: { type: "assembled", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isConfigAssembled", params: ({ event }) => ({ reply: event.output }) },
                 target: "current",
                 actions: {
                   type: "announceLoaded",
@@ -82,7 +82,7 @@ export const configLoaderMachine = setup({
                 },
               },
               {
-                guard: { type: "held", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isLibraryRevisionPending", params: ({ event }) => ({ reply: event.output }) },
                 target: "holding",
                 actions: {
                   type: "announceHeld",

@@ -125,20 +125,20 @@ export const controllerMachine = setup({
     warmer: warmerMachine,
   },
   actions: {
-    noteConfig: assign((_, params: { version: string; generation: number }) => params),
-    notePods: assign((_, params: { pods: readonly PodRef[] }) => ({ pods: params.pods })),
-    noteSettled: assign({ podsSettled: true }),
+    storeConfigVersion: assign((_, params: { version: string; generation: number }) => params),
+    storePods: assign((_, params: { pods: readonly PodRef[] }) => ({ pods: params.pods })),
+    markPodsSettled: assign({ podsSettled: true }),
     /** Makes the tried iteration the serving one, and lets the former go. */
-    install: () => {},
-    adopt: assign(({ context }, params: { watches: readonly string[]; driftIntervalMs: number }) => ({
+    activateIteration: () => {},
+    storeIteration: assign(({ context }, params: { watches: readonly string[]; driftIntervalMs: number }) => ({
       iteration: context.iteration + 1,
       watches: params.watches,
       driftIntervalMs: params.driftIntervalMs,
     })),
-    noteRefusal: assign((_, params: { dependsOnInputs: boolean }) => ({
+    storeRejectionCause: assign((_, params: { dependsOnInputs: boolean }) => ({
       refusalDependsOnInputs: params.dependsOnInputs,
     })),
-    tellInstalled: raise({ type: "ITERATION.INSTALLED" }),
+    raiseIterationInstalled: raise({ type: "ITERATION.INSTALLED" }),
     announceAccepted: emit(({ context }, params: { planId: string }) => ({
       type: "ITERATION.ACCEPTED",
       iteration: context.iteration,
@@ -154,11 +154,11 @@ export const controllerMachine = setup({
       ...params,
     })),
     announceStopped: emit({ type: "CONTROLLER.STOPPED" }),
-    reportComponent: (_args, _params: { component: string; message: string }) => {},
+    reportCrash: (_args, _params: { component: string; message: string }) => {},
   },
   guards: {
-    accepted: (_, params: { reply: TrialReply }) => params.reply.kind === "accepted",
-    dependsOnInputs: ({ context }) => context.refusalDependsOnInputs,
+    isConfigAccepted: (_, params: { reply: TrialReply }) => params.reply.kind === "accepted",
+    rejectionDependsOnInputs: ({ context }) => context.refusalDependsOnInputs,
   },
   delays: { retrial: 2_000, trialRetry: 5_000, componentRestart: 1_000 },
 }).createMachine({
@@ -176,8 +176,8 @@ export const controllerMachine = setup({
   }),
   type: "parallel",
   on: {
-    "PODS.CHANGED": { actions: { type: "notePods", params: ({ event }) => ({ pods: event.pods }) } },
-    "PODS.SETTLED": { actions: "noteSettled" },
+    "PODS.CHANGED": { actions: { type: "storePods", params: ({ event }) => ({ pods: event.pods }) } },
+    "PODS.SETTLED": { actions: "markPodsSettled" },
   },
   states: {
     features: {
@@ -187,7 +187,7 @@ export const controllerMachine = setup({
           invoke: {
             id: "processFeatures",
             src: "processFeatures",
-            onError: { target: "failed", actions: { type: "reportComponent", params: failure("processFeatures") } },
+            onError: { target: "failed", actions: { type: "reportCrash", params: failure("processFeatures") } },
           },
         },
         failed: { after: { componentRestart: "running" } },
@@ -200,7 +200,7 @@ export const controllerMachine = setup({
           invoke: {
             id: "configLoader",
             src: "configLoader",
-            onError: { target: "failed", actions: { type: "reportComponent", params: failure("configLoader") } },
+            onError: { target: "failed", actions: { type: "reportCrash", params: failure("configLoader") } },
           },
         },
         failed: { after: { componentRestart: "running" } },
@@ -214,7 +214,7 @@ export const controllerMachine = setup({
             id: "discovery",
             src: "discovery",
             input: ({ context }) => ({ backoffMs: context.backoffMs }),
-            onError: { target: "failed", actions: { type: "reportComponent", params: failure("discovery") } },
+            onError: { target: "failed", actions: { type: "reportCrash", params: failure("discovery") } },
           },
         },
         failed: { after: { componentRestart: "running" } },
@@ -225,7 +225,10 @@ export const controllerMachine = setup({
       on: {
         "CONFIG.LOADED": {
           target: ".trying",
-          actions: { type: "noteConfig", params: ({ event: { version, generation } }) => ({ version, generation }) },
+          actions: {
+            type: "storeConfigVersion",
+            params: ({ event: { version, generation } }) => ({ version, generation }),
+          },
         },
       },
       states: {
@@ -237,12 +240,12 @@ export const controllerMachine = setup({
             input: ({ context: { version, generation } }) => ({ version, generation }),
             onDone: [
               {
-                guard: { type: "accepted", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isConfigAccepted", params: ({ event }) => ({ reply: event.output }) },
                 target: "accepted",
                 actions: [
-                  "install",
+                  "activateIteration",
                   {
-                    type: "adopt",
+                    type: "storeIteration",
                     params: ({ event: { output } }) =>
                       output.kind === "accepted" ? output : { watches: [], driftIntervalMs: 0 },
                   },
@@ -250,14 +253,14 @@ export const controllerMachine = setup({
                     type: "announceAccepted",
                     params: ({ event: { output } }) => ({ planId: output.kind === "accepted" ? output.planId : "" }),
                   },
-                  "tellInstalled",
+                  "raiseIterationInstalled",
                 ],
               },
               {
                 target: "refused",
                 actions: [
                   {
-                    type: "noteRefusal",
+                    type: "storeRejectionCause",
                     params: ({ event: { output } }) => ({
                       dependsOnInputs: output.kind === "refused" && output.dependsOnInputs,
                     }),
@@ -275,7 +278,7 @@ export const controllerMachine = setup({
             onError: {
               target: "untried",
               actions: [
-                { type: "reportComponent", params: failure("trial") },
+                { type: "reportCrash", params: failure("trial") },
                 {
                   type: "announceRefused",
                   params: ({ event: { error } }) => ({
@@ -290,8 +293,8 @@ export const controllerMachine = setup({
         accepted: {},
         refused: {
           on: {
-            "RESOURCES.CHANGED": { guard: "dependsOnInputs", target: "stale" },
-            "HTTP.OFFERED": { guard: "dependsOnInputs", target: "stale" },
+            "RESOURCES.CHANGED": { guard: "rejectionDependsOnInputs", target: "stale" },
+            "HTTP.OFFERED": { guard: "rejectionDependsOnInputs", target: "stale" },
           },
         },
         stale: { after: { retrial: "trying" } },
@@ -309,7 +312,7 @@ export const controllerMachine = setup({
             id: "reconciler",
             src: "reconciler",
             input: ({ context: { iteration, watches } }) => ({ iteration, watches }),
-            onError: { target: "failed", actions: { type: "reportComponent", params: failure("reconciler") } },
+            onError: { target: "failed", actions: { type: "reportCrash", params: failure("reconciler") } },
           },
         },
         failed: { on: { "ITERATION.INSTALLED": "iteration" }, after: { componentRestart: "iteration" } },
@@ -324,7 +327,7 @@ export const controllerMachine = setup({
             src: "leaderElection",
             input: ({ context: { backoffMs, contestMs, jitter } }) => ({ backoffMs, contestMs, jitter }),
             onDone: "stopped",
-            onError: { target: "failed", actions: { type: "reportComponent", params: failure("leaderElection") } },
+            onError: { target: "failed", actions: { type: "reportCrash", params: failure("leaderElection") } },
           },
         },
         failed: { after: { componentRestart: "running" }, on: { "CONTROLLER.STOPPING": "stopped" } },
@@ -343,7 +346,7 @@ export const controllerMachine = setup({
               invoke: {
                 id: "warmer",
                 src: "warmer",
-                onError: { target: "failed", actions: { type: "reportComponent", params: failure("warmer") } },
+                onError: { target: "failed", actions: { type: "reportCrash", params: failure("warmer") } },
               },
             },
             failed: { after: { componentRestart: "warming" } },
@@ -355,36 +358,36 @@ export const controllerMachine = setup({
               id: "coordinator",
               src: "coordinator",
               input: ({ context }) => ({ iterationReady: context.iteration > 0, podsSettled: context.podsSettled }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("coordinator") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("coordinator") } },
             },
             {
               id: "renderGate",
               src: "renderGate",
               input: ({ context }) => ({ verdictOf: context.verdictOf, isRisky: context.isRisky, maxSuperseded: 8 }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("renderGate") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("renderGate") } },
             },
             {
               id: "scheduler",
               src: "scheduler",
               input: ({ context }) => ({ pods: context.pods.length }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("scheduler") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("scheduler") } },
             },
             {
               id: "deployer",
               src: "deployer",
               input: ({ context }) => ({ admitted: context.pods, backoffMs: context.backoffMs }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("deployer") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("deployer") } },
             },
             {
               id: "driftMonitor",
               src: "driftMonitor",
               input: ({ context }) => ({ intervalMs: context.driftIntervalMs }),
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("driftMonitor") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("driftMonitor") } },
             },
             {
               id: "termFeatures",
               src: "termFeatures",
-              onError: { target: "failed", actions: { type: "reportComponent", params: failure("termFeatures") } },
+              onError: { target: "failed", actions: { type: "reportCrash", params: failure("termFeatures") } },
             },
           ],
         },

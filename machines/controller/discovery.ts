@@ -51,36 +51,38 @@ export const discoveryMachine = setup({
   },
   actors: { podProbe: podProbeMachine },
   actions: {
-    followCandidates: enqueueActions(({ context, enqueue }, params: { candidates: readonly PodCandidate[] }) => {
-      const wanted = new Map(params.candidates.map((pod) => [pod.id, pod]));
-      const before = new Map(context.candidates.map((pod) => [pod.id, pod]));
-      let gone = false;
-      for (const pod of context.candidates) {
-        if (wanted.get(pod.id)?.address === pod.address) continue;
-        enqueue.stopChild(childId(pod.id));
-        gone ||= Object.hasOwn(context.admitted, pod.id);
-      }
-      const stays = (id: string): boolean => wanted.has(id) && wanted.get(id)?.address === before.get(id)?.address;
-      for (const pod of params.candidates) {
-        if (stays(pod.id)) continue;
-        enqueue.spawnChild("podProbe", {
-          id: childId(pod.id),
-          input: { pod: pod.id, address: pod.address, backoffMs: context.backoffMs },
-        });
-      }
-      const admitted = Object.fromEntries(Object.entries(context.admitted).filter(([id]) => stays(id)));
-      const { candidates } = params;
-      enqueue.assign({ candidates, admitted, heard: context.heard.filter(stays) });
-      if (gone) enqueue.emit({ type: "PODS.CHANGED", pods: admittedPods({ candidates, admitted }) });
-    }),
-    admit: assign(({ context }, params: { pod: string; version: string }) => ({
+    syncProbesWithCandidates: enqueueActions(
+      ({ context, enqueue }, params: { candidates: readonly PodCandidate[] }) => {
+        const wanted = new Map(params.candidates.map((pod) => [pod.id, pod]));
+        const before = new Map(context.candidates.map((pod) => [pod.id, pod]));
+        let gone = false;
+        for (const pod of context.candidates) {
+          if (wanted.get(pod.id)?.address === pod.address) continue;
+          enqueue.stopChild(childId(pod.id));
+          gone ||= Object.hasOwn(context.admitted, pod.id);
+        }
+        const stays = (id: string): boolean => wanted.has(id) && wanted.get(id)?.address === before.get(id)?.address;
+        for (const pod of params.candidates) {
+          if (stays(pod.id)) continue;
+          enqueue.spawnChild("podProbe", {
+            id: childId(pod.id),
+            input: { pod: pod.id, address: pod.address, backoffMs: context.backoffMs },
+          });
+        }
+        const admitted = Object.fromEntries(Object.entries(context.admitted).filter(([id]) => stays(id)));
+        const { candidates } = params;
+        enqueue.assign({ candidates, admitted, heard: context.heard.filter(stays) });
+        if (gone) enqueue.emit({ type: "PODS.CHANGED", pods: admittedPods({ candidates, admitted }) });
+      },
+    ),
+    markPodAdmitted: assign(({ context }, params: { pod: string; version: string }) => ({
       admitted: { ...context.admitted, [params.pod]: params.version },
       heard: [...context.heard.filter((id) => id !== params.pod), params.pod],
     })),
-    hear: assign(({ context }, params: { pod: string }) => ({
+    markPodProbed: assign(({ context }, params: { pod: string }) => ({
       heard: [...context.heard.filter((id) => id !== params.pod), params.pod],
     })),
-    announceChange: emit(({ context }) => ({ type: "PODS.CHANGED", pods: admittedPods(context) })),
+    announcePodsChanged: emit(({ context }) => ({ type: "PODS.CHANGED", pods: admittedPods(context) })),
     announceSettled: emit({ type: "PODS.SETTLED" }),
     announceUnreachable: emit(({ context }, params: { pod: string; message: string }) => ({
       type: "POD.UNREACHABLE",
@@ -88,7 +90,7 @@ export const discoveryMachine = setup({
       message: params.message,
       name: context.candidates.find((pod) => pod.id === params.pod)?.name ?? "",
     })),
-    replaceProbe: enqueueActions(({ context, enqueue }, params: { child: string }) => {
+    restartProbe: enqueueActions(({ context, enqueue }, params: { child: string }) => {
       const pod = context.candidates.find(({ id }) => childId(id) === params.child);
       enqueue.stopChild(params.child);
       if (pod === undefined) return;
@@ -99,8 +101,9 @@ export const discoveryMachine = setup({
     }),
   },
   guards: {
-    allHeard: ({ context }) => context.candidates.every((pod) => context.heard.includes(pod.id)),
-    candidate: ({ context }, params: { pod: string }) => context.candidates.some((pod) => pod.id === params.pod),
+    allCandidatesProbed: ({ context }) => context.candidates.every((pod) => context.heard.includes(pod.id)),
+    isCurrentCandidate: ({ context }, params: { pod: string }) =>
+      context.candidates.some((pod) => pod.id === params.pod),
   },
   delays: { settleLimit: 5_000 },
 }).createMachine({
@@ -108,34 +111,36 @@ export const discoveryMachine = setup({
   context: ({ input }) => ({ ...input, candidates: [], admitted: {}, heard: [] }),
   initial: "listing",
   on: {
-    "PODS.LISTED": { actions: { type: "followCandidates", params: ({ event }) => ({ candidates: event.candidates }) } },
+    "PODS.LISTED": {
+      actions: { type: "syncProbesWithCandidates", params: ({ event }) => ({ candidates: event.candidates }) },
+    },
     "POD.ADMITTED": {
-      guard: { type: "candidate", params: ({ event }) => ({ pod: event.pod }) },
+      guard: { type: "isCurrentCandidate", params: ({ event }) => ({ pod: event.pod }) },
       actions: [
-        { type: "admit", params: ({ event }) => ({ pod: event.pod, version: event.version }) },
-        "announceChange",
+        { type: "markPodAdmitted", params: ({ event }) => ({ pod: event.pod, version: event.version }) },
+        "announcePodsChanged",
       ],
     },
     "POD.REJECTED": {
-      guard: { type: "candidate", params: ({ event }) => ({ pod: event.pod }) },
+      guard: { type: "isCurrentCandidate", params: ({ event }) => ({ pod: event.pod }) },
       actions: [
-        { type: "hear", params: ({ event }) => ({ pod: event.pod }) },
+        { type: "markPodProbed", params: ({ event }) => ({ pod: event.pod }) },
         { type: "announceUnreachable", params: ({ event }) => ({ pod: event.pod, message: event.message }) },
       ],
     },
-    "xstate.error.actor.*": { actions: { type: "replaceProbe", params: ({ event }) => ({ child: event.actorId }) } },
+    "xstate.error.actor.*": { actions: { type: "restartProbe", params: ({ event }) => ({ child: event.actorId }) } },
   },
   states: {
     listing: {
       on: {
         "PODS.LISTED": {
           target: "meeting",
-          actions: { type: "followCandidates", params: ({ event }) => ({ candidates: event.candidates }) },
+          actions: { type: "syncProbesWithCandidates", params: ({ event }) => ({ candidates: event.candidates }) },
         },
       },
     },
     meeting: {
-      always: { guard: "allHeard", target: "following" },
+      always: { guard: "allCandidatesProbed", target: "following" },
       after: { settleLimit: "following" },
     },
     following: { entry: "announceSettled" },

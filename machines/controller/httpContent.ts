@@ -29,13 +29,13 @@ export const httpContentMachine = setup({
   actors: { sources: fromCallback(() => {}), schedule: providedMs, promote: providedMs },
   actions: {
     // Timers overflow after 24 days.
-    noteDue: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
-    noteDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
+    storeNextFetchDelay: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
+    storeDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isPromotionDue: ({ context }) => context.isPromotionDue(),
-    isScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
+    isValidationDue: ({ context }) => context.isPromotionDue(),
+    isFetchScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
   },
   delays: {
     due: ({ context }) => context.dueMs,
@@ -57,13 +57,13 @@ export const httpContentMachine = setup({
             src: "schedule",
             onDone: [
               {
-                guard: { type: "isScheduled", params: outputMs },
+                guard: { type: "isFetchScheduled", params: outputMs },
                 target: "waiting",
-                actions: { type: "noteDue", params: outputMs },
+                actions: { type: "storeNextFetchDelay", params: outputMs },
               },
               { target: "idle" },
             ],
-            onError: { target: "waiting", actions: [logError, { type: "noteDue", params: { ms: 5_000 } }] },
+            onError: { target: "waiting", actions: [logError, { type: "storeNextFetchDelay", params: { ms: 5_000 } }] },
           },
         },
         waiting: { after: { due: "scheduling" } },
@@ -74,13 +74,13 @@ export const httpContentMachine = setup({
       initial: "idle",
       states: {
         idle: { on: { "SOURCES.CHANGED": "deciding", "PLAN.RENDERED": "deciding", "GRAPH.WARMED": "deciding" } },
-        deciding: { always: [{ guard: "isPromotionDue", target: "validating" }, { target: "idle" }] },
+        deciding: { always: [{ guard: "isValidationDue", target: "validating" }, { target: "idle" }] },
         validating: {
           invoke: {
             id: "promote",
             src: "promote",
-            onDone: { target: "resting", actions: { type: "noteDuration", params: outputMs } },
-            onError: { target: "resting", actions: [logError, { type: "noteDuration", params: { ms: 1_000 } }] },
+            onDone: { target: "resting", actions: { type: "storeDuration", params: outputMs } },
+            onError: { target: "resting", actions: [logError, { type: "storeDuration", params: { ms: 1_000 } }] },
           },
         },
         resting: { after: { rest: "deciding" } },

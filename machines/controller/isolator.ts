@@ -47,7 +47,7 @@ const provided = <Input>() =>
   fromPromise<IsolationReport, Input>(() => Promise.reject(new Error("this actor is provided by the wiring")));
 
 const noteDuration = {
-  type: "noteDuration",
+  type: "storeDuration",
   params: ({ event }: { event: { output: IsolationReport } }) => event.output,
 } as const;
 const logError = {
@@ -67,35 +67,35 @@ export const isolatorMachine = setup({
     requestSearch: assign({ isSearchDue: true }),
     requestRetry: assign({ isRetryDue: true }),
     requestSweep: assign({ isSweepDue: true }),
-    claimSearch: assign({ isSearchDue: false }),
-    claimRetry: assign({ isRetryDue: false }),
-    claimSweep: assign({ isSweepDue: false, isRetryDue: false }),
+    clearSearchRequest: assign({ isSearchDue: false }),
+    clearRetryRequest: assign({ isRetryDue: false }),
+    clearSweepRequest: assign({ isSweepDue: false, isRetryDue: false }),
     // Only the first can have been deployed: the render gate holds later ones back.
-    noteRefused: assign(({ context }, { planId }: { planId: string }) => ({
+    storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
       refused: [...new Set([...context.refused, planId])].slice(0, 2),
     })),
-    forgetRefused: assign({ refused: [] }),
-    abandonRefused: enqueueActions(({ context, enqueue }) => {
+    clearRejectedPlans: assign({ refused: [] }),
+    abandonRejectedPlans: enqueueActions(({ context, enqueue }) => {
       for (const planId of context.refused) enqueue.emit({ type: "PLAN.ABANDONED", planId });
       enqueue.assign({ refused: [] });
     }),
     announceFailure: emit({ type: "ISOLATION.FAILED" }),
-    noteDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
+    storeDuration: assign((_, { tookMs }: IsolationReport) => ({ tookMs })),
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
     isSearchDue: ({ context }) => context.isSearchDue,
     isRetryDue: ({ context }) => context.isRetryDue,
     isSweepDue: ({ context }) => context.isSweepDue,
-    hasRejections: ({ context }) => context.hasRejections(),
-    isValid: (_, report: IsolationReport) => report.isValid,
-    isAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    hasQuarantinedObjects: ({ context }) => context.hasRejections(),
+    areInputsValidNow: (_, report: IsolationReport) => report.isValid,
+    isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
   delays: {
     rest: ({ context }) => Math.min(10_000, Math.max(100, 3 * context.tookMs)),
     sweep: ({ context }) => Math.max(15_000, 20 * context.tookMs),
     backoff: ({ context }) => Math.min(30_000, Math.max(2_000, 3 * context.tookMs)),
-    patience: 60_000,
+    revertDeadline: 60_000,
   },
 }).createMachine({
   id: "isolator",
@@ -111,14 +111,14 @@ export const isolatorMachine = setup({
   on: {
     "RENDER.FAILED": { actions: "requestSearch" },
     "GRAPH.FAILED": { actions: "requestSearch" },
-    "PLAN.REFUSED": { actions: ["requestSearch", { type: "noteRefused", params: ({ event }) => event }] },
+    "PLAN.REFUSED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
     // A pod's reload can reject a plan long before the render gate's next check.
-    "POD.FAILED": { guard: { type: "isAlert", params: ({ event }) => event }, actions: "requestSearch" },
-    "PLAN.RENDERED": { guard: "hasRejections", actions: "requestRetry" },
-    "GRAPH.WARMED": { guard: "hasRejections", actions: "requestRetry" },
+    "POD.FAILED": { guard: { type: "isHAProxyAlert", params: ({ event }) => event }, actions: "requestSearch" },
+    "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
+    "GRAPH.WARMED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     // Not guarded: a running search may be about to quarantine an object for lack of this content.
     "HTTP.CHANGED": { actions: "requestSweep" },
-    "ITERATION.ACCEPTED": { guard: "hasRejections", actions: "requestSweep" },
+    "ITERATION.ACCEPTED": { guard: "hasQuarantinedObjects", actions: "requestSweep" },
   },
   states: {
     work: {
@@ -135,7 +135,7 @@ export const isolatorMachine = setup({
               ],
             },
             retrying: {
-              entry: "claimRetry",
+              entry: "clearRetryRequest",
               invoke: {
                 id: "retry",
                 src: "retry",
@@ -145,7 +145,7 @@ export const isolatorMachine = setup({
               },
             },
             sweeping: {
-              entry: "claimSweep",
+              entry: "clearSweepRequest",
               invoke: {
                 id: "sweep",
                 src: "retry",
@@ -158,20 +158,20 @@ export const isolatorMachine = setup({
           },
         },
         searching: {
-          entry: "claimSearch",
-          after: { patience: { actions: "abandonRefused" } },
+          entry: "clearSearchRequest",
+          after: { revertDeadline: { actions: "abandonRejectedPlans" } },
           invoke: {
             id: "isolate",
             src: "isolate",
             onDone: [
               {
-                guard: { type: "isValid", params: ({ event }) => event.output },
+                guard: { type: "areInputsValidNow", params: ({ event }) => event.output },
                 target: "background",
-                actions: ["forgetRefused", "requestRetry"],
+                actions: ["clearRejectedPlans", "requestRetry"],
               },
-              { target: "backingOff", actions: [noteDuration, "abandonRefused", "announceFailure"] },
+              { target: "backingOff", actions: [noteDuration, "abandonRejectedPlans", "announceFailure"] },
             ],
-            onError: { target: "backingOff", actions: [logError, "abandonRefused", "requestSearch"] },
+            onError: { target: "backingOff", actions: [logError, "abandonRejectedPlans", "requestSearch"] },
           },
         },
         backingOff: { after: { backoff: "background" } },

@@ -142,73 +142,74 @@ export const leaderElectionMachine = setup({
     release: fromPromise<void>(() => Promise.reject(new Error("the release actor is provided by the wiring"))),
   },
   actions: {
-    configure: assign(({ context }, { settings, judged }: Pick<ElectionConfigured, "settings" | "judged">) => ({
+    storeSettings: assign(({ context }, { settings, judged }: Pick<ElectionConfigured, "settings" | "judged">) => ({
       settings,
       judged: context.judged || judged,
       // What is known is known of another Lease.
       ...(context.settings.leaseName !== settings.leaseName && { lease: undefined, expired: false, looked: false }),
     })),
-    noteJudged: assign({ judged: true }),
-    noteServing: assign({ judged: true, isServing: true }),
-    noteStopping: assign({ stopping: true }),
-    noteLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
+    markConfigChecked: assign({ judged: true }),
+    markServing: assign({ judged: true, isServing: true }),
+    markStopping: assign({ stopping: true }),
+    storeLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
       if (lease.holder !== context.lease?.holder)
         enqueue.emit({ type: "LEASE.OBSERVED", holder: lease.holder, epoch: lease.epoch });
       enqueue.assign({ lease, expired: context.expired && context.lease?.version === lease.version });
     }),
     /** The API server answered. */
-    noteAnswer: enqueueActions(({ context, enqueue }) => {
+    markApiReachable: enqueueActions(({ context, enqueue }) => {
       if (context.attempt > 0) enqueue.emit({ type: "LEASE.REACHED" });
       enqueue.assign({ looked: true, attempt: 0 });
     }),
-    noteFailure: enqueueActions(({ context, enqueue }, params: { message: string }) => {
+    reportApiFailure: enqueueActions(({ context, enqueue }, params: { message: string }) => {
       enqueue.emit({ type: "LEASE.UNREACHABLE", ...params });
       enqueue.assign({ attempt: context.attempt + 1 });
     }),
-    markExpired: assign({ expired: true }),
-    noteTerm: assign((_, { lease, tookMs }: { lease: LeaseView | undefined; tookMs: number }) => ({
+    markLeaseExpired: assign({ expired: true }),
+    storeTerm: assign((_, { lease, tookMs }: { lease: LeaseView | undefined; tookMs: number }) => ({
       epoch: lease?.epoch ?? 0,
       tookMs,
     })),
-    learn: assign(({ context }, params: { epoch: number }) => ({
+    storeNewerEpoch: assign(({ context }, params: { epoch: number }) => ({
       highest: Math.max(context.highest, params.epoch),
       deposals: context.deposals + 1,
     })),
-    forgetDeposals: enqueueActions(({ context, enqueue }) => {
+    resetDeposedCount: enqueueActions(({ context, enqueue }) => {
       if (context.deposals > 1) enqueue.emit({ type: "TERM.UNDISPUTED" });
       enqueue.assign({ deposals: 0 });
     }),
-    announceContest: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
+    announceIfContested: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
       // Once is what becomes of a leader whom another followed unseen.
       if (deposals > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: deposals });
     }),
-    announceUnwatched: emit((_, params: { message: string }) => ({ type: "LEASE.UNREACHABLE", ...params })),
-    announceBegin: emit(({ context }) => ({ type: "TERM.BEGAN", epoch: context.epoch })),
-    announceEnd: emit(({ context }, params: { reason: EndReason }) => ({
+    announceWatchFailed: emit((_, params: { message: string }) => ({ type: "LEASE.UNREACHABLE", ...params })),
+    announceTermBegan: emit(({ context }) => ({ type: "TERM.BEGAN", epoch: context.epoch })),
+    announceTermEnded: emit(({ context }, params: { reason: EndReason }) => ({
       type: "TERM.ENDED",
       epoch: context.epoch,
       ...params,
     })),
   },
   guards: {
-    elected: ({ context }) => context.settings.enabled,
+    isElectionEnabled: ({ context }) => context.settings.enabled,
     /** Waits for no verdict: it has one, or needs none. */
-    prepared: ({ context }) => context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
-    untried: ({ context }) => !context.looked && context.attempt === 0,
-    configured: ({ context }) => context.settings.leaseName !== "",
-    stopping: ({ context }) => context.stopping,
-    changesSettings: ({ context }, params: { settings: ElectionSettings }) =>
+    isReadyForElection: ({ context }) =>
+      context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
+    isFirstAttempt: ({ context }) => !context.looked && context.attempt === 0,
+    hasLeaseName: ({ context }) => context.settings.leaseName !== "",
+    isStopping: ({ context }) => context.stopping,
+    haveSettingsChanged: ({ context }, params: { settings: ElectionSettings }) =>
       JSON.stringify(params.settings) !== JSON.stringify(context.settings),
-    taken: (_, params: { reply: ClaimReply }) => params.reply.kind === "taken",
-    renewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
-    free: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
+    wasLeaseAcquired: (_, params: { reply: ClaimReply }) => params.reply.kind === "taken",
+    wasLeaseRenewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
+    isLeaseAvailable: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && isFree(lease, context.isServing),
-    isLeaseYielding: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
-    another: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
+    isLeaseOfferedToOthers: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
+    hasLeaseChanged: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && lease.version !== context.lease?.version,
-    notMine: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
-    newer: ({ context }, params: { epoch: number }) => params.epoch > context.epoch,
+    isLeaseLost: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
+    isEpochNewer: ({ context }, params: { epoch: number }) => params.epoch > context.epoch,
   },
   delays: {
     warmUp: ({ context }) => context.settings.leaseDurationMs,
@@ -218,9 +219,9 @@ export const leaderElectionMachine = setup({
     expiry: ({ context: { settings, lease } }) =>
       Math.max(settings.leaseDurationMs, Math.min(lease?.durationMs ?? 0, LONGEST_LEASE_MS)),
     renewDeadline: ({ context }) => Math.max(0, context.settings.renewDeadlineMs - context.tookMs),
-    contest: ({ context }) => context.contestMs(context.deposals),
+    contestBackoff: ({ context }) => context.contestMs(context.deposals),
     /** Whoever fights for the pods, standing back as long as we do, would be back by then. */
-    peace: ({ context }) => 60_000 + context.contestMs(context.deposals + 1),
+    uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.deposals + 1),
     releaseLimit: 2_000,
   },
 }).createMachine({
@@ -244,20 +245,20 @@ export const leaderElectionMachine = setup({
   on: {
     "ELECTION.CONFIGURED": [
       {
-        guard: { type: "changesSettings", params: ({ event }) => event },
+        guard: { type: "haveSettingsChanged", params: ({ event }) => event },
         target: ".joining",
-        actions: { type: "configure", params: ({ event }) => event },
+        actions: { type: "storeSettings", params: ({ event }) => event },
       },
-      { actions: { type: "configure", params: ({ event }) => event } },
+      { actions: { type: "storeSettings", params: ({ event }) => event } },
     ],
-    "ITERATION.ACCEPTED": { actions: "noteServing" },
-    "ITERATION.REFUSED": { actions: "noteJudged" },
+    "ITERATION.ACCEPTED": { actions: "markServing" },
+    "ITERATION.REFUSED": { actions: "markConfigChecked" },
     "CONTROLLER.STOPPING": ".stopped",
   },
   states: {
     joining: {
-      always: { guard: "prepared", target: "electing" },
-      after: { warmUp: { guard: "configured", target: "electing" } },
+      always: { guard: "isReadyForElection", target: "electing" },
+      after: { warmUp: { guard: "hasLeaseName", target: "electing" } },
     },
     electing: {
       invoke: {
@@ -265,36 +266,36 @@ export const leaderElectionMachine = setup({
         src: "watchLease",
         input: ({ context }) => context.settings,
         // Without it a release is seen some seconds later.
-        onError: { actions: { type: "announceUnwatched", params: failure } },
+        onError: { actions: { type: "announceWatchFailed", params: failure } },
       },
       on: {
         "ELECTION.CONFIGURED": {
-          guard: { type: "changesSettings", params: ({ event }) => event },
+          guard: { type: "haveSettingsChanged", params: ({ event }) => event },
           target: "releasing",
-          actions: { type: "configure", params: ({ event }) => event },
+          actions: { type: "storeSettings", params: ({ event }) => event },
         },
-        "CONTROLLER.STOPPING": { target: "releasing", actions: "noteStopping" },
+        "CONTROLLER.STOPPING": { target: "releasing", actions: "markStopping" },
       },
       initial: "following",
       states: {
         following: {
-          after: { expiry: { target: ".claiming", actions: "markExpired" } },
+          after: { expiry: { target: ".claiming", actions: "markLeaseExpired" } },
           initial: "waiting",
           states: {
             waiting: {
-              always: { guard: "untried", target: "claiming" },
+              always: { guard: "isFirstAttempt", target: "claiming" },
               after: { retry: "claiming" },
               on: {
                 "LEASE.SEEN": [
                   {
-                    guard: { type: "free", params: ({ event }) => event },
+                    guard: { type: "isLeaseAvailable", params: ({ event }) => event },
                     target: "claiming",
-                    actions: { type: "noteLease", params: ({ event }) => event },
+                    actions: { type: "storeLease", params: ({ event }) => event },
                   },
                   {
-                    guard: { type: "another", params: ({ event }) => event },
+                    guard: { type: "hasLeaseChanged", params: ({ event }) => event },
                     target: "#leaderElection.electing.following",
-                    actions: { type: "noteLease", params: ({ event }) => event },
+                    actions: { type: "storeLease", params: ({ event }) => event },
                   },
                 ],
               },
@@ -312,54 +313,54 @@ export const leaderElectionMachine = setup({
                 }),
                 onDone: [
                   {
-                    guard: { type: "taken", params: ({ event }) => ({ reply: event.output }) },
+                    guard: { type: "wasLeaseAcquired", params: ({ event }) => ({ reply: event.output }) },
                     target: "#leaderElection.electing.leading",
                     actions: [
-                      "noteAnswer",
-                      { type: "noteLease", params: ({ event }) => event.output },
-                      { type: "noteTerm", params: ({ event }) => event.output },
+                      "markApiReachable",
+                      { type: "storeLease", params: ({ event }) => event.output },
+                      { type: "storeTerm", params: ({ event }) => event.output },
                     ],
                   },
                   {
-                    guard: { type: "another", params: ({ event }) => event.output },
+                    guard: { type: "hasLeaseChanged", params: ({ event }) => event.output },
                     target: "#leaderElection.electing.following",
                     actions: [
-                      "noteAnswer",
-                      { type: "noteLease", params: ({ event }) => event.output },
-                      "forgetDeposals",
+                      "markApiReachable",
+                      { type: "storeLease", params: ({ event }) => event.output },
+                      "resetDeposedCount",
                     ],
                   },
-                  { target: "waiting", actions: "noteAnswer" },
+                  { target: "waiting", actions: "markApiReachable" },
                 ],
-                onError: { target: "waiting", actions: { type: "noteFailure", params: failure } },
+                onError: { target: "waiting", actions: { type: "reportApiFailure", params: failure } },
               },
-              after: { attemptLimit: { target: "waiting", actions: { type: "noteFailure", params: silence } } },
+              after: { attemptLimit: { target: "waiting", actions: { type: "reportApiFailure", params: silence } } },
             },
           },
         },
         leading: {
-          entry: "announceBegin",
-          after: { peace: { actions: "forgetDeposals" } },
+          entry: "announceTermBegan",
+          after: { uncontestedPeriod: { actions: "resetDeposedCount" } },
           on: {
             "TERM.DEPOSED": {
-              guard: { type: "newer", params: ({ event }) => event },
+              guard: { type: "isEpochNewer", params: ({ event }) => event },
               target: "standingDown",
               actions: [
-                { type: "learn", params: ({ event }) => event },
-                { type: "announceEnd", params: { reason: "deposed" } },
+                { type: "storeNewerEpoch", params: ({ event }) => event },
+                { type: "announceTermEnded", params: { reason: "deposed" } },
               ],
             },
             "ELECTION.CONFIGURED": {
-              guard: { type: "changesSettings", params: ({ event }) => event },
+              guard: { type: "haveSettingsChanged", params: ({ event }) => event },
               target: "#leaderElection.releasing",
               actions: [
-                { type: "announceEnd", params: { reason: "released" } },
-                { type: "configure", params: ({ event }) => event },
+                { type: "announceTermEnded", params: { reason: "released" } },
+                { type: "storeSettings", params: ({ event }) => event },
               ],
             },
             "CONTROLLER.STOPPING": {
               target: "#leaderElection.releasing",
-              actions: [{ type: "announceEnd", params: { reason: "released" } }, "noteStopping"],
+              actions: [{ type: "announceTermEnded", params: { reason: "released" } }, "markStopping"],
             },
           },
           initial: "held",
@@ -368,19 +369,23 @@ export const leaderElectionMachine = setup({
             held: {
               after: {
                 renewDeadline: {
-                  guard: "elected",
+                  guard: "isElectionEnabled",
                   target: "#leaderElection.electing.following",
-                  actions: { type: "announceEnd", params: { reason: "not renewed in time" } },
+                  actions: { type: "announceTermEnded", params: { reason: "not renewed in time" } },
                 },
               },
               initial: "resting",
               states: {
                 resting: {
-                  after: { retry: { guard: "elected", target: "renewing" } },
+                  after: { retry: { guard: "isElectionEnabled", target: "renewing" } },
                   on: {
-                    "LEASE.SEEN": { guard: { type: "notMine", params: ({ event }) => event }, target: "renewing" },
+                    "LEASE.SEEN": { guard: { type: "isLeaseLost", params: ({ event }) => event }, target: "renewing" },
                     // Withdraws the offer.
-                    "ITERATION.ACCEPTED": { guard: "isLeaseYielding", target: "renewing", actions: "noteServing" },
+                    "ITERATION.ACCEPTED": {
+                      guard: "isLeaseOfferedToOthers",
+                      target: "renewing",
+                      actions: "markServing",
+                    },
                   },
                 },
                 renewing: {
@@ -389,34 +394,36 @@ export const leaderElectionMachine = setup({
                     src: "renew",
                     onDone: [
                       {
-                        guard: { type: "renewed", params: ({ event }) => ({ reply: event.output }) },
+                        guard: { type: "wasLeaseRenewed", params: ({ event }) => ({ reply: event.output }) },
                         target: "#leaderElection.electing.leading.held",
                         actions: [
-                          "noteAnswer",
-                          { type: "noteLease", params: ({ event }) => event.output },
-                          { type: "noteTerm", params: ({ event }) => event.output },
+                          "markApiReachable",
+                          { type: "storeLease", params: ({ event }) => event.output },
+                          { type: "storeTerm", params: ({ event }) => event.output },
                         ],
                       },
                       {
                         target: "#leaderElection.electing.following",
                         actions: [
-                          "noteAnswer",
-                          { type: "announceEnd", params: { reason: "lost" } },
-                          { type: "noteLease", params: ({ event }) => event.output },
+                          "markApiReachable",
+                          { type: "announceTermEnded", params: { reason: "lost" } },
+                          { type: "storeLease", params: ({ event }) => event.output },
                         ],
                       },
                     ],
-                    onError: { target: "resting", actions: { type: "noteFailure", params: failure } },
+                    onError: { target: "resting", actions: { type: "reportApiFailure", params: failure } },
                   },
-                  after: { attemptLimit: { target: "resting", actions: { type: "noteFailure", params: silence } } },
+                  after: {
+                    attemptLimit: { target: "resting", actions: { type: "reportApiFailure", params: silence } },
+                  },
                 },
               },
             },
           },
         },
         standingDown: {
-          entry: "announceContest",
-          after: { contest: "#leaderElection.electing.following.claiming" },
+          entry: "announceIfContested",
+          after: { contestBackoff: "#leaderElection.electing.following.claiming" },
         },
       },
     },
@@ -424,13 +431,13 @@ export const leaderElectionMachine = setup({
       invoke: {
         id: "release",
         src: "release",
-        onDone: [{ guard: "stopping", target: "stopped" }, "joining"],
-        onError: [{ guard: "stopping", target: "stopped" }, "joining"],
+        onDone: [{ guard: "isStopping", target: "stopped" }, "joining"],
+        onError: [{ guard: "isStopping", target: "stopped" }, "joining"],
       },
-      after: { releaseLimit: [{ guard: "stopping", target: "stopped" }, { target: "joining" }] },
+      after: { releaseLimit: [{ guard: "isStopping", target: "stopped" }, { target: "joining" }] },
       on: {
-        "ELECTION.CONFIGURED": { actions: { type: "configure", params: ({ event }) => event } },
-        "CONTROLLER.STOPPING": { actions: "noteStopping" },
+        "ELECTION.CONFIGURED": { actions: { type: "storeSettings", params: ({ event }) => event } },
+        "CONTROLLER.STOPPING": { actions: "markStopping" },
       },
     },
     stopped: { type: "final" },

@@ -32,12 +32,12 @@ export const podProbeMachine = setup({
     ),
   },
   actions: {
-    admit: sendParent(({ context }, params: ProbeReply) => ({
+    reportAdmitted: sendParent(({ context }, params: ProbeReply) => ({
       type: "POD.ADMITTED",
       pod: context.pod,
       version: params.version,
     })),
-    reject: sendParent(({ context }, params: { message: string }) => ({
+    reportRejected: sendParent(({ context }, params: { message: string }) => ({
       type: "POD.REJECTED",
       pod: context.pod,
       message: params.message,
@@ -55,10 +55,10 @@ export const podProbeMachine = setup({
         id: "probe",
         src: "probe",
         input: ({ context }) => ({ pod: context.pod, address: context.address }),
-        onDone: { target: "admitted", actions: { type: "admit", params: ({ event }) => event.output } },
+        onDone: { target: "admitted", actions: { type: "reportAdmitted", params: ({ event }) => event.output } },
         onError: {
           target: "waiting",
-          actions: { type: "reject", params: ({ event }) => ({ message: String(event.error) }) },
+          actions: { type: "reportRejected", params: ({ event }) => ({ message: String(event.error) }) },
         },
       },
     },

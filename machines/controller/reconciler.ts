@@ -49,13 +49,13 @@ export const reconcilerMachine = setup({
     emitted: {} as ReconcilerEmitted,
   },
   actions: {
-    trigger: emit((_, params: { reason: TriggerReason; coalescible: boolean }) => ({
+    triggerRender: emit((_, params: { reason: TriggerReason; coalescible: boolean }) => ({
       type: "RECONCILE.TRIGGERED",
       ...params,
     })),
   },
   guards: {
-    watched: ({ context }, params: { watch: string }) => context.watches.includes(params.watch),
+    isWatchedByIteration: ({ context }, params: { watch: string }) => context.watches.includes(params.watch),
   },
 }).createMachine({
   id: "reconciler",
@@ -63,27 +63,29 @@ export const reconcilerMachine = setup({
   initial: "beginning",
   states: {
     beginning: {
-      entry: { type: "trigger", params: { reason: "configuration", coalescible: false } },
+      entry: { type: "triggerRender", params: { reason: "configuration", coalescible: false } },
       always: "watching",
     },
     watching: {
       on: {
         "RESOURCES.CHANGED": {
-          guard: { type: "watched", params: ({ event }) => ({ watch: event.watch }) },
-          actions: { type: "trigger", params: { reason: "resource_change", coalescible: true } },
+          guard: { type: "isWatchedByIteration", params: ({ event }) => ({ watch: event.watch }) },
+          actions: { type: "triggerRender", params: { reason: "resource_change", coalescible: true } },
         },
         "WATCH.SYNCED": {
-          guard: { type: "watched", params: ({ event }) => ({ watch: event.watch }) },
-          actions: { type: "trigger", params: { reason: "resync", coalescible: true } },
+          guard: { type: "isWatchedByIteration", params: ({ event }) => ({ watch: event.watch }) },
+          actions: { type: "triggerRender", params: { reason: "resync", coalescible: true } },
         },
-        "PODS.CHANGED": { actions: { type: "trigger", params: { reason: "pods_changed", coalescible: false } } },
+        "PODS.CHANGED": { actions: { type: "triggerRender", params: { reason: "pods_changed", coalescible: false } } },
         "QUARANTINE.CHANGED": {
-          actions: { type: "trigger", params: { reason: "resource_change", coalescible: true } },
+          actions: { type: "triggerRender", params: { reason: "resource_change", coalescible: true } },
         },
-        "VALIDATORS.RECOVERED": { actions: { type: "trigger", params: { reason: "resync", coalescible: true } } },
-        "HTTP.CHANGED": { actions: { type: "trigger", params: { reason: "http_content", coalescible: true } } },
-        "TERM.BEGAN": { actions: { type: "trigger", params: { reason: "became_leader", coalescible: false } } },
-        "DRIFT.FIRED": { actions: { type: "trigger", params: { reason: "drift_prevention", coalescible: false } } },
+        "VALIDATORS.RECOVERED": { actions: { type: "triggerRender", params: { reason: "resync", coalescible: true } } },
+        "HTTP.CHANGED": { actions: { type: "triggerRender", params: { reason: "http_content", coalescible: true } } },
+        "TERM.BEGAN": { actions: { type: "triggerRender", params: { reason: "became_leader", coalescible: false } } },
+        "DRIFT.FIRED": {
+          actions: { type: "triggerRender", params: { reason: "drift_prevention", coalescible: false } },
+        },
       },
     },
   },

@@ -33,13 +33,13 @@ export const validatorMonitorMachine = setup({
   },
   actions: {
     requestRender: assign({ isRenderDue: true }),
-    clearRender: assign({ isRenderDue: false }),
+    clearRenderRequest: assign({ isRenderDue: false }),
     announceRecovered: emit({ type: "VALIDATORS.RECOVERED" }),
   },
   guards: {
-    wasInterrupted: ({ context }) => context.wasInterrupted(),
-    hasNone: (_, params: { health: ValidatorHealth }) => params.health === "none",
-    isUnreachable: (_, params: { health: ValidatorHealth }) => params.health === "unreachable",
+    wasValidationInterrupted: ({ context }) => context.wasInterrupted(),
+    hasNoValidators: (_, params: { health: ValidatorHealth }) => params.health === "none",
+    isValidatorUnreachable: (_, params: { health: ValidatorHealth }) => params.health === "unreachable",
     isRenderDue: ({ context }) => context.isRenderDue,
   },
   delays: { interval: 5_000, retry: 1_000 },
@@ -49,8 +49,8 @@ export const validatorMonitorMachine = setup({
   initial: "probing",
   on: {
     "ITERATION.ACCEPTED": ".probing",
-    "RENDER.FAILED": { guard: "wasInterrupted", actions: "requestRender" },
-    "PLAN.RENDERED": { actions: "clearRender" },
+    "RENDER.FAILED": { guard: "wasValidationInterrupted", actions: "requestRender" },
+    "PLAN.RENDERED": { actions: "clearRenderRequest" },
   },
   states: {
     probing: {
@@ -58,9 +58,9 @@ export const validatorMonitorMachine = setup({
         id: "probe",
         src: "probe",
         onDone: [
-          { guard: { type: "hasNone", params: health }, target: "off" },
-          { guard: { type: "isUnreachable", params: health }, target: "unhealthy" },
-          { guard: "isRenderDue", target: "healthy", actions: ["clearRender", "announceRecovered"] },
+          { guard: { type: "hasNoValidators", params: health }, target: "off" },
+          { guard: { type: "isValidatorUnreachable", params: health }, target: "unhealthy" },
+          { guard: "isRenderDue", target: "healthy", actions: ["clearRenderRequest", "announceRecovered"] },
           { target: "healthy" },
         ],
         onError: "unhealthy",

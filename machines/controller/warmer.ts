@@ -31,14 +31,14 @@ export const warmerMachine = setup({
     render: fromPromise<WarmReply>(() => Promise.reject(new Error("the render actor is provided by the wiring"))),
   },
   actions: {
-    noteChange: assign({ stale: true }),
-    begin: assign({ stale: false }),
+    markGraphStale: assign({ stale: true }),
+    markGraphCurrent: assign({ stale: false }),
     announceWarmed: emit((_, params: { planId: string }) => ({ type: "GRAPH.WARMED", ...params })),
     announceFailed: emit((_, params: { message: string }) => ({ type: "GRAPH.FAILED", ...params })),
   },
   guards: {
-    stale: ({ context }) => context.stale,
-    rendered: (_, params: WarmReply) => params.planId !== "",
+    isGraphStale: ({ context }) => context.stale,
+    didRenderSucceed: (_, params: WarmReply) => params.planId !== "",
   },
 }).createMachine({
   id: "warmer",
@@ -46,20 +46,20 @@ export const warmerMachine = setup({
   context: { stale: false },
   initial: "idle",
   on: {
-    "RECONCILE.TRIGGERED": { actions: "noteChange" },
+    "RECONCILE.TRIGGERED": { actions: "markGraphStale" },
     // The trial has just rendered it.
-    "ITERATION.ACCEPTED": { actions: "begin" },
+    "ITERATION.ACCEPTED": { actions: "markGraphCurrent" },
   },
   states: {
-    idle: { always: { guard: "stale", target: "rendering" } },
+    idle: { always: { guard: "isGraphStale", target: "rendering" } },
     rendering: {
-      entry: "begin",
+      entry: "markGraphCurrent",
       invoke: {
         id: "render",
         src: "render",
         onDone: [
           {
-            guard: { type: "rendered", params: ({ event }) => event.output },
+            guard: { type: "didRenderSucceed", params: ({ event }) => event.output },
             target: "idle",
             actions: { type: "announceWarmed", params: ({ event }) => ({ planId: event.output.planId }) },
           },

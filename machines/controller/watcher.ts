@@ -61,13 +61,13 @@ export const watcherMachine = setup({
       ...params,
     })),
     announceRecovery: emit(({ context }) => ({ type: "WATCH.RECOVERED", watch: context.watch, alias: context.alias })),
-    noteFault: assign({ faulted: true }),
-    noteRecovery: assign({ faulted: false }),
+    markFaulted: assign({ faulted: true }),
+    clearFault: assign({ faulted: false }),
   },
   guards: {
-    windowless: ({ context }) => context.windowMs === 0,
+    isDebounceDisabled: ({ context }) => context.windowMs === 0,
     wasFaulted: ({ context }) => context.faulted,
-    dirty: stateIn({ live: { refractory: "dirty" } }),
+    changedDuringWindow: stateIn({ live: { refractory: "dirty" } }),
   },
   delays: {
     window: ({ context }) => context.windowMs,
@@ -80,11 +80,11 @@ export const watcherMachine = setup({
   on: {
     "STREAM.FAULTED": {
       actions: [
-        "noteFault",
+        "markFaulted",
         { type: "announceFault", params: ({ event: { message, refused } }) => ({ message, refused }) },
       ],
     },
-    "STREAM.RECOVERED": { guard: "wasFaulted", actions: ["noteRecovery", "announceRecovery"] },
+    "STREAM.RECOVERED": { guard: "wasFaulted", actions: ["clearFault", "announceRecovery"] },
   },
   states: {
     live: {
@@ -95,7 +95,7 @@ export const watcherMachine = setup({
         onError: {
           target: "broken",
           actions: [
-            "noteFault",
+            "markFaulted",
             { type: "announceFault", params: ({ event }) => ({ message: String(event.error), refused: false }) },
           ],
         },
@@ -106,7 +106,7 @@ export const watcherMachine = setup({
         quiet: {
           on: {
             "STREAM.DIRTY": [
-              { guard: "windowless", actions: "announceChange" },
+              { guard: "isDebounceDisabled", actions: "announceChange" },
               { target: "refractory", actions: "announceChange" },
             ],
           },
@@ -121,7 +121,7 @@ export const watcherMachine = setup({
           },
           after: {
             window: [
-              { guard: "dirty", target: "refractory", reenter: true, actions: "announceChange" },
+              { guard: "changedDuringWindow", target: "refractory", reenter: true, actions: "announceChange" },
               { target: "quiet" },
             ],
           },

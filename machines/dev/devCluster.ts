@@ -71,14 +71,14 @@ export const devClusterMachine = setup({
     clear: fromPromise<void>(notProvided),
   },
   actions: {
-    tellStep: emit((_, params: { step: DevStep }) => ({ type: "STEP.REACHED", step: params.step })),
-    tellLive: emit({ type: "CLUSTER.LIVE" }),
-    tellFailure: emit((_, { error }: { error: unknown }) => ({
+    announceStep: emit((_, params: { step: DevStep }) => ({ type: "STEP.REACHED", step: params.step })),
+    announceLive: emit({ type: "CLUSTER.LIVE" }),
+    announceFailure: emit((_, { error }: { error: unknown }) => ({
       type: "CLUSTER.FAILED",
       message: String(error),
       error,
     })),
-    tellTimeout: emit(({ context }) => {
+    announceTimeout: emit(({ context }) => {
       const missing = context.pods
         .filter((pod) => context.states[pod]?.ready !== true)
         .map((pod) => `pod ${pod} is not ready`);
@@ -89,7 +89,7 @@ export const devClusterMachine = setup({
         message: `no live traffic after ${context.patienceMs / 1_000} s: ${missing.join(", ")}`,
       };
     }),
-    tellControllerEnd: enqueueActions(({ enqueue }, { container, phase, lastExit }: ContainerChanged) => {
+    announceIfControllerExited: enqueueActions(({ enqueue }, { container, phase, lastExit }: ContainerChanged) => {
       if (phase === "waiting") enqueue.emit({ type: "CONTROLLER.ENDED", controller: container, how: lastExit });
     }),
     startControllers: enqueueActions(({ context, enqueue }) => {
@@ -110,22 +110,24 @@ export const devClusterMachine = setup({
         if (context.phases[name] !== "stopped") enqueue.sendTo(name, { type: "CONTAINER.STOP" });
       }
     }),
-    notePod: assign(({ context }, params: PodChanged) => ({ states: { ...context.states, [params.pod]: params } })),
-    noteDefect: assign(({ context }, params: { child: string }) => ({
+    storePodState: assign(({ context }, params: PodChanged) => ({
+      states: { ...context.states, [params.pod]: params },
+    })),
+    markChildStopped: assign(({ context }, params: { child: string }) => ({
       phases: { ...context.phases, [params.child]: "stopped" as const },
     })),
-    noteController: assign(({ context }, params: ContainerChanged) => ({
+    storeControllerPhase: assign(({ context }, params: ContainerChanged) => ({
       phases: { ...context.phases, [params.container]: params.phase },
     })),
   },
   guards: {
-    allReady: ({ context }) =>
+    arePodsAndControllersReady: ({ context }) =>
       context.controllers.every((name) => context.phases[name] === "ready") &&
       context.pods.every((pod) => context.states[pod]?.ready === true),
-    controllersStopped: ({ context }) => context.controllers.every((name) => context.phases[name] === "stopped"),
-    podsStopped: ({ context }) => context.pods.every((pod) => context.states[pod]?.stopped === true),
+    areControllersStopped: ({ context }) => context.controllers.every((name) => context.phases[name] === "stopped"),
+    arePodsStopped: ({ context }) => context.pods.every((pod) => context.states[pod]?.stopped === true),
   },
-  delays: { patience: ({ context }) => context.patienceMs, grace: 8_000 },
+  delays: { startupTimeout: ({ context }) => context.patienceMs, grace: 8_000 },
 }).createMachine({
   id: "devCluster",
   context: ({ input }) => ({ ...input, states: {}, phases: {} }),
@@ -135,10 +137,10 @@ export const devClusterMachine = setup({
       invoke: {
         id: "prepare",
         src: "prepare",
-        onDone: { target: "up", actions: { type: "tellStep", params: { step: "prepared" } } },
+        onDone: { target: "up", actions: { type: "announceStep", params: { step: "prepared" } } },
         onError: {
           target: "clearing",
-          actions: { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+          actions: { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
         },
       },
       on: { "CLUSTER.STOP": "clearing" },
@@ -149,7 +151,7 @@ export const devClusterMachine = setup({
         src: "api",
         onError: {
           target: "clearing",
-          actions: { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+          actions: { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
         },
       },
       initial: "starting",
@@ -158,10 +160,10 @@ export const devClusterMachine = setup({
           invoke: {
             id: "startApi",
             src: "startApi",
-            onDone: { target: "creating", actions: { type: "tellStep", params: { step: "api" } } },
+            onDone: { target: "creating", actions: { type: "announceStep", params: { step: "api" } } },
             onError: {
               target: "#devCluster.clearing",
-              actions: { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+              actions: { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
             },
           },
           on: { "CLUSTER.STOP": "#devCluster.clearing" },
@@ -170,10 +172,10 @@ export const devClusterMachine = setup({
           invoke: {
             id: "createObjects",
             src: "createObjects",
-            onDone: { target: "running", actions: { type: "tellStep", params: { step: "objects" } } },
+            onDone: { target: "running", actions: { type: "announceStep", params: { step: "objects" } } },
             onError: {
               target: "#devCluster.clearing",
-              actions: { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+              actions: { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
             },
           },
           on: { "CLUSTER.STOP": "#devCluster.clearing" },
@@ -186,31 +188,31 @@ export const devClusterMachine = setup({
               src: "workloads",
               onError: {
                 target: ".stopping",
-                actions: { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+                actions: { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
               },
             },
           ],
           on: {
-            "POD.CHANGED": { actions: { type: "notePod", params: ({ event }) => event } },
+            "POD.CHANGED": { actions: { type: "storePodState", params: ({ event }) => event } },
             "CONTAINER.CHANGED": {
               actions: [
-                { type: "noteController", params: ({ event }) => event },
-                { type: "tellControllerEnd", params: ({ event }) => event },
+                { type: "storeControllerPhase", params: ({ event }) => event },
+                { type: "announceIfControllerExited", params: ({ event }) => event },
               ],
             },
             "xstate.error.actor.*": {
               target: ".stopping",
               actions: [
-                { type: "noteDefect", params: ({ event }) => ({ child: event.actorId }) },
-                { type: "tellFailure", params: ({ event }) => ({ error: event.error }) },
+                { type: "markChildStopped", params: ({ event }) => ({ child: event.actorId }) },
+                { type: "announceFailure", params: ({ event }) => ({ error: event.error }) },
               ],
             },
           },
           initial: "settling",
           states: {
             settling: {
-              always: { guard: "allReady", target: "live", actions: "tellLive" },
-              after: { patience: { target: "stopping", actions: "tellTimeout" } },
+              always: { guard: "arePodsAndControllersReady", target: "live", actions: "announceLive" },
+              after: { startupTimeout: { target: "stopping", actions: "announceTimeout" } },
               on: { "CLUSTER.STOP": "stopping" },
             },
             live: { on: { "CLUSTER.STOP": "stopping" } },
@@ -220,8 +222,8 @@ export const devClusterMachine = setup({
               after: { grace: "#devCluster.clearing" },
               initial: "controllers",
               states: {
-                controllers: { always: { guard: "controllersStopped", target: "pods" } },
-                pods: { entry: "stopPods", always: { guard: "podsStopped", target: "#devCluster.clearing" } },
+                controllers: { always: { guard: "areControllersStopped", target: "pods" } },
+                pods: { entry: "stopPods", always: { guard: "arePodsStopped", target: "#devCluster.clearing" } },
               },
             },
           },

@@ -63,16 +63,16 @@ export const devContainerMachine = setup({
     terminate: fromPromise<void, ContainerRef>(notProvided),
   },
   actions: {
-    tell: sendParent(({ context }, params: { phase: ContainerPhase }): ContainerChanged => ({
+    reportPhase: sendParent(({ context }, params: { phase: ContainerPhase }): ContainerChanged => ({
       type: "CONTAINER.CHANGED",
       container: context.container,
       phase: params.phase,
       restarts: context.restarts,
       lastExit: context.lastExit,
     })),
-    noteExit: assign((_, params: { how: string }) => ({ lastExit: params.how })),
+    storeExitReason: assign((_, params: { how: string }) => ({ lastExit: params.how })),
     countRestart: assign(({ context }) => ({ restarts: context.restarts + 1, recent: context.recent + 1 })),
-    forgetRecent: assign({ recent: 0 }),
+    resetBackoff: assign({ recent: 0 }),
   },
   delays: {
     backoff: ({ context }) => context.backoffMs(context.recent),
@@ -89,10 +89,13 @@ export const devContainerMachine = setup({
           id: "process",
           src: "process",
           input: ({ context }) => ({ pod: context.pod, container: context.container }),
-          onDone: { target: "waiting", actions: { type: "noteExit", params: ({ event }) => ({ how: event.output }) } },
+          onDone: {
+            target: "waiting",
+            actions: { type: "storeExitReason", params: ({ event }) => ({ how: event.output }) },
+          },
           onError: {
             target: "waiting",
-            actions: { type: "noteExit", params: ({ event }) => ({ how: String(event.error) }) },
+            actions: { type: "storeExitReason", params: ({ event }) => ({ how: String(event.error) }) },
           },
         },
         {
@@ -103,16 +106,16 @@ export const devContainerMachine = setup({
         },
       ],
       on: { "CONTAINER.STOP": "stopping" },
-      after: { settled: { actions: "forgetRecent" } },
+      after: { settled: { actions: "resetBackoff" } },
       initial: "starting",
       states: {
-        starting: { entry: { type: "tell", params: { phase: "starting" } }, on: { "PROBE.PASSED": "ready" } },
-        ready: { entry: { type: "tell", params: { phase: "ready" } }, on: { "PROBE.FAILED": "unready" } },
-        unready: { entry: { type: "tell", params: { phase: "unready" } }, on: { "PROBE.PASSED": "ready" } },
+        starting: { entry: { type: "reportPhase", params: { phase: "starting" } }, on: { "PROBE.PASSED": "ready" } },
+        ready: { entry: { type: "reportPhase", params: { phase: "ready" } }, on: { "PROBE.FAILED": "unready" } },
+        unready: { entry: { type: "reportPhase", params: { phase: "unready" } }, on: { "PROBE.PASSED": "ready" } },
       },
     },
     waiting: {
-      entry: { type: "tell", params: { phase: "waiting" } },
+      entry: { type: "reportPhase", params: { phase: "waiting" } },
       exit: "countRestart",
       on: { "CONTAINER.STOP": "stopped" },
       after: { backoff: "running" },
@@ -126,6 +129,6 @@ export const devContainerMachine = setup({
         onError: "stopped",
       },
     },
-    stopped: { type: "final", entry: { type: "tell", params: { phase: "stopped" } } },
+    stopped: { type: "final", entry: { type: "reportPhase", params: { phase: "stopped" } } },
   },
 });

@@ -43,12 +43,12 @@ export const devPodMachine = setup({
     writeStatus: fromPromise<void, { pod: string; containers: ContainerStates }>(notProvided),
   },
   actions: {
-    noteContainer: assign(({ context }, params: ContainerChanged) => {
+    storeContainerState: assign(({ context }, params: ContainerChanged) => {
       const { type: _, ...state } = params;
       return { containers: { ...context.containers, [params.container]: state } };
     }),
     /** The container's chart itself ended by a defect: nothing starts it again. */
-    noteDefect: assign(({ context }, params: { container: string; message: string }) => ({
+    markContainerStopped: assign(({ context }, params: { container: string; message: string }) => ({
       containers: {
         ...context.containers,
         [params.container]: {
@@ -59,7 +59,7 @@ export const devPodMachine = setup({
         },
       },
     })),
-    tellParent: sendParent(({ context }): PodChanged => ({
+    reportPodState: sendParent(({ context }): PodChanged => ({
       type: "POD.CHANGED",
       pod: context.pod,
       ready: all(context.containers, "ready"),
@@ -86,8 +86,11 @@ export const devPodMachine = setup({
           input: ({ context }) => ({ ...context, container: "agent" }),
           onError: {
             actions: [
-              { type: "noteDefect", params: ({ event }) => ({ container: "agent", message: String(event.error) }) },
-              "tellParent",
+              {
+                type: "markContainerStopped",
+                params: ({ event }) => ({ container: "agent", message: String(event.error) }),
+              },
+              "reportPodState",
             ],
           },
         },
@@ -97,8 +100,11 @@ export const devPodMachine = setup({
           input: ({ context }) => ({ ...context, container: "haproxy" }),
           onError: {
             actions: [
-              { type: "noteDefect", params: ({ event }) => ({ container: "haproxy", message: String(event.error) }) },
-              "tellParent",
+              {
+                type: "markContainerStopped",
+                params: ({ event }) => ({ container: "haproxy", message: String(event.error) }),
+              },
+              "reportPodState",
             ],
           },
         },
@@ -123,7 +129,7 @@ export const devPodMachine = setup({
       on: {
         "CONTAINER.CHANGED": {
           target: ".dirty",
-          actions: [{ type: "noteContainer", params: ({ event }) => event }, "tellParent"],
+          actions: [{ type: "storeContainerState", params: ({ event }) => event }, "reportPodState"],
         },
       },
     },

@@ -21,7 +21,7 @@ export const devWorkloadsMachine = setup({
     /** One look at the world, and what follows from it. */
     reconcile: fromPromise<void>(notProvided),
   },
-  guards: { dirty: stateIn({ looking: "dirty" }) },
+  guards: { changedDuringReconcile: stateIn({ looking: "dirty" }) },
   delays: { retry: 1_000 },
 }).createMachine({
   id: "devWorkloads",
@@ -33,7 +33,7 @@ export const devWorkloadsMachine = setup({
       invoke: {
         id: "reconcile",
         src: "reconcile",
-        onDone: [{ guard: "dirty", target: "looking", reenter: true }, "settled"],
+        onDone: [{ guard: "changedDuringReconcile", target: "looking", reenter: true }, "settled"],
         onError: "refused",
       },
       on: { "WORKLOADS.CHANGED": ".dirty" },

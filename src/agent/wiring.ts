@@ -51,8 +51,8 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       owe: fromPromise(({ input }: { input: ById }) => desk.owe(input.id)),
     },
     actions: {
-      answerFailure: (_, { id, error }) => desk.fail(id, error),
-      tellFailure: (_, { id, error }) => {
+      respondWithError: (_, { id, error }) => desk.fail(id, error),
+      reportReloadCause: (_, { id, error }) => {
         deps.onFailure("apply", error);
         desk.tellFailure(id, error);
       },
@@ -83,7 +83,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         return desk.endReload(input.id, input.end);
       }),
     },
-    actions: { answerFailure: (_, { id, error }) => desk.fail(id, error) },
+    actions: { respondWithError: (_, { id, error }) => desk.fail(id, error) },
   });
   const removals = agentRemovalsMachine.provide({
     actors: {
@@ -121,16 +121,16 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       removals,
       weigh: fromPromise(() => deps.weigh()),
     },
-    guards: { isLost: (_, { end }) => end === "lost" || holding.session?.closed !== false },
+    guards: { isWorkerLost: (_, { end }) => end === "lost" || holding.session?.closed !== false },
     actions: {
-      refuseBusy: (_, { id }) => desk.refuse([id], "too many applies are waiting"),
-      refuseWaiting: (_, { ids }) => desk.refuse(ids, "HAProxy is not running"),
-      answerFailure: (_, { id, error }) => {
+      rejectAsBusy: (_, { id }) => desk.refuse([id], "too many applies are waiting"),
+      rejectAsUnavailable: (_, { ids }) => desk.refuse(ids, "HAProxy is not running"),
+      respondWithError: (_, { id, error }) => {
         desk.fail(id, error);
         if (id !== undefined) starts.fail(id, error);
       },
-      noteHandover: () => deps.onHandover(),
-      tidyMemory: () => deps.tidyMemory(),
+      recordWorkerHandover: () => deps.onHandover(),
+      releaseMemory: () => deps.tidyMemory(),
       markReady: () => deps.onReady(),
       logFailure: (_, { what, error }) => deps.onFailure(what, error),
     },

@@ -82,10 +82,10 @@ export function createRootActor(services: ControllerServices, components: readon
         warmer: wireWarmer(iterations, plans, bus, actors),
       },
       actions: {
-        install: () => {
+        activateIteration: () => {
           iterations.install();
         },
-        reportComponent: (_, { component, message }) => {
+        reportCrash: (_, { component, message }) => {
           // A failed dry run is reported on the configuration; the active one keeps serving.
           if (component !== "trial") reportFailure(component, message);
         },

@@ -23,7 +23,10 @@ modelTests({
   ],
   key: ({ queue }) => queue,
   invariants: {
-    "only a full queue sheds requests": whenever("does shed", ({ before }) => before.context.queue.length === 3),
+    "only a full queue sheds requests": whenever(
+      "does rejectAsOverloaded",
+      ({ before }) => before.context.queue.length === 3,
+    ),
     "the queue is bounded": whenever("on REQUEST.RECEIVED", ({ after }) => after.context.queue.length <= 3),
     "no request waits while idle": whenever("in serving.queue.idle", ({ after }) => after.context.queue.length === 0),
     "a review never waits for a search in the background": whenever(
@@ -43,7 +46,7 @@ modelTests({
       [received(2), "serving.queue.reviewing"],
       [received(3), "serving.queue.reviewing"],
       [received(4), "serving.queue.reviewing"],
-      [received(5), "serving.queue.reviewing", "does shed id=5"],
+      [received(5), "serving.queue.reviewing", "does rejectAsOverloaded id=5"],
       [done("review"), "serving.queue.reviewing", "starts review"],
       [done("review"), "serving.queue.reviewing", "starts review"],
       [done("review"), "serving.queue.idle"],

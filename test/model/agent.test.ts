@@ -66,7 +66,7 @@ modelTests({
         done("weigh", 0),
         done("weigh", 40_000),
         failed("weigh"),
-        { type: "xstate.after.stretch.agent.ready.pacing.quiet.wait.stretched" },
+        { type: "xstate.after.oldWorkerRecheck.agent.ready.pacing.quiet.wait.stretched" },
       ],
     },
     files: {
@@ -127,7 +127,7 @@ modelTests({
     "startup retries recovery and the connection to HAProxy": [
       [failed("recover"), "broken", "does logFailure"],
       [1_000, "recovering", "starts recover"],
-      [done("recover"), "detached.attaching", "does refuseWaiting", "starts attach"],
+      [done("recover"), "detached.attaching", "does rejectAsUnavailable", "starts attach"],
       [failed("attach"), "detached.pausing"],
       [100, "detached.attaching", "starts attach"],
       [start, "detached.starting", "starts prepareStart id=2"],
@@ -141,7 +141,7 @@ modelTests({
       [apply, "ready.work.applying", "starts apply id=1"],
       [done("apply", { next: "done" }), "ready.files.dirty"],
       [200, "ready.files.folding", "starts fold"],
-      [failed("fold"), "ready.files.unfoldable", "does tidyMemory", "does logFailure"],
+      [failed("fold"), "ready.files.unfoldable", "does releaseMemory", "does logFailure"],
       [2_000, "ready.files.refolding", "starts fold"],
       [done("fold", "whole"), "ready.files.clean", "starts reload"],
     ],
@@ -149,7 +149,7 @@ modelTests({
       ...begun,
       apply,
       [done("apply", { next: "reload" }), "ready.work.reloading", "starts reload id=1", "waits 5000"],
-      [lost, "ready.work.reloading", "does noteHandover"],
+      [lost, "ready.work.reloading", "does recordWorkerHandover"],
       [done("reload", { end: "loaded" }), "ready.work.idle"],
       another,
       [done("apply", { next: "reload" }), "ready.work.scheduling", "starts schedule id=3"],
@@ -162,11 +162,18 @@ modelTests({
   },
 });
 
-const actions = ["refuseBusy", "refuseWaiting", "answerFailure", "markReady", "noteHandover", "logFailure"];
+const actions = [
+  "rejectAsBusy",
+  "rejectAsUnavailable",
+  "respondWithError",
+  "markReady",
+  "recordWorkerHandover",
+  "logFailure",
+];
 const heard = (...events: { readonly type: string }[]): string[] =>
   recordedActions(agentMachine, input, actions, events);
 /** What a whole life begins with: nobody waits when HAProxy is looked for, then the agent is ready. */
-const beginning = ['refuseWaiting {"ids":[]}', "markReady"];
+const beginning = ['rejectAsUnavailable {"ids":[]}', "markReady"];
 const afterBeginning = (...events: { readonly type: string }[]): string[] => {
   const ran = heard(...begun, ...events);
   assert.equal(ran.slice(0, 2), beginning);
@@ -174,14 +181,14 @@ const afterBeginning = (...events: { readonly type: string }[]): string[] => {
 };
 
 test("a request that cannot be served is answered at once", () => {
-  assert.equal(heard(apply, another), ['refuseBusy {"id":3}']);
-  assert.equal(heard(apply, done("recover")), ['refuseWaiting {"ids":[1]}']);
-  assert.equal(heard(done("recover"), apply), ['refuseWaiting {"ids":[]}', 'refuseWaiting {"ids":[1]}']);
-  assert.equal(afterBeginning(apply, lost), ['refuseWaiting {"ids":[1]}']);
+  assert.equal(heard(apply, another), ['rejectAsBusy {"id":3}']);
+  assert.equal(heard(apply, done("recover")), ['rejectAsUnavailable {"ids":[1]}']);
+  assert.equal(heard(done("recover"), apply), ['rejectAsUnavailable {"ids":[]}', 'rejectAsUnavailable {"ids":[1]}']);
+  assert.equal(afterBeginning(apply, lost), ['rejectAsUnavailable {"ids":[1]}']);
 });
 
 test("a request whose step failed hears of it", () => {
-  const told = (id: number): string[] => [`answerFailure {"id":${id},"error":"defect"}`];
+  const told = (id: number): string[] => [`respondWithError {"id":${id},"error":"defect"}`];
   assert.equal(heard(done("recover"), start, failed("prepareStart")).slice(1), told(2));
   assert.equal(afterBeginning(start, failed("prepareStart")), told(2));
   assert.equal(afterBeginning(apply, failed("apply")), told(1));
@@ -219,7 +226,7 @@ test("a step of nobody's that fails is logged by its name", () => {
   assert.equal(afterBeginning(failed("removals")), [logged("removals")]);
   const reload = [apply, done("apply", { id: 1, next: "reload" })];
   assert.equal(afterBeginning(...reload, failed("reload")).slice(0, 1), [logged("reload")]);
-  assert.equal(afterBeginning(...reload, lost), ["noteHandover"]);
+  assert.equal(afterBeginning(...reload, lost), ["recordWorkerHandover"]);
   const folding = [
     apply,
     done("apply", { id: 1, next: "done" }),

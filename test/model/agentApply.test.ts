@@ -37,7 +37,7 @@ modelTests({
       anyOf("done stage value=reload", "done owe"),
     ),
     "an answered request ends the apply": whenever(
-      anyOf("does answerFailure", "done stage value=answered"),
+      anyOf("does respondWithError", "done stage value=answered"),
       "finishes next=done",
     ),
   },
@@ -53,8 +53,8 @@ modelTests({
 
 test("whatever fails before the set is the tail is answered", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
-    recordedActions(agentApplyMachine, { id: 7 }, ["answerFailure"], events);
-  const answered = ['answerFailure {"id":7,"error":"ENOSPC"}'];
+    recordedActions(agentApplyMachine, { id: 7 }, ["respondWithError"], events);
+  const answered = ['respondWithError {"id":7,"error":"ENOSPC"}'];
   assert.equal(heard(failed("stage")), answered);
   assert.equal(heard(done("stage", "operate"), failed("write")), answered);
   assert.equal(heard(done("stage", "operate"), done("write"), failed("operate"), failed("owe")), answered);
@@ -63,8 +63,8 @@ test("whatever fails before the set is the tail is answered", () => {
 
 test("what fails after the turning point is told before the reload that it makes necessary", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
-    recordedActions(agentApplyMachine, { id: 7 }, ["tellFailure"], events);
-  const told = ['tellFailure {"id":7,"error":"ENOSPC"}'];
+    recordedActions(agentApplyMachine, { id: 7 }, ["reportReloadCause"], events);
+  const told = ['reportReloadCause {"id":7,"error":"ENOSPC"}'];
   const written = [done("stage", "operate"), done("write")];
   assert.equal(heard(...written, failed("operate")), told);
   assert.equal(heard(...written, done("operate", true), failed("commit")), told);

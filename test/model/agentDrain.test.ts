@@ -23,16 +23,22 @@ modelTests({
     done("watch", { worker: "1", accepted: 0 }),
     failed("watch"),
     { type: "xstate.after.lookInterval.agentDrain.stopping.waiting" },
-    { type: "xstate.after.patience.agentDrain.stopping" },
+    { type: "xstate.after.stopTimeout.agentDrain.stopping" },
     { type: "xstate.after.lookInterval.agentDrain.draining.counting.pausing" },
     { type: "xstate.after.quietPeriod.agentDrain.draining.counting" },
     { type: "xstate.after.limit.agentDrain.draining" },
   ],
   key: ({ last, came }: { last?: object; came: number }) => ({ last, came: Math.min(came, 3) }),
   invariants: {
-    "the caller is answered once, when draining ends": exactlyWhen("does answer", ["from draining", "in stopping"]),
-    "the limit ends a drain whatever the traffic": whenever("after limit", "does answer end=limit"),
-    "HAProxy is released once it stops listening": exactlyWhen("failed watch", ["does letGo", "in ended"]),
+    "the caller is answered once, when draining ends": exactlyWhen("does reportDrainResult", [
+      "from draining",
+      "in stopping",
+    ]),
+    "the limit ends a drain whatever the traffic": whenever("after limit", "does reportDrainResult end=limit"),
+    "HAProxy is released once it stops listening": exactlyWhen("failed watch", [
+      "does disconnectFromWorker",
+      "in ended",
+    ]),
     "a failed reading does not end the drain": whenever("failed look", "in draining.counting.pausing"),
   },
   scenarios: {
@@ -41,14 +47,14 @@ modelTests({
       [4_000, "draining.counting.looking", "starts look"],
       reading("1", 2),
       [4_999, "draining"],
-      [1, "stopping", "does answer end=quiet came=2", "starts watch"],
+      [1, "stopping", "does reportDrainResult end=quiet came=2", "starts watch"],
     ],
     "idle connections are awaited after the quiet period": [
       reading("1", 0, true),
       [5_000, "draining.closing.inspecting", "starts look", "starts countIdle"],
       [done("countIdle", 2), "draining.closing.pausing"],
       [1_000, "draining.closing.inspecting", "starts countIdle"],
-      [done("countIdle", 0), "stopping", "does answer end=quiet came=0", "starts watch"],
+      [done("countIdle", 0), "stopping", "does reportDrainResult end=quiet came=0", "starts watch"],
     ],
     "the drain ends if HAProxy is never stopped": [
       5_000,

@@ -71,8 +71,8 @@ modelTests({
 
 test("a set that cannot be taken, and an answer that cannot be given, are told to the requester", () => {
   const heard = (...events: { readonly type: string }[]): string[] =>
-    recordedActions(agentReloadMachine, { id: 7, attempts: 1 }, ["answerFailure"], events);
-  const answered = ['answerFailure {"id":7,"error":"ECONNREFUSED"}'];
+    recordedActions(agentReloadMachine, { id: 7, attempts: 1 }, ["respondWithError"], events);
+  const answered = ['respondWithError {"id":7,"error":"ECONNREFUSED"}'];
   assert.equal(heard(failed("take")), answered);
   assert.equal(heard(done("take", false), failed("answer")), answered);
 });

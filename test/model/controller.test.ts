@@ -80,8 +80,8 @@ modelTests({
     },
   },
   invariants: {
-    "only an accepted configuration is installed": exactlyWhen("does install", "done trial kind=accepted"),
-    "an installed configuration gets a new reconciler": whenever("does install", [
+    "only an accepted configuration is installed": exactlyWhen("does activateIteration", "done trial kind=accepted"),
+    "an installed configuration gets a new reconciler": whenever("does activateIteration", [
       "starts reconciler watches=[w1]",
       "emits ITERATION.ACCEPTED",
       "in configuration.accepted",
@@ -98,7 +98,7 @@ modelTests({
       ["on TERM.BEGAN", "from term.following.warming"],
       ["stops warmer", "starts coordinator", "starts renderGate", "starts scheduler", "starts deployer"],
     ),
-    "a crash is reported and a restart is scheduled": whenever("failed", ["does reportComponent", "waits"]),
+    "a crash is reported and a restart is scheduled": whenever("failed", ["does reportCrash", "waits"]),
     "a crashed component restarts": whenever(anyOf("after componentRestart", "after trialRetry"), "starts"),
   },
   scenarios: {

@@ -29,7 +29,7 @@ modelTests({
     settled("a", "p1", "reverted"),
     { type: "POD.DEPOSED", pod: "a", epoch: 7 },
     failed("podApply:a"),
-    { type: "xstate.after.patience.deployer.deploying" },
+    { type: "xstate.after.slowPodTimeout.deployer.deploying" },
   ],
   key: ({ deployment, planId, pods, waiting, succeeded, failed }: Record<string, unknown>) => ({
     deployment,

@@ -272,7 +272,7 @@ modelTests({
     controllerChanged("ready"),
     controllerChanged("waiting"),
     controllerChanged("stopped"),
-    { type: "xstate.after.patience.devCluster.up.running.settling" },
+    { type: "xstate.after.startupTimeout.devCluster.up.running.settling" },
     { type: "xstate.after.grace.devCluster.up.running.stopping" },
     done("clear"),
     failed("clear"),

@@ -26,7 +26,7 @@ modelTests({
     ),
     "standing warnings are repeated whatever the writer does": exactlyWhen(
       "after repeat",
-      "does queueStandingWarnings",
+      "does requeueActiveWarnings",
     ),
     "every failure is reported": exactlyWhen(anyOf("failed record", "failed queue"), "emits EVENTS.FAILED"),
   },
@@ -43,8 +43,8 @@ modelTests({
     ],
     "warnings are repeated every five minutes": [
       [299_999, "repeater.waiting"],
-      [1, "repeater.waiting", "does queueStandingWarnings"],
-      [300_000, "repeater.waiting", "does queueStandingWarnings"],
+      [1, "repeater.waiting", "does requeueActiveWarnings"],
+      [300_000, "repeater.waiting", "does requeueActiveWarnings"],
     ],
   },
 });

@@ -26,7 +26,7 @@ modelTests({
     done("isolate", invalid),
     ...["isolate", "retry", "sweep"].flatMap((actor) => [done(actor, valid), failed(actor)]),
     { type: "xstate.after.rest.isolator.work.background.resting" },
-    { type: "xstate.after.patience.isolator.work.searching" },
+    { type: "xstate.after.revertDeadline.isolator.work.searching" },
     { type: "xstate.after.backoff.isolator.work.backingOff" },
     { type: "xstate.after.sweep.isolator.inputs.changed" },
   ],

@@ -55,8 +55,8 @@ modelTests({
         done("send", { kind: "deposed", epoch: 9 }),
         failed("readState"),
         failed("send"),
-        { type: "xstate.after.silence.podApply.work.reading" },
-        { type: "xstate.after.silence.podApply.work.sending" },
+        { type: "xstate.after.responseOverdue.podApply.work.reading" },
+        { type: "xstate.after.responseOverdue.podApply.work.sending" },
         backoff,
       ],
     },
@@ -139,7 +139,7 @@ modelTests({
     ),
     "being deposed is reported": exactlyWhen("done send kind=deposed", "sends POD.DEPOSED epoch=9"),
     "failures and silence are reported": whenever(
-      anyOf("failed send", "failed readState", "done send kind=rejected", "after silence"),
+      anyOf("failed send", "failed readState", "done send kind=rejected", "after responseOverdue"),
       "sends POD.SETTLED outcome=failed",
     ),
     "a failed write invalidates the cached state": whenever(

@@ -14,7 +14,7 @@ const events = [
   { type: "xstate.done.actor.publish", output: { ...report, trouble: { reason: "TooLarge", message: "too large" } } },
   { type: "xstate.error.actor.publish", error: "refused" },
   { type: "xstate.after.settle.publisher.waiting.settling" },
-  { type: "xstate.after.patience.publisher.waiting" },
+  { type: "xstate.after.maxSettle.publisher.waiting" },
   { type: "xstate.after.audit.publisher.idle" },
   { type: "xstate.after.interval.publisher.resting" },
   { type: "xstate.after.backoff.publisher.backingOff" },

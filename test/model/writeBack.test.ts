@@ -22,7 +22,7 @@ modelTests({
   invariants: {
     "every outcome of a render or deployment refreshes the desired state": whenever(
       [busEvent, "from running"],
-      "does refresh",
+      "does queueChangedObjects",
     ),
     "new work never cancels a write": whenever(anyOf(busEvent, "on WORK.QUEUED"), not("stops write")),
     "every crash is reported": exactlyWhen(anyOf("failed write", "failed watches"), "does reportFailure"),

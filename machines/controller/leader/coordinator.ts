@@ -66,13 +66,13 @@ export const coordinatorMachine = setup({
   },
   actions: {
     /** Non-coalescible reasons stay beside the newest; a coalescible one may be dropped when it repeats. */
-    remember: assign(({ context }, params: { reason: TriggerReason }) => ({
+    queueRenderReason: assign(({ context }, params: { reason: TriggerReason }) => ({
       pending: merge(context.pending, params.reason),
       coalesced: context.coalesced + (context.pending.length > 0 ? 1 : 0),
     })),
-    noteIteration: assign({ iterationReady: true }),
-    notePods: assign({ podsSettled: true }),
-    claim: assign(({ context }) => ({ current: context.pending, pending: [] })),
+    markIterationReady: assign({ iterationReady: true }),
+    markPodsSettled: assign({ podsSettled: true }),
+    takeQueuedReasons: assign(({ context }) => ({ current: context.pending, pending: [] })),
     announceRendered: emit(({ context }, params: { planId: string; seq: number; iteration: number }) => ({
       type: "PLAN.RENDERED",
       ...params,
@@ -81,31 +81,33 @@ export const coordinatorMachine = setup({
     announceFailed: emit((_, params: RenderFailure) => ({ type: "RENDER.FAILED", ...params })),
   },
   guards: {
-    ready: ({ context }) => context.iterationReady && context.podsSettled,
-    hasPending: ({ context }) => context.pending.length > 0,
-    rendered: (_, params: { reply: RenderReply }) => params.reply.kind === "rendered",
+    areConfigAndPodsReady: ({ context }) => context.iterationReady && context.podsSettled,
+    hasQueuedReasons: ({ context }) => context.pending.length > 0,
+    didRenderSucceed: (_, params: { reply: RenderReply }) => params.reply.kind === "rendered",
   },
 }).createMachine({
   id: "coordinator",
   context: ({ input }) => ({ ...input, current: [], pending: [], coalesced: 0 }),
   initial: "waiting",
   on: {
-    "RECONCILE.TRIGGERED": { actions: { type: "remember", params: ({ event }) => ({ reason: event.reason }) } },
-    "ITERATION.ACCEPTED": { actions: "noteIteration" },
-    "PODS.SETTLED": { actions: "notePods" },
+    "RECONCILE.TRIGGERED": {
+      actions: { type: "queueRenderReason", params: ({ event }) => ({ reason: event.reason }) },
+    },
+    "ITERATION.ACCEPTED": { actions: "markIterationReady" },
+    "PODS.SETTLED": { actions: "markPodsSettled" },
   },
   states: {
-    waiting: { always: { guard: "ready", target: "idle" } },
-    idle: { always: { guard: "hasPending", target: "rendering" } },
+    waiting: { always: { guard: "areConfigAndPodsReady", target: "idle" } },
+    idle: { always: { guard: "hasQueuedReasons", target: "rendering" } },
     rendering: {
-      entry: "claim",
+      entry: "takeQueuedReasons",
       invoke: {
         id: "render",
         src: "render",
         input: ({ context }) => ({ reasons: context.current }),
         onDone: [
           {
-            guard: { type: "rendered", params: ({ event }) => ({ reply: event.output }) },
+            guard: { type: "didRenderSucceed", params: ({ event }) => ({ reply: event.output }) },
             target: "idle",
             actions: {
               type: "announceRendered",

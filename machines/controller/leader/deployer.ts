@@ -64,7 +64,7 @@ export const deployerMachine = setup({
   actors: { podApply: podApplyMachine },
   actions: {
     /** A pod is another one when its uid or its agent's container changed: the id says so. */
-    followPods: enqueueActions(({ context, enqueue }, params: { pods: readonly PodRef[] }) => {
+    syncChildrenWithPods: enqueueActions(({ context, enqueue }, params: { pods: readonly PodRef[] }) => {
       const wanted = new Set(params.pods.map((pod) => pod.id));
       const known = new Set(context.pods.map((pod) => pod.id));
       for (const id of known) if (!wanted.has(id)) enqueue.stopChild(childId(id));
@@ -74,7 +74,7 @@ export const deployerMachine = setup({
       }
       enqueue.assign({ pods: params.pods, waiting: context.waiting.filter((id) => wanted.has(id)) });
     }),
-    begin: enqueueActions(
+    sendPlanToPods: enqueueActions(
       ({ context, enqueue }, params: { deployment: number; planId: string; seq: number; verify: boolean }) => {
         enqueue.assign({
           deployment: params.deployment,
@@ -93,22 +93,24 @@ export const deployerMachine = setup({
         }
       },
     ),
-    tellPromote: enqueueActions(({ context, enqueue }, params: { planId: string }) => {
+    sendPromoteToPods: enqueueActions(({ context, enqueue }, params: { planId: string }) => {
       for (const pod of context.pods) enqueue.sendTo(childId(pod.id), { type: "POD.PROMOTE", planId: params.planId });
     }),
-    tellRevert: enqueueActions(({ context, enqueue }, params: { planId: string }) => {
+    sendRevertToPods: enqueueActions(({ context, enqueue }, params: { planId: string }) => {
       for (const pod of context.pods) enqueue.sendTo(childId(pod.id), { type: "POD.REVERT", planId: params.planId });
     }),
-    count: assign(({ context }, { report }: { report: Settled }) => ({
+    countPodResult: assign(({ context }, { report }: { report: Settled }) => ({
       waiting: context.waiting.filter((id) => id !== report.pod),
       succeeded: context.succeeded + (report.outcome === "failed" ? 0 : 1),
       failed: context.failed + (report.outcome === "failed" ? 1 : 0),
     })),
-    pass: enqueueActions(({ enqueue }, { report: { pod, planId, outcome, mode, message } }: { report: Settled }) => {
-      if (outcome === "applied" || outcome === "unchanged") enqueue.emit({ type: "POD.APPLIED", pod, planId, mode });
-      if (outcome === "failed") enqueue.emit({ type: "POD.FAILED", pod, planId, message });
-      if (outcome === "reverted") enqueue.emit({ type: "POD.REVERTED", pod, planId });
-    }),
+    announcePodResult: enqueueActions(
+      ({ enqueue }, { report: { pod, planId, outcome, mode, message } }: { report: Settled }) => {
+        if (outcome === "applied" || outcome === "unchanged") enqueue.emit({ type: "POD.APPLIED", pod, planId, mode });
+        if (outcome === "failed") enqueue.emit({ type: "POD.FAILED", pod, planId, message });
+        if (outcome === "reverted") enqueue.emit({ type: "POD.REVERTED", pod, planId });
+      },
+    ),
     announceCompleted: emit(({ context }) => ({
       type: "DEPLOYMENT.COMPLETED",
       deployment: context.deployment,
@@ -126,7 +128,7 @@ export const deployerMachine = setup({
       message: params.message,
     })),
     /** A child ends only by a defect; a fresh one takes its place, knowing nothing. */
-    replaceChild: enqueueActions(({ context, enqueue }, params: { child: string }) => {
+    restartChild: enqueueActions(({ context, enqueue }, params: { child: string }) => {
       const pod = params.child.replace("podApply:", "");
       enqueue.stopChild(params.child);
       if (context.pods.some((known) => known.id === pod)) {
@@ -139,21 +141,21 @@ export const deployerMachine = setup({
     }),
   },
   guards: {
-    allHeard: ({ context }) => context.waiting.length === 0,
-    awaited: ({ context }, { report }: { report: Settled }) =>
+    allPodsReported: ({ context }) => context.waiting.length === 0,
+    isAwaitedResult: ({ context }, { report }: { report: Settled }) =>
       report.planId === context.planId && report.outcome !== "reverted" && context.waiting.includes(report.pod),
   },
-  delays: { patience: 1_000 },
+  delays: { slowPodTimeout: 1_000 },
 }).createMachine({
   id: "deployer",
   context: ({ input }) => ({ ...input, deployment: 0, planId: "", pods: [], waiting: [], succeeded: 0, failed: 0 }),
   initial: "idle",
-  entry: { type: "followPods", params: ({ context }) => ({ pods: context.admitted }) },
+  entry: { type: "syncChildrenWithPods", params: ({ context }) => ({ pods: context.admitted }) },
   on: {
-    "PODS.CHANGED": { actions: { type: "followPods", params: ({ event }) => ({ pods: event.pods }) } },
-    "PLAN.PASSED": { actions: { type: "tellPromote", params: ({ event }) => ({ planId: event.planId }) } },
-    "PLAN.ABANDONED": { actions: { type: "tellRevert", params: ({ event }) => ({ planId: event.planId }) } },
-    "POD.SETTLED": { actions: { type: "pass", params: ({ event }) => ({ report: event }) } },
+    "PODS.CHANGED": { actions: { type: "syncChildrenWithPods", params: ({ event }) => ({ pods: event.pods }) } },
+    "PLAN.PASSED": { actions: { type: "sendPromoteToPods", params: ({ event }) => ({ planId: event.planId }) } },
+    "PLAN.ABANDONED": { actions: { type: "sendRevertToPods", params: ({ event }) => ({ planId: event.planId }) } },
+    "POD.SETTLED": { actions: { type: "announcePodResult", params: ({ event }) => ({ report: event }) } },
     "POD.DEPOSED": { actions: { type: "announceDeposed", params: ({ event }) => ({ epoch: event.epoch }) } },
     "xstate.error.actor.*": {
       actions: [
@@ -161,33 +163,38 @@ export const deployerMachine = setup({
           type: "announceChildFailed",
           params: ({ event }) => ({ child: event.actorId, message: String(event.error) }),
         },
-        { type: "replaceChild", params: ({ event }) => ({ child: event.actorId }) },
+        { type: "restartChild", params: ({ event }) => ({ child: event.actorId }) },
       ],
     },
   },
   states: {
     idle: {
-      on: { "DEPLOYMENT.SCHEDULED": { target: "deploying", actions: { type: "begin", params: ({ event }) => event } } },
+      on: {
+        "DEPLOYMENT.SCHEDULED": {
+          target: "deploying",
+          actions: { type: "sendPlanToPods", params: ({ event }) => event },
+        },
+      },
     },
     deploying: {
       on: {
         "DEPLOYMENT.SCHEDULED": {
           target: "deploying",
           reenter: true,
-          actions: { type: "begin", params: ({ event }) => event },
+          actions: { type: "sendPlanToPods", params: ({ event }) => event },
         },
         "POD.SETTLED": [
           {
-            guard: { type: "awaited", params: ({ event }) => ({ report: event }) },
+            guard: { type: "isAwaitedResult", params: ({ event }) => ({ report: event }) },
             actions: [
-              { type: "count", params: ({ event }) => ({ report: event }) },
-              { type: "pass", params: ({ event }) => ({ report: event }) },
+              { type: "countPodResult", params: ({ event }) => ({ report: event }) },
+              { type: "announcePodResult", params: ({ event }) => ({ report: event }) },
             ],
           },
         ],
       },
-      always: { guard: "allHeard", target: "idle", actions: "announceCompleted" },
-      after: { patience: { target: "idle", actions: "announceCompleted" } },
+      always: { guard: "allPodsReported", target: "idle", actions: "announceCompleted" },
+      after: { slowPodTimeout: { target: "idle", actions: "announceCompleted" } },
     },
   },
 });

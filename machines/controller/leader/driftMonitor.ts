@@ -24,11 +24,11 @@ export const driftMonitorMachine = setup({
     emitted: {} as DriftMonitorEmitted,
   },
   actions: {
-    fire: emit({ type: "DRIFT.FIRED" }),
-    adopt: assign((_, params: { intervalMs: number }) => ({ intervalMs: params.intervalMs })),
+    requestDriftCheck: emit({ type: "DRIFT.FIRED" }),
+    storeInterval: assign((_, params: { intervalMs: number }) => ({ intervalMs: params.intervalMs })),
   },
   guards: {
-    off: ({ context }) => context.intervalMs === 0,
+    isDriftCheckDisabled: ({ context }) => context.intervalMs === 0,
   },
   delays: { interval: ({ context }) => context.intervalMs },
 }).createMachine({
@@ -38,15 +38,15 @@ export const driftMonitorMachine = setup({
   on: {
     "ITERATION.ACCEPTED": {
       target: ".choosing",
-      actions: { type: "adopt", params: ({ event }) => ({ intervalMs: event.driftIntervalMs }) },
+      actions: { type: "storeInterval", params: ({ event }) => ({ intervalMs: event.driftIntervalMs }) },
     },
   },
   states: {
-    choosing: { always: [{ guard: "off", target: "off" }, { target: "waiting" }] },
+    choosing: { always: [{ guard: "isDriftCheckDisabled", target: "off" }, { target: "waiting" }] },
     off: {},
     waiting: {
       on: { "DEPLOYMENT.COMPLETED": { target: "waiting", reenter: true } },
-      after: { interval: { target: "waiting", reenter: true, actions: "fire" } },
+      after: { interval: { target: "waiting", reenter: true, actions: "requestDriftCheck" } },
     },
   },
 });

@@ -34,11 +34,11 @@ export const eventRecorderMachine = setup({
   actions: {
     announceRecorded: emit((_, params: { count: number }) => ({ type: "EVENTS.RECORDED", count: params.count })),
     announceFailed: emit((_, params: { message: string }) => ({ type: "EVENTS.FAILED", message: params.message })),
-    succeed: assign({ attempt: 0 }),
+    resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
-    queueStandingWarnings: () => {},
+    requeueActiveWarnings: () => {},
   },
-  guards: { hasWork: ({ context }) => context.hasWork(), isFull: (_, batch: Batch) => batch.isFull },
+  guards: { hasQueuedEvents: ({ context }) => context.hasWork(), isBatchFull: (_, batch: Batch) => batch.isFull },
   delays: { backoff: ({ context }) => context.backoffMs(context.attempt), pause: 1_000, repeat: 300_000 },
 }).createMachine({
   id: "eventRecorder",
@@ -53,7 +53,7 @@ export const eventRecorderMachine = setup({
     writer: {
       initial: "deciding",
       states: {
-        deciding: { always: [{ guard: "hasWork", target: "recording" }, { target: "idle" }] },
+        deciding: { always: [{ guard: "hasQueuedEvents", target: "recording" }, { target: "idle" }] },
         idle: { on: { "EVENTS.QUEUED": "deciding" } },
         recording: {
           invoke: {
@@ -61,13 +61,13 @@ export const eventRecorderMachine = setup({
             src: "record",
             onDone: [
               {
-                guard: { type: "isFull", params: ({ event }) => event.output },
+                guard: { type: "isBatchFull", params: ({ event }) => event.output },
                 target: "pausing",
-                actions: ["succeed", { type: "announceRecorded", params: ({ event }) => event.output }],
+                actions: ["resetAttempts", { type: "announceRecorded", params: ({ event }) => event.output }],
               },
               {
                 target: "deciding",
-                actions: ["succeed", { type: "announceRecorded", params: ({ event }) => event.output }],
+                actions: ["resetAttempts", { type: "announceRecorded", params: ({ event }) => event.output }],
               },
             ],
             onError: {
@@ -83,7 +83,7 @@ export const eventRecorderMachine = setup({
     repeater: {
       initial: "waiting",
       states: {
-        waiting: { after: { repeat: { target: "waiting", reenter: true, actions: "queueStandingWarnings" } } },
+        waiting: { after: { repeat: { target: "waiting", reenter: true, actions: "requeueActiveWarnings" } } },
       },
     },
   },

@@ -45,21 +45,25 @@ export const fastLaneMachine = setup({
     ),
   },
   actions: {
-    notePlan: assign((_, { seq }: { seq: number }) => ({ seq, isRenderFailing: false })),
-    noteRenderFailure: assign({ isRenderFailing: true }),
-    request: assign({ isDue: true }),
-    claim: assign({ isDue: false }),
+    storeRenderedPlan: assign((_, { seq }: { seq: number }) => ({ seq, isRenderFailing: false })),
+    markRenderFailing: assign({ isRenderFailing: true }),
+    requestExpedite: assign({ isDue: true }),
+    clearExpediteRequest: assign({ isDue: false }),
     continueIfIncomplete: enqueueActions(({ enqueue }, { hasMore }: FastLaneResult) => {
       if (hasMore) enqueue.assign({ isDue: true });
     }),
-    announce: emit(({ context }, { planId }: FastLaneResult) => ({ type: "PLAN.EXPEDITED", planId, seq: context.seq })),
+    announceExpedited: emit(({ context }, { planId }: FastLaneResult) => ({
+      type: "PLAN.EXPEDITED",
+      planId,
+      seq: context.seq,
+    })),
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isDue: ({ context }) => context.isDue,
+    isExpediteRequested: ({ context }) => context.isDue,
     isRenderFailing: ({ context }) => context.isRenderFailing,
-    hasPlan: (_, { planId }: FastLaneResult) => planId !== "",
-    isAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
+    hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
+    isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
   // An open render gate releases a plan in the turn in which it was rendered.
   delays: { gateTurn: 5 },
@@ -68,30 +72,30 @@ export const fastLaneMachine = setup({
   context: { seq: 0, isRenderFailing: false, isDue: false },
   initial: "idle",
   on: {
-    "PLAN.RENDERED": { actions: [{ type: "notePlan", params: ({ event }) => event }, "request"] },
-    "RENDER.FAILED": { actions: ["noteRenderFailure", "request"] },
-    "PLAN.REFUSED": { actions: "request" },
-    "POD.FAILED": { guard: { type: "isAlert", params: ({ event }) => event }, actions: "request" },
-    "POD.REVERTED": { actions: "request" },
+    "PLAN.RENDERED": { actions: [{ type: "storeRenderedPlan", params: ({ event }) => event }, "requestExpedite"] },
+    "RENDER.FAILED": { actions: ["markRenderFailing", "requestExpedite"] },
+    "PLAN.REFUSED": { actions: "requestExpedite" },
+    "POD.FAILED": { guard: { type: "isHAProxyAlert", params: ({ event }) => event }, actions: "requestExpedite" },
+    "POD.REVERTED": { actions: "requestExpedite" },
     "PLAN.RELEASED": [
       { guard: "isRenderFailing", target: ".waiting" },
-      { target: ".idle", actions: "claim" },
+      { target: ".idle", actions: "clearExpediteRequest" },
     ],
   },
   states: {
-    idle: { always: { guard: "isDue", target: "waiting" } },
+    idle: { always: { guard: "isExpediteRequested", target: "waiting" } },
     waiting: { after: { gateTurn: "expediting" } },
     expediting: {
-      entry: "claim",
+      entry: "clearExpediteRequest",
       invoke: {
         id: "expedite",
         src: "expedite",
         onDone: [
           {
-            guard: { type: "hasPlan", params: ({ event }) => event.output },
+            guard: { type: "hasPlanToDeploy", params: ({ event }) => event.output },
             target: "idle",
             actions: [
-              { type: "announce", params: ({ event }) => event.output },
+              { type: "announceExpedited", params: ({ event }) => event.output },
               { type: "continueIfIncomplete", params: ({ event }) => event.output },
             ],
           },

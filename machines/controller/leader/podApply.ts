@@ -123,19 +123,19 @@ export const podApplyMachine = setup({
     storeBlob: fromPromise<BlobReport, { pod: string; planId: string }>(unprovided("storeBlob")),
   },
   actions: {
-    want: assign(({ context }, params: { planId: string; seq: number; verify: boolean }) => ({
+    setDesiredPlan: assign(({ context }, params: { planId: string; seq: number; verify: boolean }) => ({
       wanted: params.planId,
       seq: params.seq,
       verify: context.verify || params.verify,
       owed: true,
     })),
-    noteValidated: assign((_, params: { planId: string }) => ({ validated: params.planId })),
-    noteRefused: assign(({ context }, params: { planId: string }) => ({
+    storeValidatedPlan: assign((_, params: { planId: string }) => ({ validated: params.planId })),
+    storeRejectedPlan: assign(({ context }, params: { planId: string }) => ({
       refused: params.planId,
       wanted: context.wanted === params.planId ? "" : context.wanted,
       owed: context.wanted === params.planId ? false : context.owed,
     })),
-    adopt: enqueueActions(({ context, enqueue }, params: { known: KnownState }) => {
+    storePodState: enqueueActions(({ context, enqueue }, params: { known: KnownState }) => {
       enqueue.assign({
         known: params.known,
         verify: false,
@@ -145,7 +145,7 @@ export const podApplyMachine = setup({
       if (params.known.applied !== "" && !params.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
     }),
     /** What the agent says after an apply, a promotion or a revert; nothing is known after any other answer. */
-    adoptReply: enqueueActions(({ enqueue }, params: { reply: ApplyReply }) => {
+    storePodStateFromReply: enqueueActions(({ enqueue }, params: { reply: ApplyReply }) => {
       const { reply } = params;
       if (reply.kind !== "applied" && reply.kind !== "rejected") {
         enqueue.assign({ known: undefined });
@@ -155,12 +155,12 @@ export const podApplyMachine = setup({
       enqueue.raise({ type: "PLAN.HEARD" });
       if (reply.known.applied !== "" && !reply.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
     }),
-    claim: assign(({ context }) => ({ inFlight: context.wanted })),
-    succeed: assign({ attempt: 0, rereads: 0, form: "delta" }),
-    forget: assign({ known: undefined }),
+    markPlanInFlight: assign(({ context }) => ({ inFlight: context.wanted })),
+    resetRetryState: assign({ attempt: 0, rereads: 0, form: "delta" }),
+    clearPodState: assign({ known: undefined }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     countReread: assign(({ context }) => ({ rereads: context.rereads + 1 })),
-    sendAll: assign({ form: "full" }),
+    switchToFullApply: assign({ form: "full" }),
     reportApplied: sendParent(({ context }, params: { mode: string }) => ({
       type: "POD.SETTLED",
       pod: context.pod,
@@ -198,33 +198,35 @@ export const podApplyMachine = setup({
       pod: context.pod,
       epoch: params.epoch,
     })),
-    settleDebt: assign(({ context }) => ({ owed: context.wanted !== context.inFlight })),
-    clearDebt: assign({ owed: false }),
-    noteBlob: assign((_, { tookMs }: BlobReport) => ({ lastBlobMs: tookMs })),
-    clearRefused: assign({ refused: "" }),
-    notePromoted: assign(({ context: { known } }, { reply }: { reply: ApplyReply }) => ({
+    markSentPlanReported: assign(({ context }) => ({ owed: context.wanted !== context.inFlight })),
+    markDesiredPlanReported: assign({ owed: false }),
+    storeUploadDuration: assign((_, { tookMs }: BlobReport) => ({ lastBlobMs: tookMs })),
+    clearRejectedPlan: assign({ refused: "" }),
+    storeLastGoodPlan: assign(({ context: { known } }, { reply }: { reply: ApplyReply }) => ({
       known: known === undefined || reply.kind !== "applied" ? known : { ...known, lastGood: reply.known.lastGood },
     })),
   },
   guards: {
-    unknown: ({ context }) => context.known === undefined || context.verify,
+    mustReadPodState: ({ context }) => context.known === undefined || context.verify,
     /** It took the plan without HAProxy loading it: a reload would have made it the last good one. */
-    mustRevert: ({ context: { known, refused } }) =>
+    mustRevertRejectedPlan: ({ context: { known, refused } }) =>
       refused !== "" && known !== undefined && known.applied === refused && known.lastGood !== refused,
-    idle: ({ context }) => context.wanted === "",
-    there: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
-    promotable: ({ context: { known, validated } }) =>
+    hasNoDesiredPlan: ({ context }) => context.wanted === "",
+    isUpToDate: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted,
+    canPromoteAppliedPlan: ({ context: { known, validated } }) =>
       validated !== "" && known !== undefined && known.applied === validated && known.lastGood !== validated,
-    owing: ({ context }) => context.form === "delta" && context.known?.applied === context.wanted && context.owed,
-    applied: (_, params: { reply: ApplyReply }) => params.reply.kind === "applied",
-    deposed: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
-    movedOnce: ({ context }, params: { reply: ApplyReply }) => params.reply.kind === "moved" && context.rereads < 3,
-    needsAll: ({ context }, params: { reply: ApplyReply }) =>
+    isUpToDateButUnreported: ({ context }) =>
+      context.form === "delta" && context.known?.applied === context.wanted && context.owed,
+    wasPlanApplied: (_, params: { reply: ApplyReply }) => params.reply.kind === "applied",
+    hasNewerLeader: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
+    isConflictWithRereadsLeft: ({ context }, params: { reply: ApplyReply }) =>
+      params.reply.kind === "moved" && context.rereads < 3,
+    needsFullApply: ({ context }, params: { reply: ApplyReply }) =>
       params.reply.kind === "baseline_unknown" && context.form === "delta",
   },
   delays: {
     backoff: ({ context }) => context.backoffMs(context.attempt),
-    silence: 8_000,
+    responseOverdue: 8_000,
     promotionSettle: 250,
     blobSettle: ({ context }) => Math.min(10_000, Math.max(500, 50 * context.lastBlobMs)),
     blobRetry: 5_000,
@@ -248,9 +250,9 @@ export const podApplyMachine = setup({
   }),
   type: "parallel",
   on: {
-    "POD.APPLY": { actions: { type: "want", params: ({ event }) => event } },
-    "POD.PROMOTE": { actions: { type: "noteValidated", params: ({ event }) => ({ planId: event.planId }) } },
-    "POD.REVERT": { actions: { type: "noteRefused", params: ({ event }) => ({ planId: event.planId }) } },
+    "POD.APPLY": { actions: { type: "setDesiredPlan", params: ({ event }) => event } },
+    "POD.PROMOTE": { actions: { type: "storeValidatedPlan", params: ({ event }) => ({ planId: event.planId }) } },
+    "POD.REVERT": { actions: { type: "storeRejectedPlan", params: ({ event }) => ({ planId: event.planId }) } },
   },
   states: {
     work: {
@@ -258,32 +260,36 @@ export const podApplyMachine = setup({
       states: {
         idle: {
           on: {
-            "POD.APPLY": { target: "deciding", actions: { type: "want", params: ({ event }) => event } },
+            "POD.APPLY": { target: "deciding", actions: { type: "setDesiredPlan", params: ({ event }) => event } },
             "POD.REVERT": {
               target: "deciding",
-              actions: { type: "noteRefused", params: ({ event }) => ({ planId: event.planId }) },
+              actions: { type: "storeRejectedPlan", params: ({ event }) => ({ planId: event.planId }) },
             },
           },
         },
         deciding: {
           always: [
-            { guard: "unknown", target: "reading" },
-            { guard: "mustRevert", target: "reverting" },
-            { guard: "idle", target: "idle" },
-            { guard: "owing", target: "idle", actions: ["reportUnchanged", "clearDebt"] },
-            { guard: "there", target: "idle" },
+            { guard: "mustReadPodState", target: "reading" },
+            { guard: "mustRevertRejectedPlan", target: "reverting" },
+            { guard: "hasNoDesiredPlan", target: "idle" },
+            {
+              guard: "isUpToDateButUnreported",
+              target: "idle",
+              actions: ["reportUnchanged", "markDesiredPlanReported"],
+            },
+            { guard: "isUpToDate", target: "idle" },
             { target: "sending" },
           ],
         },
         reading: {
-          after: { silence: { actions: { type: "reportFailed", params: { message: SILENT } } } },
+          after: { responseOverdue: { actions: { type: "reportFailed", params: { message: SILENT } } } },
           invoke: {
             id: "readState",
             src: "readState",
             input: ({ context }) => ({ pod: context.pod, verify: context.verify }),
             onDone: {
               target: "deciding",
-              actions: { type: "adopt", params: ({ event }) => ({ known: event.output }) },
+              actions: { type: "storePodState", params: ({ event }) => ({ known: event.output }) },
             },
             onError: {
               target: "backingOff",
@@ -292,8 +298,8 @@ export const podApplyMachine = setup({
           },
         },
         sending: {
-          entry: "claim",
-          after: { silence: { actions: { type: "reportFailed", params: { message: SILENT } } } },
+          entry: "markPlanInFlight",
+          after: { responseOverdue: { actions: { type: "reportFailed", params: { message: SILENT } } } },
           invoke: {
             id: "send",
             src: "send",
@@ -305,20 +311,20 @@ export const podApplyMachine = setup({
             }),
             onDone: [
               {
-                guard: { type: "applied", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "wasPlanApplied", params: ({ event }) => ({ reply: event.output }) },
                 target: "deciding",
                 actions: [
-                  { type: "adoptReply", params: ({ event }) => ({ reply: event.output }) },
-                  "succeed",
+                  { type: "storePodStateFromReply", params: ({ event }) => ({ reply: event.output }) },
+                  "resetRetryState",
                   {
                     type: "reportApplied",
                     params: ({ event }) => ({ mode: event.output.kind === "applied" ? event.output.mode : "" }),
                   },
-                  "settleDebt",
+                  "markSentPlanReported",
                 ],
               },
               {
-                guard: { type: "deposed", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "hasNewerLeader", params: ({ event }) => ({ reply: event.output }) },
                 target: "deposed",
                 actions: {
                   type: "reportDeposed",
@@ -326,19 +332,19 @@ export const podApplyMachine = setup({
                 },
               },
               {
-                guard: { type: "movedOnce", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isConflictWithRereadsLeft", params: ({ event }) => ({ reply: event.output }) },
                 target: "deciding",
-                actions: ["forget", "countReread"],
+                actions: ["clearPodState", "countReread"],
               },
               {
-                guard: { type: "needsAll", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "needsFullApply", params: ({ event }) => ({ reply: event.output }) },
                 target: "deciding",
-                actions: ["forget", "sendAll"],
+                actions: ["clearPodState", "switchToFullApply"],
               },
               {
                 target: "backingOff",
                 actions: [
-                  "forget",
+                  "clearPodState",
                   {
                     type: "reportFailed",
                     params: ({ event }) => ({
@@ -353,7 +359,10 @@ export const podApplyMachine = setup({
             ],
             onError: {
               target: "backingOff",
-              actions: ["forget", { type: "reportFailed", params: ({ event }) => ({ message: String(event.error) }) }],
+              actions: [
+                "clearPodState",
+                { type: "reportFailed", params: ({ event }) => ({ message: String(event.error) }) },
+              ],
             },
           },
         },
@@ -365,18 +374,18 @@ export const podApplyMachine = setup({
             onDone: {
               target: "deciding",
               actions: [
-                { type: "adoptReply", params: ({ event }) => ({ reply: event.output }) },
+                { type: "storePodStateFromReply", params: ({ event }) => ({ reply: event.output }) },
                 "reportReverted",
-                "clearRefused",
+                "clearRejectedPlan",
               ],
             },
-            onError: { target: "backingOff", actions: "forget" },
+            onError: { target: "backingOff", actions: "clearPodState" },
           },
         },
         backingOff: {
           entry: "countAttempt",
           on: {
-            "POD.APPLY": { target: "deciding", actions: { type: "want", params: ({ event }) => event } },
+            "POD.APPLY": { target: "deciding", actions: { type: "setDesiredPlan", params: ({ event }) => event } },
           },
           after: { backoff: "deciding" },
         },
@@ -391,17 +400,19 @@ export const podApplyMachine = setup({
           on: {
             "POD.PROMOTE": {
               target: "settling",
-              actions: { type: "noteValidated", params: ({ event }) => ({ planId: event.planId }) },
+              actions: { type: "storeValidatedPlan", params: ({ event }) => ({ planId: event.planId }) },
             },
-            "PLAN.HEARD": { guard: "promotable", target: "settling" },
+            "PLAN.HEARD": { guard: "canPromoteAppliedPlan", target: "settling" },
           },
         },
-        settling: { after: { promotionSettle: [{ guard: "promotable", target: "promoting" }, { target: "none" }] } },
+        settling: {
+          after: { promotionSettle: [{ guard: "canPromoteAppliedPlan", target: "promoting" }, { target: "none" }] },
+        },
         promoting: {
           on: {
             "POD.PROMOTE": {
               target: "settling",
-              actions: { type: "noteValidated", params: ({ event }) => ({ planId: event.planId }) },
+              actions: { type: "storeValidatedPlan", params: ({ event }) => ({ planId: event.planId }) },
             },
           },
           invoke: {
@@ -410,7 +421,7 @@ export const podApplyMachine = setup({
             input: ({ context }) => ({ pod: context.pod, planId: context.validated }),
             onDone: {
               target: "none",
-              actions: { type: "notePromoted", params: ({ event }) => ({ reply: event.output }) },
+              actions: { type: "storeLastGoodPlan", params: ({ event }) => ({ reply: event.output }) },
             },
             onError: "none",
           },
@@ -428,7 +439,7 @@ export const podApplyMachine = setup({
             id: "storeBlob",
             src: "storeBlob",
             input: ({ context }) => ({ pod: context.pod, planId: context.known?.applied ?? "" }),
-            onDone: { target: "stored", actions: { type: "noteBlob", params: ({ event }) => event.output } },
+            onDone: { target: "stored", actions: { type: "storeUploadDuration", params: ({ event }) => event.output } },
             onError: "failed",
           },
         },

@@ -86,7 +86,7 @@ export const publisherMachine = setup({
     publish: fromPromise<PublicationReport>(unprovided("publish")),
   },
   actions: {
-    succeed: assign({ attempt: 0 }),
+    resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
     announceWritten: emit((_, { report: { planId, writes, tookMs } }: { report: PublicationReport }) => ({
       type: "PUBLICATION.WRITTEN",
@@ -106,13 +106,13 @@ export const publisherMachine = setup({
     })),
   },
   guards: {
-    differs: ({ context }) => context.differs(),
-    failedBefore: ({ context }) => context.attempt > 0,
-    unpublishable: (_, params: { report: PublicationReport }) => params.report.trouble !== null,
+    isPublicationOutdated: ({ context }) => context.differs(),
+    didLastAttemptFail: ({ context }) => context.attempt > 0,
+    isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.trouble !== null,
   },
   delays: {
     settle: 1_000,
-    patience: 5_000,
+    maxSettle: 5_000,
     audit: 300_000,
     interval: ({ context }) => context.intervalMs(),
     backoff: ({ context }) => context.backoffMs(context.attempt),
@@ -133,7 +133,7 @@ export const publisherMachine = setup({
     idle: { on: onEvery("waiting"), after: { audit: "reading" } },
     waiting: {
       initial: "settling",
-      after: { patience: "deciding" },
+      after: { maxSettle: "deciding" },
       states: {
         settling: {
           on: onEvery({ target: "settling", reenter: true }),
@@ -143,8 +143,8 @@ export const publisherMachine = setup({
     },
     deciding: {
       always: [
-        { guard: "differs", target: "publishing" },
-        { guard: "failedBefore", target: "idle", actions: ["succeed", "announceRecovered"] },
+        { guard: "isPublicationOutdated", target: "publishing" },
+        { guard: "didLastAttemptFail", target: "idle", actions: ["resetAttempts", "announceRecovered"] },
         { target: "idle" },
       ],
     },
@@ -154,11 +154,11 @@ export const publisherMachine = setup({
         src: "publish",
         onDone: [
           {
-            guard: { type: "unpublishable", params: report },
+            guard: { type: "isPlanUnpublishable", params: report },
             target: "resting",
-            actions: ["succeed", { type: "announceRefused", params: report }],
+            actions: ["resetAttempts", { type: "announceRefused", params: report }],
           },
-          { target: "resting", actions: ["succeed", { type: "announceWritten", params: report }] },
+          { target: "resting", actions: ["resetAttempts", { type: "announceWritten", params: report }] },
         ],
         onError: { target: "backingOff", actions: { type: "announceFailed", params: failure } },
       },

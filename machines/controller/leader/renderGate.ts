@@ -73,21 +73,21 @@ const gate = setup({
     ),
   },
   actions: {
-    propose: assign((_, { planId, seq, iteration, reasons }: Release) => ({
+    setCandidate: assign((_, { planId, seq, iteration, reasons }: Release) => ({
       candidate: { planId, seq, iteration, reasons },
     })),
-    release: emit(({ context }) => ({ type: "PLAN.RELEASED", ...context.candidate })),
-    claim: assign(({ context }) => ({ checking: context.candidate.planId })),
-    countSuperseded: assign(({ context }) => ({ superseded: context.superseded + 1 })),
+    releaseCandidate: emit(({ context }) => ({ type: "PLAN.RELEASED", ...context.candidate })),
+    selectCandidateForCheck: assign(({ context }) => ({ checking: context.candidate.planId })),
+    countCancelledCheck: assign(({ context }) => ({ superseded: context.superseded + 1 })),
     /** A check came to its end: nothing is starving. */
-    learn: assign(({ context }, { verdict }: { verdict: CheckVerdict }) => ({
+    storeCheckResult: assign(({ context }, { verdict }: { verdict: CheckVerdict }) => ({
       last: { ...verdict, planId: context.checking },
       lastCheckMs: verdict.costMs ?? verdict.tookMs,
       superseded: 0,
     })),
     /** HAProxy could not be asked: the next attempt is not at once. */
-    delay: assign({ lastCheckMs: 2_500, superseded: 0 }),
-    rememberRefusal: assign(({ context }) => ({ refused: context.checking })),
+    postponeNextCheck: assign({ lastCheckMs: 2_500, superseded: 0 }),
+    storeRejectedPlan: assign(({ context }) => ({ refused: context.checking })),
     announcePassed: emit(({ context }) => ({ type: "PLAN.PASSED", planId: context.checking })),
     announceRefused: emit(({ context }) => ({
       type: "PLAN.REFUSED",
@@ -95,7 +95,7 @@ const gate = setup({
       iteration: context.candidate.iteration,
       message: verdictFor(context, context.checking)?.message ?? "",
     })),
-    announceUnproven: emit(({ context }, params: { message: string }) => ({
+    announceCheckError: emit(({ context }, params: { message: string }) => ({
       type: "PLAN.UNPROVEN",
       planId: context.checking,
       message: params.message,
@@ -105,22 +105,23 @@ const gate = setup({
     announceRecovered: emit(({ context }) => ({ type: "GATE.RECOVERED", planId: context.checking })),
   },
   guards: {
-    known: ({ context }) => verdictFor(context, context.checking) !== undefined,
-    proven: ({ context }) => verdictFor(context, context.checking)?.passed === true,
-    candidateProven: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === true,
-    candidateRefused: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === false,
-    remembered: ({ context }, params: { planId: string }) => verdictFor(context, params.planId) !== undefined,
-    hasPassed: ({ context }, params: { planId: string }) => verdictFor(context, params.planId)?.passed === true,
-    inCheck: ({ context }, params: { planId: string }) => context.checking === params.planId,
-    mustBeProven: ({ context }, params: { planId: string; reasons: readonly TriggerReason[] }) =>
+    hasCheckResult: ({ context }) => verdictFor(context, context.checking) !== undefined,
+    didCheckPass: ({ context }) => verdictFor(context, context.checking)?.passed === true,
+    hasCandidatePassed: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === true,
+    hasCandidateFailed: ({ context }) => verdictFor(context, context.candidate.planId)?.passed === false,
+    isNewPlanAlreadyChecked: ({ context }, params: { planId: string }) =>
+      verdictFor(context, params.planId) !== undefined,
+    hasNewPlanPassed: ({ context }, params: { planId: string }) => verdictFor(context, params.planId)?.passed === true,
+    isNewPlanBeingChecked: ({ context }, params: { planId: string }) => context.checking === params.planId,
+    newPlanNeedsCheckFirst: ({ context }, params: { planId: string; reasons: readonly TriggerReason[] }) =>
       params.reasons.includes("configuration") || context.isRisky(params.planId),
-    candidateMustBeProven: ({ context: { candidate, isRisky } }) =>
+    candidateNeedsCheckFirst: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
-    isAlertOnUnproven: ({ context }, { message }: { message: string }) =>
+    isAlertWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
       message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
-    starving: ({ context }) => context.superseded >= context.maxSuperseded,
-    stale: ({ context }) => context.candidate.planId !== context.checking,
-    repeated: ({ context }) => context.refused === context.checking,
+    tooManyChecksCancelled: ({ context }) => context.superseded >= context.maxSuperseded,
+    hasNewerCandidate: ({ context }) => context.candidate.planId !== context.checking,
+    isSamePlanRejectedAgain: ({ context }) => context.refused === context.checking,
   },
   delays: {
     settle: ({ context }) => Math.min(5_000, Math.max(20, 2 * context.lastCheckMs)),
@@ -129,9 +130,9 @@ const gate = setup({
   },
 });
 
-const propose = { type: "propose", params: ({ event }: { event: Rendered }) => event } as const;
+const propose = { type: "setCandidate", params: ({ event }: { event: Rendered }) => event } as const;
 const inCheck = {
-  type: "inCheck",
+  type: "isNewPlanBeingChecked",
   params: ({ event }: { event: Rendered }) => ({ planId: event.planId }),
 } as const;
 const check = {
@@ -140,45 +141,48 @@ const check = {
   input: ({ context }: { context: RenderGateContext }) => ({ planId: context.checking }),
 } as const;
 const learn = {
-  type: "learn",
+  type: "storeCheckResult",
   params: ({ event }: { event: { output: CheckVerdict } }) => ({ verdict: event.output }),
 } as const;
 const unproven = {
-  type: "announceUnproven",
+  type: "announceCheckError",
   params: ({ event }: { event: { error: unknown } }) => ({ message: String(event.error) }),
 } as const;
 /** While HAProxy judges before the dispatch: a newer plan kills the check of the older one unless that has happened too often. */
 const replaceUnlessStarving = [
   { guard: inCheck, actions: propose },
-  { guard: "starving", actions: propose },
-  { target: "deciding", actions: [propose, "countSuperseded"] },
+  { guard: "tooManyChecksCancelled", actions: propose },
+  { target: "deciding", actions: [propose, "countCancelledCheck"] },
 ] as const;
-const refuse = ["announceRefused", "announceHeld", "rememberRefusal"] as const;
-const pin = ["announceRefused", "announcePinned", "rememberRefusal"] as const;
+const refuse = ["announceRefused", "announceHeld", "storeRejectedPlan"] as const;
+const pin = ["announceRefused", "announcePinned", "storeRejectedPlan"] as const;
 
 const hasPassed = {
-  guard: { type: "hasPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
+  guard: { type: "hasNewPlanPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
 } as const;
 
 /** While checks are under way or at rest: what needs no verdict first, and has none, is released. */
 const releaseBeside = [
   {
-    guard: { type: "mustBeProven", params: ({ event }: { event: Rendered }) => event },
+    guard: { type: "newPlanNeedsCheckFirst", params: ({ event }: { event: Rendered }) => event },
     target: "deciding",
     actions: propose,
   },
   {
-    guard: { type: "remembered", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
+    guard: { type: "isNewPlanAlreadyChecked", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
     target: "deciding",
     actions: propose,
   },
-  { actions: [propose, "release"] },
+  { actions: [propose, "releaseCandidate"] },
 ] as const;
 
 /** The part that closed, holding and pinned have in common; they differ in what follows a verdict. */
 const checkFirst = {
   idle: { on: { "PLAN.RENDERED": { target: "deciding", actions: propose } } },
-  deciding: { entry: "claim", always: [{ guard: "known", target: "judged" }, { target: "checking" }] },
+  deciding: {
+    entry: "selectCandidateForCheck",
+    always: [{ guard: "hasCheckResult", target: "judged" }, { target: "checking" }],
+  },
   checking: {
     invoke: {
       ...check,
@@ -212,8 +216,8 @@ export const renderGateMachine = gate.createMachine({
         ...checkFirst,
         judged: {
           always: [
-            { guard: "proven", target: "#renderGate.open" },
-            { guard: "stale", target: "#renderGate.holding.deciding", actions: refuse },
+            { guard: "didCheckPass", target: "#renderGate.open" },
+            { guard: "hasNewerCandidate", target: "#renderGate.holding.deciding", actions: refuse },
             { target: "#renderGate.holding", actions: refuse },
           ],
         },
@@ -225,49 +229,57 @@ export const renderGateMachine = gate.createMachine({
         "PLAN.RENDERED": { target: ".deciding", actions: propose },
         // Later plans would fail there too, and take the endpoint changes with them.
         "POD.FAILED": {
-          guard: { type: "isAlertOnUnproven", params: ({ event }) => event },
+          guard: { type: "isAlertWhileCandidateUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
         },
       },
       states: {
         deciding: {
           always: [
-            { guard: "candidateRefused", target: "#renderGate.holding", actions: ["claim", ...refuse] },
-            { guard: "candidateProven", target: "idle", actions: ["claim", "release", "announcePassed"] },
+            {
+              guard: "hasCandidateFailed",
+              target: "#renderGate.holding",
+              actions: ["selectCandidateForCheck", ...refuse],
+            },
+            {
+              guard: "hasCandidatePassed",
+              target: "idle",
+              actions: ["selectCandidateForCheck", "releaseCandidate", "announcePassed"],
+            },
             // It came while the check of another one, which has passed, was let finish.
-            { guard: "candidateMustBeProven", target: "#renderGate.closed.deciding" },
-            { target: "settling", actions: "release" },
+            { guard: "candidateNeedsCheckFirst", target: "#renderGate.closed.deciding" },
+            { target: "settling", actions: "releaseCandidate" },
           ],
         },
         idle: {},
         settling: { on: { "PLAN.RENDERED": releaseBeside }, after: { settle: "checking" } },
         checking: {
-          entry: "claim",
+          entry: "selectCandidateForCheck",
           invoke: {
             ...check,
             onDone: { target: "judged", actions: learn },
-            onError: { target: "settling", actions: [unproven, "delay"] },
+            onError: { target: "settling", actions: [unproven, "postponeNextCheck"] },
           },
           on: {
             // The check of another one goes on: a plan that comes and goes beside one that passed would never be judged.
-            "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "release"] }, ...releaseBeside],
+            "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "releaseCandidate"] }, ...releaseBeside],
           },
         },
         judged: {
           always: [
-            { guard: "proven", target: "resting", actions: "announcePassed" },
-            { guard: "stale", target: "#renderGate.holding.deciding", actions: refuse },
+            { guard: "didCheckPass", target: "resting", actions: "announcePassed" },
+            { guard: "hasNewerCandidate", target: "#renderGate.holding.deciding", actions: refuse },
             { target: "#renderGate.holding", actions: refuse },
           ],
         },
         resting: {
           on: {
             "PLAN.RENDERED": [
-              { ...hasPassed, actions: [propose, "claim", "release", "announcePassed"] },
+              { ...hasPassed, actions: [propose, "selectCandidateForCheck", "releaseCandidate", "announcePassed"] },
               ...releaseBeside,
             ],
           },
-          after: { rest: [{ guard: "stale", target: "checking" }, { target: "idle" }] },
+          after: { rest: [{ guard: "hasNewerCandidate", target: "checking" }, { target: "idle" }] },
         },
       },
     },
@@ -277,9 +289,9 @@ export const renderGateMachine = gate.createMachine({
         ...checkFirst,
         judged: {
           always: [
-            { guard: "proven", target: "#renderGate.open", actions: "announceRecovered" },
-            { guard: "repeated", target: "idle" },
-            { guard: "stale", target: "#renderGate.pinned.deciding", actions: pin },
+            { guard: "didCheckPass", target: "#renderGate.open", actions: "announceRecovered" },
+            { guard: "isSamePlanRejectedAgain", target: "idle" },
+            { guard: "hasNewerCandidate", target: "#renderGate.pinned.deciding", actions: pin },
             { target: "#renderGate.pinned", actions: pin },
           ],
         },
@@ -291,10 +303,10 @@ export const renderGateMachine = gate.createMachine({
         ...checkFirst,
         judged: {
           always: [
-            { guard: "proven", target: "#renderGate.open", actions: "announceRecovered" },
-            { guard: "repeated", target: "idle" },
-            { guard: "stale", target: "deciding", actions: ["announceRefused", "rememberRefusal"] },
-            { target: "idle", actions: ["announceRefused", "rememberRefusal"] },
+            { guard: "didCheckPass", target: "#renderGate.open", actions: "announceRecovered" },
+            { guard: "isSamePlanRejectedAgain", target: "idle" },
+            { guard: "hasNewerCandidate", target: "deciding", actions: ["announceRefused", "storeRejectedPlan"] },
+            { target: "idle", actions: ["announceRefused", "storeRejectedPlan"] },
           ],
         },
       },

@@ -35,11 +35,14 @@ export const retainedConfigMachine = setup({
     restore: fromPromise<number>(() => Promise.reject(new Error("the restore actor is provided by the wiring"))),
   },
   actions: {
-    announce: emit((_, params: Omit<RetainedConfigEmitted, "type">) => ({ type: "RETAINED.CHANGED", ...params })),
+    announceRetainedState: emit((_, params: Omit<RetainedConfigEmitted, "type">) => ({
+      type: "RETAINED.CHANGED",
+      ...params,
+    })),
   },
   guards: {
-    isNeeded: ({ context }) => context.isNeeded(),
-    restoredSome: (_, { pods }: { pods: number }) => pods > 0,
+    hasNoDeployablePlan: ({ context }) => context.isNeeded(),
+    wasAnyPodRestored: (_, { pods }: { pods: number }) => pods > 0,
   },
   delays: { poll: 2_000 },
 }).createMachine({
@@ -59,8 +62,8 @@ export const retainedConfigMachine = setup({
     waiting: {
       after: {
         poll: [
-          { guard: "isNeeded", target: "restoring" },
-          { target: "idle", actions: { type: "announce", params: { state: "inactive", message: "" } } },
+          { guard: "hasNoDeployablePlan", target: "restoring" },
+          { target: "idle", actions: { type: "announceRetainedState", params: { state: "inactive", message: "" } } },
         ],
       },
     },
@@ -70,16 +73,16 @@ export const retainedConfigMachine = setup({
         src: "restore",
         onDone: [
           {
-            guard: { type: "restoredSome", params: ({ event }) => ({ pods: event.output }) },
+            guard: { type: "wasAnyPodRestored", params: ({ event }) => ({ pods: event.output }) },
             target: "waiting",
-            actions: { type: "announce", params: { state: "active", message: "" } },
+            actions: { type: "announceRetainedState", params: { state: "active", message: "" } },
           },
           { target: "waiting" },
         ],
         onError: {
           target: "waiting",
           actions: {
-            type: "announce",
+            type: "announceRetainedState",
             params: ({ event }) => ({
               state: "unavailable" as const,
               message: event.error instanceof Error ? event.error.message : String(event.error),

@@ -35,13 +35,13 @@ export const rolloutMonitorMachine = setup({
     probe: fromPromise<void>(() => Promise.reject(new Error("the probe actor is provided by the wiring"))),
   },
   actions: {
-    remember: assign(({ context }) => ({ announced: context.read() })),
-    announce: emit(({ context }) => ({ type: "ROLLOUT.CHANGED", ...context.announced })),
+    storeRolloutState: assign(({ context }) => ({ announced: context.read() })),
+    announceRolloutChanged: emit(({ context }) => ({ type: "ROLLOUT.CHANGED", ...context.announced })),
   },
   guards: {
-    isBehind: ({ context }) => context.isBehind(),
-    hasChanged: ({ context }) => JSON.stringify(context.read()) !== JSON.stringify(context.announced),
-    isLagging: ({ context }) => context.announced.lagging.length > 0,
+    isAnyPodBehind: ({ context }) => context.isBehind(),
+    hasRolloutChanged: ({ context }) => JSON.stringify(context.read()) !== JSON.stringify(context.announced),
+    isAnyPodStuck: ({ context }) => context.announced.lagging.length > 0,
   },
   delays: { interval: 200, slowInterval: 1_000, probeTimeout: 5_000 },
 }).createMachine({
@@ -51,8 +51,8 @@ export const rolloutMonitorMachine = setup({
   states: {
     deciding: {
       always: [
-        { guard: "isLagging", target: "lagging" },
-        { guard: "isBehind", target: "rollingOut" },
+        { guard: "isAnyPodStuck", target: "lagging" },
+        { guard: "isAnyPodBehind", target: "rollingOut" },
         { target: "converged" },
       ],
     },
@@ -66,7 +66,10 @@ export const rolloutMonitorMachine = setup({
       after: { probeTimeout: "comparing" },
     },
     comparing: {
-      always: [{ guard: "hasChanged", target: "deciding", actions: ["remember", "announce"] }, { target: "deciding" }],
+      always: [
+        { guard: "hasRolloutChanged", target: "deciding", actions: ["storeRolloutState", "announceRolloutChanged"] },
+        { target: "deciding" },
+      ],
     },
   },
 });

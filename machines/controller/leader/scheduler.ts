@@ -56,18 +56,18 @@ export const schedulerMachine = setup({
     emitted: {} as SchedulerEmitted,
   },
   actions: {
-    accept: assign(({ context }, params: Deployment) => ({
+    queueDeployment: assign(({ context }, params: Deployment) => ({
       released: { ...params, verify: false },
       pending: newest(context.pending, params),
       coalesced: context.coalesced + (context.pending === undefined ? 0 : 1),
     })),
-    keep: assign((_, params: Deployment) => ({ released: { ...params, verify: false } })),
-    notePods: assign((_, params: { pods: number }) => ({ pods: params.pods })),
-    repeat: assign(({ context }) => ({
+    storeReleasedPlan: assign((_, params: Deployment) => ({ released: { ...params, verify: false } })),
+    storePodCount: assign((_, params: { pods: number }) => ({ pods: params.pods })),
+    requeueReleasedPlan: assign(({ context }) => ({
       pending: context.released === undefined ? context.pending : newest(context.pending, context.released),
     })),
-    claim: assign(({ context }) => ({ deployment: context.deployment + 1 })),
-    announce: emit(({ context: { deployment, pending } }) => ({
+    incrementDeploymentNumber: assign(({ context }) => ({ deployment: context.deployment + 1 })),
+    announceScheduled: emit(({ context: { deployment, pending } }) => ({
       type: "DEPLOYMENT.SCHEDULED",
       deployment,
       planId: pending?.planId ?? "",
@@ -75,20 +75,20 @@ export const schedulerMachine = setup({
       verify: pending?.verify ?? false,
     })),
     clearPending: assign({ pending: undefined }),
-    noteDeployed: assign((_, params: { planId: string }) => ({ deployed: params.planId })),
-    forgetDeployed: assign({ deployed: "" }),
-    withdraw: assign(({ context }, params: { planId: string }) => ({
+    storeDeployedPlan: assign((_, params: { planId: string }) => ({ deployed: params.planId })),
+    clearDeployedPlan: assign({ deployed: "" }),
+    dropRejectedPlan: assign(({ context }, params: { planId: string }) => ({
       deployed: context.deployed === params.planId ? "" : context.deployed,
       released: context.released?.planId === params.planId ? undefined : context.released,
       pending: context.pending?.planId === params.planId ? undefined : context.pending,
     })),
   },
   guards: {
-    deployable: ({ context }) => context.pending !== undefined && context.pods > 0,
-    inForce: ({ context }, params: Deployment) =>
+    hasPendingPlanAndPods: ({ context }) => context.pending !== undefined && context.pods > 0,
+    isAlreadyDeployed: ({ context }, params: Deployment) =>
       !params.verify && context.pending === undefined && context.deployed === params.planId,
-    current: ({ context }, params: { deployment: number }) => params.deployment === context.deployment,
-    complete: ({ context }, params: { deployment: number; failed: number }) =>
+    isCurrentDeployment: ({ context }, params: { deployment: number }) => params.deployment === context.deployment,
+    didAllPodsSucceed: ({ context }, params: { deployment: number; failed: number }) =>
       params.deployment === context.deployment && params.failed === 0,
   },
 }).createMachine({
@@ -105,7 +105,7 @@ export const schedulerMachine = setup({
   on: {
     "PLAN.RELEASED": {
       actions: {
-        type: "accept",
+        type: "queueDeployment",
         params: ({ event }) => ({
           planId: event.planId,
           seq: event.seq,
@@ -114,11 +114,15 @@ export const schedulerMachine = setup({
       },
     },
     "PLAN.EXPEDITED": {
-      actions: { type: "accept", params: ({ event: { planId, seq } }) => ({ planId, seq, verify: false }) },
+      actions: { type: "queueDeployment", params: ({ event: { planId, seq } }) => ({ planId, seq, verify: false }) },
     },
-    "PLAN.REFUSED": { actions: { type: "withdraw", params: ({ event }) => ({ planId: event.planId }) } },
+    "PLAN.REFUSED": { actions: { type: "dropRejectedPlan", params: ({ event }) => ({ planId: event.planId }) } },
     "PODS.CHANGED": {
-      actions: [{ type: "notePods", params: ({ event }) => ({ pods: event.pods.length }) }, "forgetDeployed", "repeat"],
+      actions: [
+        { type: "storePodCount", params: ({ event }) => ({ pods: event.pods.length }) },
+        "clearDeployedPlan",
+        "requeueReleasedPlan",
+      ],
     },
   },
   states: {
@@ -127,35 +131,38 @@ export const schedulerMachine = setup({
         "PLAN.RELEASED": [
           {
             guard: {
-              type: "inForce",
+              type: "isAlreadyDeployed",
               params: ({ event }) => ({
                 planId: event.planId,
                 seq: event.seq,
                 verify: event.reasons.includes("drift_prevention"),
               }),
             },
-            actions: { type: "keep", params: ({ event }) => ({ planId: event.planId, seq: event.seq, verify: false }) },
+            actions: {
+              type: "storeReleasedPlan",
+              params: ({ event }) => ({ planId: event.planId, seq: event.seq, verify: false }),
+            },
           },
         ],
       },
-      always: { guard: "deployable", target: "deploying" },
+      always: { guard: "hasPendingPlanAndPods", target: "deploying" },
     },
     deploying: {
-      entry: ["claim", "announce", "clearPending"],
+      entry: ["incrementDeploymentNumber", "announceScheduled", "clearPending"],
       on: {
         "DEPLOYMENT.COMPLETED": [
           {
             guard: {
-              type: "complete",
+              type: "didAllPodsSucceed",
               params: ({ event }) => ({ deployment: event.deployment, failed: event.failed + event.pending }),
             },
             target: "idle",
-            actions: { type: "noteDeployed", params: ({ event }) => ({ planId: event.planId }) },
+            actions: { type: "storeDeployedPlan", params: ({ event }) => ({ planId: event.planId }) },
           },
           {
-            guard: { type: "current", params: ({ event }) => ({ deployment: event.deployment }) },
+            guard: { type: "isCurrentDeployment", params: ({ event }) => ({ deployment: event.deployment }) },
             target: "idle",
-            actions: "forgetDeployed",
+            actions: "clearDeployedPlan",
           },
         ],
       },

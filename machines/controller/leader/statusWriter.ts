@@ -54,17 +54,17 @@ export const statusWriterMachine = setup({
   actions: {
     announceWritten: emit({ type: "STATUS.WRITTEN" }),
     announceFailed: emit((_, params: { message: string }) => ({ type: "STATUS.FAILED", message: params.message })),
-    succeed: assign({ attempt: 0 }),
+    resetAttempts: assign({ attempt: 0 }),
     countAttempt: assign(({ context }) => ({ attempt: context.attempt + 1 })),
   },
-  guards: { differs: ({ context }) => context.differs() },
+  guards: { isConditionOutdated: ({ context }) => context.differs() },
   delays: { backoff: ({ context }) => context.backoffMs(context.attempt) },
 }).createMachine({
   id: "statusWriter",
   context: ({ input }) => ({ ...input, attempt: 0 }),
   initial: "looking",
   states: {
-    looking: { always: [{ guard: "differs", target: "writing" }, { target: "idle" }] },
+    looking: { always: [{ guard: "isConditionOutdated", target: "writing" }, { target: "idle" }] },
     idle: {
       on: {
         "CONFIG.LOADED": "looking",
@@ -83,7 +83,7 @@ export const statusWriterMachine = setup({
       invoke: {
         id: "write",
         src: "write",
-        onDone: { target: "looking", actions: ["succeed", "announceWritten"] },
+        onDone: { target: "looking", actions: ["resetAttempts", "announceWritten"] },
         onError: {
           target: "backingOff",
           actions: { type: "announceFailed", params: ({ event }) => ({ message: String(event.error) }) },

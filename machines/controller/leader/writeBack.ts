@@ -44,12 +44,12 @@ export const writeBackMachine = setup({
     write: fromPromise<void, WriteBackInput>(({ input, signal }) => input.drain(signal)),
   },
   actions: {
-    refresh: ({ context }) => context.refresh(),
+    queueChangedObjects: ({ context }) => context.refresh(),
     reportFailure: (_args, _params: { message: string }) => {},
   },
   guards: {
-    isDue: ({ context }) => context.dueInMs() === 0,
-    isEmpty: ({ context }) => context.dueInMs() === Infinity,
+    isWriteDue: ({ context }) => context.dueInMs() === 0,
+    isQueueEmpty: ({ context }) => context.dueInMs() === Infinity,
   },
   delays: { nextDue: ({ context }) => context.dueInMs(), restart: 1_000 },
 }).createMachine({
@@ -58,7 +58,7 @@ export const writeBackMachine = setup({
   initial: "running",
   states: {
     running: {
-      entry: "refresh",
+      entry: "queueChangedObjects",
       invoke: {
         id: "watches",
         src: "watches",
@@ -69,15 +69,15 @@ export const writeBackMachine = setup({
         },
       },
       on: {
-        "PLAN.RENDERED": { actions: "refresh" },
-        "RENDER.FAILED": { actions: "refresh" },
-        "PLAN.PASSED": { actions: "refresh" },
-        "PLAN.REFUSED": { actions: "refresh" },
-        "DEPLOYMENT.COMPLETED": { actions: "refresh" },
-        "POD.APPLIED": { actions: "refresh" },
-        "POD.FAILED": { actions: "refresh" },
-        "PODS.LISTED": { actions: "refresh" },
-        "ROLLOUT.CHANGED": { actions: "refresh" },
+        "PLAN.RENDERED": { actions: "queueChangedObjects" },
+        "RENDER.FAILED": { actions: "queueChangedObjects" },
+        "PLAN.PASSED": { actions: "queueChangedObjects" },
+        "PLAN.REFUSED": { actions: "queueChangedObjects" },
+        "DEPLOYMENT.COMPLETED": { actions: "queueChangedObjects" },
+        "POD.APPLIED": { actions: "queueChangedObjects" },
+        "POD.FAILED": { actions: "queueChangedObjects" },
+        "PODS.LISTED": { actions: "queueChangedObjects" },
+        "ROLLOUT.CHANGED": { actions: "queueChangedObjects" },
       },
       initial: "writing",
       states: {
@@ -94,7 +94,11 @@ export const writeBackMachine = setup({
           },
         },
         deciding: {
-          always: [{ guard: "isDue", target: "writing" }, { guard: "isEmpty", target: "idle" }, { target: "waiting" }],
+          always: [
+            { guard: "isWriteDue", target: "writing" },
+            { guard: "isQueueEmpty", target: "idle" },
+            { target: "waiting" },
+          ],
         },
         idle: { on: { "WORK.QUEUED": "deciding" } },
         waiting: { on: { "WORK.QUEUED": "deciding" }, after: { nextDue: "writing" } },

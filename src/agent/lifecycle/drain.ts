@@ -48,7 +48,7 @@ export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const actor = createActor(
     agentDrainMachine.provide({
       actors: { look: fromPromise(() => lookAt(options)), countIdle: fromPromise(() => countIdle(options)) },
-      actions: { answer: (_, drained) => resolve(drained), letGo },
+      actions: { reportDrainResult: (_, drained) => resolve(drained), disconnectFromWorker: letGo },
     }),
     { input: { quietMs: options.quietMs, limitMs: options.limitMs } },
   );

@@ -14,7 +14,7 @@ export function wireOldWorkers(masterSocket: string, log: Logger): ActorRefFrom<
   const machine = agentOldWorkersMachine.provide({
     actors: { inspect: fromPromise(() => inspect(masterSocket)) },
     actions: {
-      stopWorkers: (_, { pids }) => {
+      stopIdleWorkers: (_, { pids }) => {
         for (const pid of pids) stop(pid, log);
       },
     },

@@ -92,7 +92,7 @@ export function admissionFeature(services: ControllerServices): Feature {
       isolate: fromPromise<void>(async ({ signal }) => currentScope()?.isolate(signal)),
     },
     actions: {
-      shed: (_, { id }) => decide([id], OVERLOADED),
+      rejectAsOverloaded: (_, { id }) => decide([id], OVERLOADED),
       resumeReview: () => {
         for (const resume of waitingReviews.splice(0)) resume();
       },

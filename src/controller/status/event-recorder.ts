@@ -54,7 +54,7 @@ export function eventRecorderFeature({ ports, records, term, bus, actors, backof
       }),
       record: fromPromise(({ signal }) => recordBatch(signal)),
     },
-    actions: { queueStandingWarnings: () => queue.repeat() },
+    actions: { requeueActiveWarnings: () => queue.repeat() },
   });
   return {
     components: [
