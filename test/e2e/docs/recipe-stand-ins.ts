@@ -1,0 +1,75 @@
+/** Stand-ins for the pods and controllers that the recipes use. */
+import { once } from "node:events";
+import { createServer } from "node:http2";
+import type { AddressInfo } from "node:net";
+import { WebSocketServer } from "ws";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { endpointSlice, ingress, secret, startBackend, workload } from "../../libraries/harness/index.ts";
+
+/** Takes the place of a public CA, which curl trusts without being told. */
+export const publicAuthority = await createAuthority("public-ca", new Date());
+
+/** Prints its name and the request as whoami does, and accepts WebSockets. */
+async function startWhoami(name: string) {
+  const backend = await startBackend(name, {
+    handle({ method, url, httpVersion, headers }, response) {
+      const lines = Object.entries(headers).map(
+        ([header, value]) => `${header.replaceAll(/\b./g, (first) => first.toUpperCase())}: ${String(value)}`,
+      );
+      response.end([`Name: ${name}`, `${method} ${url} HTTP/${httpVersion}`, ...lines, ""].join("\n"));
+    },
+  });
+  // Hanging up spares the test the wait for curl's time limit.
+  new WebSocketServer({ server: backend.server as never, path: "/echo" }).on("connection", (socket) =>
+    socket.terminate(),
+  );
+  return backend;
+}
+
+const startOauth2Proxy = (name: string) =>
+  startBackend(name, {
+    handle({ url, headers }, response) {
+      if (url.startsWith("/oauth2/start")) response.writeHead(302, { location: "https://login.example.com/authorize" });
+      else if (url !== "/oauth2/auth") response.writeHead(404);
+      else if (headers.cookie !== "_oauth2_proxy=SESSION") response.writeHead(401);
+      else response.writeHead(202, { "x-auth-request-email": "alice@example.com" });
+    },
+  });
+
+/** Answers every call with the health status SERVING. */
+async function startGrpcHealth() {
+  const server = createServer((request, response) => {
+    request.resume().on("end", () => {
+      response.setHeader("content-type", "application/grpc");
+      response.addTrailers({ "grpc-status": "0" });
+      response.end(Buffer.from("00000000020801", "hex"));
+    });
+  });
+  await once(server.listen(0, "127.0.0.1").unref(), "listening");
+  return server.address() as AddressInfo;
+}
+
+const pods = {
+  web: startWhoami,
+  "web-next": startWhoami,
+  "oauth2-proxy": startOauth2Proxy,
+  health: startGrpcHealth,
+};
+
+/** The objects that Kubernetes and cert-manager would create for an applied object. */
+export async function createDependents({ kind, metadata: { name, annotations }, spec }): Promise<object[]> {
+  if (kind === "Service") {
+    const { address, port } = await pods[name](name);
+    return [
+      endpointSlice(name, { ports: [{ name: spec.ports[0].name, port }], endpoints: [{ addresses: [address] }] }),
+    ];
+  }
+  if (annotations?.["cert-manager.io/cluster-issuer"] === undefined) return [];
+  const [{ hosts, secretName }] = spec.tls;
+  const solver = `${name}-solver`;
+  return [
+    secret(secretName, await publicAuthority.issue(hosts, "server")),
+    ...workload(await startBackend(solver)),
+    ingress(solver, { [`~${hosts[0]}/.well-known/acme-challenge/TOKEN`]: solver }),
+  ];
+}

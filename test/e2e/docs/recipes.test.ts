@@ -1,0 +1,131 @@
+// runner: tier ci
+// runner: needs haproxy, kubectl
+/**
+ * Serves all pages of docs/recipes from one HAProxy with the default libraries. A `yaml` block is saved under the name in its
+ * first line, an `sh` block is run, and `kubectl` commands supply the objects. Then each other command of a `console` block is run
+ * once. It must print the lines shown below it, in that order, where `…` matches any text.
+ */
+import { exec } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { promisify } from "node:util";
+import { test as base } from "uvu";
+import * as assert from "uvu/assert";
+import { parseAllDocuments } from "yaml";
+import { podPort, withGatewayClass } from "../../libraries/gateway/objects.ts";
+import { service } from "../../libraries/harness/index.ts";
+import { type Proxy, serve } from "../../libraries/harness/proxy.ts";
+import { missingPrograms, programPath } from "../../parts/index.ts";
+import { missingHaproxy } from "../../support/parts.ts";
+import { needing } from "../../support/skip.ts";
+import { createDependents, publicAuthority } from "./recipe-stand-ins.ts";
+
+const test = needing(base, missingHaproxy("3.4") ?? missingPrograms("kubectl"));
+const folder = resolve(import.meta.dirname, "../../../docs/recipes");
+const cwd = mkdtempSync(join(tmpdir(), "haptic-recipes-"));
+process.on("exit", () => rmSync(cwd, { recursive: true }));
+
+function readPage(name: string) {
+  const text = readFileSync(join(folder, name), "utf8");
+  const files = new Map<string, string>();
+  const setup: string[] = [];
+  const checks: { command: string; expected: string[] }[] = [];
+  for (const [, language, body] of text.matchAll(/^```(\w*)\n(.*?)\n```$/gms)) {
+    if (language === "yaml") files.set(/^# (\S+)/.exec(body)![1], body);
+    else if (language === "sh") setup.push(...body.split(/(?<!\\)\n/));
+    else {
+      assert.is(language, "console", `${name} has a block that the test cannot run`);
+      for (const step of body.split(/^\$ /m).slice(1)) {
+        const [command, ...expected] = step.trim().split("\n");
+        if (command.startsWith("kubectl ") && expected.length === 0) setup.push(command);
+        else checks.push({ command, expected });
+      }
+    }
+  }
+  return { name, text, files, setup, checks };
+}
+
+async function run(command: string): Promise<string> {
+  const PATH = `${dirname(programPath("kubectl"))}:${process.env["PATH"]}`;
+  const env = { PATH, HOME: cwd, KUBECONFIG: join(cwd, "no-kubeconfig") };
+  return (await promisify(exec)(command, { cwd, env, timeout: 30_000 })).stdout;
+}
+
+/** Runs a page's setup commands and returns the objects that they would create in a cluster. */
+async function collectObjects({ name, files, setup }: ReturnType<typeof readPage>) {
+  const manifests: string[] = [];
+  const applied: string[] = [];
+  for (const command of setup) {
+    const file = /^kubectl apply -f (\S+)$/.exec(command)?.[1];
+    if (file !== undefined) applied.push(file);
+    else if (command.startsWith("kubectl ")) manifests.push(await run(`${command} --dry-run=client -o yaml`));
+    else await run(command);
+  }
+  assert.equal(applied, [...files.keys()], `${name} must apply each of its manifests`);
+  return [...manifests, ...files.values()]
+    .flatMap((text) => parseAllDocuments(text).map((document) => document.toJS()))
+    .map((object) => ({ ...object, metadata: { ...object.metadata, ...metadataOf(object) } }));
+}
+
+const metadataOf = ({ metadata }) => service(metadata.name, {}, { generation: 1 }).metadata;
+
+/** A .curlrc that takes the place of DNS and load balancers. Its last rule sends every other URL to the proxy too. */
+function formatCurlConfig(objects, rendered, address: string): string {
+  const gatewayRules = objects
+    .filter(({ kind }) => kind.endsWith("Route"))
+    .flatMap(({ spec: { hostnames, parentRefs } }) => {
+      const { name } = parentRefs[0];
+      const { spec } = objects.find(({ kind, metadata }) => kind === "Gateway" && metadata.name === name);
+      return spec.listeners.map(({ port }) => `${hostnames[0]}:${port}:${address}:${podPort(rendered, port, name)}`);
+    });
+  const rules = [...gatewayRules, `:443:${address}:8443`, `::${address}:8080`];
+  return ["cacert = public-ca.crt", ...rules.map((rule) => `connect-to = "${rule}"`), ""].join("\n");
+}
+
+const pages = readdirSync(folder, { recursive: true, encoding: "utf8" }).map(readPage);
+const index = pages.find(({ name }) => name === "README.md")!;
+let proxy: Proxy | undefined;
+
+test("HAProxy serves the manifests of all recipes, and none causes an Event", async () => {
+  const objects = [];
+  for (const page of pages) objects.push(...(await collectObjects(page)));
+  const ids = objects.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
+  assert.equal(ids, [...new Set(ids)], "two recipes use the same object name");
+  const ingressClass = {
+    apiVersion: "networking.k8s.io/v1",
+    kind: "IngressClass",
+    metadata: { name: "haptic", uid: "ingress-class" },
+    spec: { controller: "haproxy-haptic.org/ingress" },
+  };
+  const watched = objects.filter(({ kind }) => !["Deployment", "ClusterIssuer"].includes(kind));
+  const dependents = await Promise.all(objects.map(createDependents));
+  const rendered = await withGatewayClass().put(ingressClass, watched, dependents).render();
+  assert.equal(rendered.events, []);
+  const started = await serve(rendered);
+  writeFileSync(join(cwd, "public-ca.crt"), publicAuthority.certificate);
+  writeFileSync(join(cwd, ".curlrc"), formatCurlConfig(objects, rendered, started.address));
+  proxy = started;
+});
+
+for (const { name, files, checks } of pages.filter((page) => page !== index)) {
+  test(`docs/recipes/${name} works as written`, async () => {
+    assert.ok(proxy, "HAProxy did not start");
+    assert.ok(index.text.includes(`](${name})`), "README.md does not list it");
+    assert.ok(files.size > 0, "it has no manifest");
+    assert.ok(
+      checks.some(({ command }) => command.includes("curl ")),
+      "it has no request",
+    );
+    for (const { command, expected } of checks) {
+      assert.ok(expected.length > 0, `${command} shows no response`);
+      // curl reports an error when a WebSocket ends, so only the output counts.
+      const output = await run(command).catch(({ stdout, code }) => `${stdout}\n(exit status ${code})`);
+      const lines = expected.map((line) => `^ *${line.split("…").map(RegExp.escape).join(".*")} *$`);
+      assert.ok(new RegExp(lines.join("[^]*"), "m").test(output), `${command} printed:\n${output}`);
+    }
+  });
+}
+
+test.after(() => proxy?.close());
+test.run();
