@@ -2,6 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Annotation, type Dialect, loadCoverage } from "./annotation-coverage.ts";
+import { groupByFeature } from "./annotation-features.ts";
 
 const PAGE = "docs/reference/annotations.md";
 
@@ -21,6 +22,15 @@ function formatSummary({ library, source, annotations }: Dialect): string {
   return row(`[${library}](#${library})`, source, count("supported"), count("different"), count("unsupported"));
 }
 
+function formatFeature([title, annotations]: readonly [string, readonly Annotation[]]): string {
+  return `### ${title}
+
+| Annotation | Status | Value | Meaning or difference |
+|---|---|---|---|
+${annotations.map(formatAnnotation).join("\n")}
+`;
+}
+
 function formatDialect({ library, detect, annotations, controllerDefaults }: Dialect): string {
   const defaults = controllerDefaults
     ? ` For that controller's HTTPS defaults, set \`extraContext\` to \`${JSON.stringify(controllerDefaults)}\`.`
@@ -29,16 +39,14 @@ function formatDialect({ library, detect, annotations, controllerDefaults }: Dia
 
 Prefix: ${code(detect.annotationPrefixes)}.${defaults}
 
-| Annotation | Status | Value | Meaning or difference |
-|---|---|---|---|
-${annotations.map(formatAnnotation).join("\n")}
-`;
+${groupByFeature(annotations).map(formatFeature).join("\n")}`;
 }
 
 const dialects = loadCoverage();
 const text = `# Annotation reference
 
-Generated from each library's \`coverage.yaml\`. The [annotation guide](../guides/annotations.md) has the rules that apply to all of them.
+Generated from each library's \`coverage.yaml\`. The [annotation guide](../guides/annotations.md) has the rules that apply to all of them,
+and the [recipes](../recipes/README.md) have complete examples. Each library's annotations are grouped by feature.
 
 - **different:** implemented, with the stated difference.
 - **unsupported:** has no effect and causes an Event, unless it has one of the listed values.
