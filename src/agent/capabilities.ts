@@ -42,7 +42,7 @@ export const AGENT_OPS_34: readonly OpKind[] = [
 ];
 
 /** `version` = HAProxy's, e.g. `3.4` or `3.4.7-1`. */
-export function agentOpsBeside(version: string): readonly OpKind[] {
+export function agentOpsForVersion(version: string): readonly OpKind[] {
   return compareVersions(version, "3.4") < 0 ? AGENT_OPS_30 : AGENT_OPS_34;
 }
 

@@ -34,7 +34,7 @@ export type AgentClientOptions = AgentTransport & {
   /** Time for a connection, milliseconds; default 2,000. */
   readonly connectTimeoutMs?: number;
   /** Time for an answer's head, milliseconds; default 75,000 (a reload may take 60 s). */
-  readonly answerTimeoutMs?: number;
+  readonly responseTimeoutMs?: number;
 };
 
 export type ApplyOutcome =
@@ -87,7 +87,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       pipelining: 1,
       allowH2: false,
       keepAliveTimeout: 90_000,
-      headersTimeout: options.answerTimeoutMs ?? 75_000,
+      headersTimeout: options.responseTimeoutMs ?? 75_000,
       bodyTimeout: 30_000,
       connect: { ...secure(), timeout: options.connectTimeoutMs ?? 2_000 },
     });
@@ -112,23 +112,23 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
     const headers: Record<string, string> = body === undefined ? {} : { "content-type": contentType };
     if (basic !== undefined) headers["authorization"] = authorizationOf(basic(), options.url);
     try {
-      const answer = await currentPool().request({
+      const response = await currentPool().request({
         method,
         path,
         headers,
         ...(body !== undefined && { body }),
         ...(signal === undefined ? {} : { signal }),
       });
-      status = answer.statusCode;
-      const text = await answer.body.text();
+      status = response.statusCode;
+      const text = await response.body.text();
       return { status, body: text === "" ? undefined : JSON.parse(text) };
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       throw new AgentClientError(`agent ${options.url}: ${method} ${path}: ${reason}`, status, { cause: error });
     }
   };
-  const refused = (what: string, reply: Reply): AgentClientError => {
-    const said = (reply.body as { error?: string } | undefined)?.error ?? JSON.stringify(reply.body);
+  const statusError = (what: string, reply: Reply): AgentClientError => {
+    const detail = (reply.body as { error?: string } | undefined)?.error ?? JSON.stringify(reply.body);
     const hint =
       reply.status === 401 || reply.status === 403
         ? tls === undefined
@@ -136,7 +136,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
           : "check the controller's certificate, its CA and its DNS name"
         : undefined;
     return new AgentClientError(
-      `agent ${options.url}: ${what}: ${reply.status} ${said}`,
+      `agent ${options.url}: ${what}: ${reply.status} ${detail}`,
       reply.status,
       hint === undefined ? {} : { hint },
     );
@@ -149,7 +149,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       if (query.plan === false) search.set("plan", "0");
       const suffix = search.size > 0 ? `?${search.toString()}` : "";
       const reply = await call("GET", `/v1/state${suffix}`, undefined, "", signal);
-      if (reply.status !== 200) throw refused("state", reply);
+      if (reply.status !== 200) throw statusError("state", reply);
       return reply.body as AgentState;
     },
     async apply(manifest, parts = new Map(), planBlob, signal) {
@@ -160,7 +160,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
         const conflict = reply.body as Conflict | Missing;
         return "missing" in conflict ? { kind: "missing", missing: conflict.missing } : { kind: "conflict", conflict };
       }
-      throw refused("apply", reply);
+      throw statusError("apply", reply);
     },
     async putPlan(planId, blob, signal, proof = "") {
       const search = new URLSearchParams({ plan_id: planId, ...(proof !== "" && { proof }) });
@@ -174,7 +174,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       if (reply.status === 200) return { kind: "stored", planId };
       if (reply.status === 409)
         return { kind: "moved", appliedPlanId: (reply.body as { applied_plan_id: string }).applied_plan_id };
-      throw refused("plan", reply);
+      throw statusError("plan", reply);
     },
     close: () => pool.close(),
   };

@@ -2,8 +2,8 @@
 export { type AgentIdentity, chosenBasic } from "./auth/authenticate.ts";
 export { agentPaths, type AgentPaths, type PathFlags } from "./options.ts";
 export type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
-export { agentOpsBeside } from "./capabilities.ts";
-export { askAgent } from "./http/control-socket.ts";
+export { agentOpsForVersion } from "./capabilities.ts";
+export { requestAgent } from "./http/control-socket.ts";
 export { drain, type Drained } from "./lifecycle/drain.ts";
 export {
   type AgentOptions,

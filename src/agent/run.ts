@@ -20,10 +20,10 @@ import type { Prepared, PrepareOptions } from "./lifecycle/prepare.ts";
 import { ReloadLimiter, pacingDefaults, readOldWorkers, type ReloadLimits } from "./reload/rate-limit.ts";
 import { wireOldWorkers } from "./reload/old-workers.ts";
 import { readReloadTimings, type ReloadTimings } from "./reload/timings.ts";
-import { createAgentServer, EarlyAnswer } from "./http/server.ts";
+import { createAgentServer, EarlyResponse } from "./http/server.ts";
 import { linkState } from "./state/state-link.ts";
 import { PrepareHandler } from "./lifecycle/prepare-handler.ts";
-import { stateOf, type Answer } from "./apply/context.ts";
+import { stateOf, type AgentResponse } from "./apply/context.ts";
 import { wireAgent } from "./wiring.ts";
 import { AgentMonitor } from "./telemetry/monitor.ts";
 import type { ApplyResult } from "./api.ts";
@@ -86,18 +86,18 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   const reloadIntervalMs = options.reloadIntervalMs ?? rules.leastMs;
   const memory = new Memory({ collect: globalThis.gc, resident: () => process.memoryUsage.rss(), monotonic });
   const pacer = new ReloadLimiter({ ...rules, leastMs: reloadIntervalMs }, monotonic);
-  const witness = new AgentMonitor(log);
+  const monitor = new AgentMonitor(log);
   mkdirSync(paths.baseDir, { recursive: true });
   const lock = await LocalLock.takeAfterWrapper(paths.localSocket);
   try {
     const { removalGraceMs } = options;
-    const holding = new StateStore({
+    const store = new StateStore({
       ...paths,
       now,
-      note: (note) => witness.note(note),
+      note: (note) => monitor.note(note),
       ...(removalGraceMs !== undefined && { removalGraceMs }),
     });
-    witness.checkMounts(paths.baseDir);
+    monitor.checkMounts(paths.baseDir);
     if (paths.stateFile !== undefined) {
       const why = linkState(paths.baseDir, paths.stateFile);
       if (why !== undefined)
@@ -106,13 +106,13 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           "Failed to link the state file",
         );
     }
-    const plans = new PlanStore(holding.tree);
+    const plans = new PlanStore(store.tree);
     await plans.load();
-    const starts = new PrepareHandler(holding);
+    const starts = new PrepareHandler(store);
     let ready = false;
     let timings: ReloadTimings = {};
-    const desk: ApplyHandler = new ApplyHandler({
-      holding,
+    const handler: ApplyHandler = new ApplyHandler({
+      store,
       plans,
       get reloadTimeoutMs() {
         return timings.reload_timeout_ms ?? Math.min(options.reloadTimeoutMs ?? 60_000, 60_000);
@@ -130,13 +130,13 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       if (oldWorkers.getSnapshot().status === "active") oldWorkers.send({ type: "WORKER.REPLACED" });
     };
     const actor = wireAgent({
-      holding,
-      desk,
+      store,
+      handler,
       starts,
       reloadIntervalMs: () => pacer.minIntervalMs,
       onReady: () => {
         if (!ready)
-          log.info({ event: "agent.ready", worker: holding.session?.info.pid, plan: holding.model.planId }, "ready");
+          log.info({ event: "agent.ready", worker: store.session?.info.pid, plan: store.model.planId }, "ready");
         ready = true;
         onWorkerReplaced();
       },
@@ -148,7 +148,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;
         const before = pacer.intervalMs;
-        const old = await readOldWorkers(paths.masterSocket, holding.session?.info.pid);
+        const old = await readOldWorkers(paths.masterSocket, store.session?.info.pid);
         const restMs = pacer.weigh(old);
         const { intervalMs } = pacer;
         if (intervalMs !== before)
@@ -156,38 +156,38 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             { event: "agent.reload_interval_changed", ...old, intervalMs },
             "Reload interval adjusted for old workers",
           );
-        if (desk.reloadPendingAt !== undefined) desk.reloadPendingAt = now() + restMs;
+        if (handler.reloadPendingAt !== undefined) handler.reloadPendingAt = now() + restMs;
         return restMs;
       },
     });
-    holding.onWorkerLost = () => {
+    store.onWorkerLost = () => {
       log.warn({ event: "agent.worker_lost" }, "HAProxy closed the runtime connection");
       actor.send({ type: "WORKER.LOST" });
     };
-    const readState = async (query: { verify: boolean; plan: boolean }): Promise<Answer> => {
-      if (!holding.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
+    const readState = async (query: { verify: boolean; plan: boolean }): Promise<AgentResponse> => {
+      if (!store.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
         // Until the worker was brought to the claimed set the journal alone says what it lacks.
         if (ready)
-          await holding
-            .fold()
+          await store
+            .checkpoint()
             .catch((error: unknown) =>
               log.error({ event: "agent.step_failed", err: error, what: "fold" }, "step failed"),
             );
-        witness.checkFiles(holding, await holding.checkFiles());
-        await holding.checkWorker();
+        monitor.checkFiles(store, await store.checkFiles());
+        await store.checkWorker();
       }
-      const { planId } = holding.model;
+      const { planId } = store.model;
       const appliedPlan = query.plan ? await plans.read(planId) : undefined;
       const extras = {
         agentVersion: manifest.version,
         appliedPlan,
         planStored: plans.holds(planId),
-        violation: witness.broken,
-        reloadPendingAt: desk.reloadPendingAt,
-        ownReload: desk.ownReloads.last,
+        violation: monitor.broken,
+        reloadPendingAt: handler.reloadPendingAt,
+        ownReload: handler.ownReloads.last,
       };
-      return { status: 200, body: stateOf(holding, extras) };
+      return { status: 200, body: stateOf(store, extras) };
     };
     const reserved = reservedNames(paths.baseDir, [
       paths.masterSocket,
@@ -209,28 +209,29 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         state: readState,
         preview: (candidate) => {
           checkManifest(candidate, reserved);
-          const refusal = desk.preview(candidate);
-          if (refusal !== undefined) throw new EarlyAnswer(refusal);
+          const rejection = handler.preview(candidate);
+          if (rejection !== undefined) throw new EarlyResponse(rejection);
           timings = readReloadTimings(candidate);
           pacer.minIntervalMs = timings.reload_interval_ms ?? reloadIntervalMs;
         },
-        stagingPath: () => holding.tree.stagingPath(),
+        stagingPath: () => store.tree.stagingPath(),
         apply: async (body) => {
-          const { id, answer: promised } = desk.open(body);
-          const before = witness.sight(holding);
+          const { id, response: promised } = handler.open(body);
+          const before = monitor.observe(store);
           actor.send({ type: "APPLY.REQUESTED", id });
-          const answer = await promised;
-          if (answer.status === 200) witness.judge(answer.body as ApplyResult, before, witness.sight(holding));
-          return answer;
+          const response = await promised;
+          if (response.status === 200)
+            monitor.checkInvariants(response.body as ApplyResult, before, monitor.observe(store));
+          return response;
         },
-        onApplied: (answer) => witness.answered(answer),
-        storePlan: (plan, blob) => storePlan(holding, plans, plan, blob),
+        onApplied: (response) => monitor.recordResponse(response),
+        storePlan: (plan, blob) => storePlan(store, plans, plan, blob),
       },
     });
     lock.serve(async (method, url) => {
       if (method === "GET" && url.pathname === "/state") {
-        const asked = (name: string): boolean => url.searchParams.get(name) === "1";
-        return readState({ verify: asked("verify"), plan: asked("plan") });
+        const hasFlag = (name: string): boolean => url.searchParams.get(name) === "1";
+        return readState({ verify: hasFlag("verify"), plan: hasFlag("plan") });
       }
       if (method === "GET" && url.pathname === "/health") return { status: 200, body: { ok: true, ready } };
       if (method === "POST" && url.pathname === "/start") {
@@ -258,11 +259,11 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
             () => {
               log.info({ event: "agent.detaching" }, "HAProxy is stopping; disconnecting");
               ready = false;
-              holding.detach();
+              store.detach();
               actor.send({ type: "WORKER.LOST" });
             },
           );
-    const ejector = new Ejector({ session: () => holding.session, monotonic, note: (note) => witness.note(note) });
+    const ejector = new Ejector({ session: () => store.session, monotonic, note: (note) => monitor.note(note) });
     const metricsListen = options.metricsListen ?? "";
     const exposition =
       metricsListen === ""
@@ -272,14 +273,14 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
           ).exposeMetrics({
             listen: metricsListen,
             tlsDir: options.tlsDir,
-            holding,
+            store,
             pacer,
             isReady: () => ready,
-            isReloadPending: () => desk.reloadPendingAt !== undefined,
+            isReloadPending: () => handler.reloadPendingAt !== undefined,
             ejectedServers: () => ejector.ejectedServers,
             log,
           });
-    witness.countWith(exposition?.metrics);
+    monitor.countWith(exposition?.metrics);
     oldWorkers.start();
     actor.start();
     const bound = server.address() as AddressInfo;
@@ -305,15 +306,15 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
         server.closeAllConnections();
         await new Promise<void>((resolve) => server.close(() => resolve()));
         if (ready)
-          await holding
-            .fold()
+          await store
+            .checkpoint()
             .catch((error: unknown) =>
               log.error(
                 { event: "agent.checkpoint_failed", err: error },
                 "Failed to checkpoint the journal at shutdown",
               ),
             );
-        holding.close();
+        store.close();
         await lock.release();
       },
     };
@@ -324,9 +325,9 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
 }
 
 /** First components, inside the base directory, that belong to sockets and the link to the state. */
-function reservedNames(baseDir: string, places: readonly string[]): ReadonlySet<string> {
+function reservedNames(baseDir: string, paths: readonly string[]): ReadonlySet<string> {
   const names = new Set<string>();
-  for (const place of places) {
+  for (const place of paths) {
     if (place.startsWith(`${baseDir}/`)) names.add(place.slice(baseDir.length + 1).split("/", 1)[0]!);
   }
   return names;

@@ -12,8 +12,8 @@ import { removePending } from "./worker/removals.ts";
 import type { PrepareHandler } from "./lifecycle/prepare-handler.ts";
 
 export interface AgentDeps {
-  readonly holding: StateStore;
-  readonly desk: ApplyHandler;
+  readonly store: StateStore;
+  readonly handler: ApplyHandler;
   readonly starts: PrepareHandler;
   readonly reloadIntervalMs: () => number;
   readonly onReady: () => void;
@@ -41,20 +41,20 @@ interface ByReload {
 
 /** An actor in its first state; call `start()`. */
 export function wireAgent(deps: AgentDeps): AgentActor {
-  const { holding, desk, starts } = deps;
+  const { store, handler, starts } = deps;
   const apply = agentApplyMachine.provide({
     actors: {
-      stage: fromPromise(({ input }: { input: ById }) => desk.stage(input.id)),
-      write: fromPromise(({ input }: { input: ById }) => desk.write(input.id)),
-      operate: fromPromise(({ input }: { input: ById }) => desk.operate(input.id)),
-      commit: fromPromise(({ input }: { input: ById }) => desk.commit(input.id)),
-      owe: fromPromise(({ input }: { input: ById }) => desk.owe(input.id)),
+      stage: fromPromise(({ input }: { input: ById }) => handler.stage(input.id)),
+      write: fromPromise(({ input }: { input: ById }) => handler.write(input.id)),
+      operate: fromPromise(({ input }: { input: ById }) => handler.operate(input.id)),
+      commit: fromPromise(({ input }: { input: ById }) => handler.commit(input.id)),
+      owe: fromPromise(({ input }: { input: ById }) => handler.requireReload(input.id)),
     },
     actions: {
-      respondWithError: (_, { id, error }) => desk.fail(id, error),
+      respondWithError: (_, { id, error }) => handler.fail(id, error),
       reportReloadCause: (_, { id, error }) => {
         deps.onFailure("apply", error);
-        desk.tellFailure(id, error);
+        handler.recordFailure(id, error);
       },
     },
   });
@@ -62,71 +62,71 @@ export function wireAgent(deps: AgentDeps): AgentActor {
     actors: {
       take: fromPromise(({ input }: { input: ByReload }) => {
         deps.onReloadStarted();
-        return desk.takeForReload(input.id);
+        return handler.takeForReload(input.id);
       }),
       load: fromPromise(async ({ input }: { input: ByReload }) => {
-        const ok = await desk.load(input.id);
-        holding.note({ what: "reload", result: ok ? "loaded" : "refused" });
+        const ok = await handler.load(input.id);
+        store.note({ what: "reload", result: ok ? "loaded" : "refused" });
         if (ok) deps.onReloaded();
         return ok;
       }),
-      adopt: fromPromise(() => desk.adopt()),
+      adopt: fromPromise(() => handler.adopt()),
       restore: fromPromise(async ({ input }: { input: ByReload }) => {
         // The master re-executes itself even for a rejected reload, which ends a session that it relays.
-        if (holding.session?.isRelayed === true)
-          await holding.attach().catch((error: unknown) => deps.onFailure("attach", error));
-        holding.note({ what: "rollback" });
-        return desk.restore(input.id);
+        if (store.session?.isRelayed === true)
+          await store.attach().catch((error: unknown) => deps.onFailure("attach", error));
+        store.note({ what: "rollback" });
+        return handler.restore(input.id);
       }),
       answer: fromPromise(({ input }) => {
-        if (input.end === "lost") holding.note({ what: "reload", result: "lost" });
-        return desk.endReload(input.id, input.end);
+        if (input.end === "lost") store.note({ what: "reload", result: "lost" });
+        return handler.endReload(input.id, input.end);
       }),
     },
-    actions: { respondWithError: (_, { id, error }) => desk.fail(id, error) },
+    actions: { respondWithError: (_, { id, error }) => handler.fail(id, error) },
   });
   const removals = agentRemovalsMachine.provide({
     actors: {
-      remove: fromPromise(({ signal }) => removePending(holding, signal)),
+      remove: fromPromise(({ signal }) => removePending(store, signal)),
     },
   });
   const machine = agentMachine.provide({
     delays: { reloadInterval: deps.reloadIntervalMs },
     actors: {
       recover: fromPromise(async () => {
-        await holding.recover();
+        await store.recover();
       }),
       attach: fromPromise(async () => {
-        await holding.attach();
+        await store.attach();
       }),
-      reconcile: fromPromise(() => reconcile(holding)),
+      reconcile: fromPromise(() => reconcile(store)),
       apply,
-      schedule: fromPromise(({ input }: { input: ById }) => desk.schedule(input.id)),
+      schedule: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
       fold: fromPromise(async ({ signal }): Promise<FoldEnd> => {
         // Before the files hold what a new worker, loaded behind our back, may not have taken. Not at once after the
         // operations: the answer to whoever waits for the change would share HAProxy with it.
-        await holding.checkWorker();
+        await store.checkWorker();
         if (signal.aborted) return "whole";
         // An apply that is under way is read back with the next fold.
-        const isOther = await readBack(holding).catch((error: unknown) => {
+        const isOther = await readBack(store).catch((error: unknown) => {
           deps.onFailure("readBack", error);
           return false;
         });
-        await holding.fold();
+        await store.checkpoint();
         if (isOther) return "diverged";
-        return holding.dirty ? "more" : holding.model.owed === null ? "whole" : "owed";
+        return store.dirty ? "more" : store.model.owed === null ? "whole" : "owed";
       }),
       prepareStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,
       weigh: fromPromise(() => deps.weigh()),
     },
-    guards: { isWorkerLost: (_, { end }) => end === "lost" || holding.session?.closed !== false },
+    guards: { isWorkerLost: (_, { end }) => end === "lost" || store.session?.closed !== false },
     actions: {
-      rejectAsBusy: (_, { id }) => desk.refuse([id], "too many applies are waiting"),
-      rejectAsUnavailable: (_, { ids }) => desk.refuse(ids, "HAProxy is not running"),
+      rejectAsBusy: (_, { id }) => handler.reject([id], "too many applies are waiting"),
+      rejectAsUnavailable: (_, { ids }) => handler.reject(ids, "HAProxy is not running"),
       respondWithError: (_, { id, error }) => {
-        desk.fail(id, error);
+        handler.fail(id, error);
         if (id !== undefined) starts.fail(id, error);
       },
       recordWorkerHandover: () => deps.onHandover(),

@@ -2,7 +2,7 @@
 import {
   type AgentIdentity,
   agentPaths,
-  askAgent,
+  requestAgent,
   chosenBasic,
   drain,
   type DrainTiming,
@@ -97,7 +97,7 @@ function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEn
 }
 
 async function ask(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
-  const answer = await askAgent(paths.localSocket, "GET", target);
+  const answer = await requestAgent(paths.localSocket, "GET", target);
   if (answer === undefined) {
     process.stderr.write(`no agent is listening on ${paths.localSocket}\n`);
     return 1;
@@ -140,7 +140,8 @@ Socket and state file paths are relative to the base directory.`,
       ignoredFrontends: flags["drain-ignore-frontend"],
     };
     if (verb === "drain") {
-      const asked = paths.drainSocket === undefined ? undefined : await askAgent(paths.drainSocket, "GET", "/drain");
+      const asked =
+        paths.drainSocket === undefined ? undefined : await requestAgent(paths.drainSocket, "GET", "/drain");
       // Without an agent traffic still has to end before HAProxy does.
       const drained = asked ?? (await drain({ ...timing, ...paths }));
       process.stdout.write(`${JSON.stringify(drained)}\n`);

@@ -1,5 +1,5 @@
 /** `haptic diff`: shows how HAProxy would apply a change. */
-import { agentOpsBeside, chosenBasic } from "../agent/index.ts";
+import { agentOpsForVersion, chosenBasic } from "../agent/index.ts";
 import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
 import { UsageError } from "../common/errors.ts";
@@ -148,7 +148,7 @@ function optionsOf(before: Side | PodSide, version: string): DiffOptions {
   if ("state" in before) {
     return { ...diffOptionsOf(before.state), haproxyVersion: version };
   }
-  return { haproxyVersion: version, agentOps: new Set(agentOpsBeside(version)), maxOps: MAX_OPS };
+  return { haproxyVersion: version, agentOps: new Set(agentOpsForVersion(version)), maxOps: MAX_OPS };
 }
 
 function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {

@@ -21,10 +21,10 @@ export interface PlainServerOptions {
 /** Resolves when it listens; rejects when the address cannot be had. */
 export async function listenPlain(
   where: ListenOptions,
-  answer: RequestListener,
+  listener: RequestListener,
   { idleMs = 0 }: PlainServerOptions = {},
 ): Promise<PlainServer> {
-  const http = createHttpServer(answer);
+  const http = createHttpServer(listener);
   http.timeout = idleMs;
   const open = new Set<Socket>();
   const server = createServer((socket) => {

@@ -23,7 +23,7 @@ import type { ControllerServices } from "./services.ts";
 
 export function createRootActor(services: ControllerServices, components: readonly Component[]): AnyActorRef {
   const { ports, bus, actors, faults, source, iterations } = services;
-  const { plans, verdicts, term, lease, sessions, listPods } = services;
+  const { plans, planChecker, term, lease, sessions, listPods } = services;
   const { clock, log } = ports;
   const openQuotes = new UnclosedQuotes();
   const reportFailure = (component: string, message: string): void => {
@@ -68,7 +68,7 @@ export function createRootActor(services: ControllerServices, components: readon
           renderGateMachine.provide({
             actors: {
               check: fromPromise<CheckVerdict, { planId: string }>(({ input, signal }) =>
-                verdicts.judge(input.planId, signal),
+                planChecker.judge(input.planId, signal),
               ),
             },
           }),
@@ -104,7 +104,7 @@ export function createRootActor(services: ControllerServices, components: readon
       backoffMs: services.backoffMs,
       contestMs: jitteredBackoff(ports.random, 2_000, 120_000),
       jitter: (ms) => ms * (1 + ports.random() / 5),
-      verdictOf: (planId) => verdicts.of(planId),
+      verdictOf: (planId) => planChecker.of(planId),
       isRisky: (planId) => {
         const plan = plans.get(planId);
         return plan !== undefined && openQuotes.of(plan);

@@ -34,7 +34,7 @@ export interface ControllerServices {
   readonly bus: Bus;
   readonly actors: RunningActors;
   readonly faults: FaultRegistry;
-  readonly records: FaultReporter;
+  readonly faultReporter: FaultReporter;
   readonly notes: ConfigWarnings;
   readonly source: ConfigSource;
   readonly pool: WatchPool;
@@ -42,7 +42,7 @@ export interface ControllerServices {
   readonly http: HttpSources;
   readonly iterations: IterationManager;
   readonly plans: PlanCache;
-  readonly verdicts: PlanChecker;
+  readonly planChecker: PlanChecker;
   readonly quarantineStore: QuarantineStore;
   readonly term: Term;
   readonly lease: LeaseLock;
@@ -85,7 +85,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       faults.state(`configWatch:${resource}`, found);
     },
   });
-  const records = new FaultReporter({
+  const faultReporter = new FaultReporter({
     faults,
     configName: `HAProxyTemplateConfig ${namespace}/${configName}`,
     subject: () => ({
@@ -101,8 +101,8 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   const notes = new ConfigWarnings(log);
   const http = new HttpSources(() => clock.now(), ports.httpAllowList);
   const plans = new PlanCache();
-  const verdicts = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
-    records.noteCheck(passed);
+  const planChecker = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
+    faultReporter.noteCheck(passed);
     observation.checked(tookMs);
     log.info(
       { event: "check.completed", plan: planId.slice(0, 12), passed, ms: Math.round(tookMs) },
@@ -126,7 +126,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     now: () => clock.now(),
     pause: ports.pause,
     onApply: (record) => {
-      records.noteApply(record);
+      faultReporter.noteApply(record);
       publishing.noteApply(record);
       if (record.isOwn === true) observation.reloadedItself(record.pod);
       else observation.applied(record);
@@ -154,7 +154,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       capabilities: () => capabilities,
       deployed: new DeployedStateTracker(ports, plans, bus),
       http,
-      verdicts,
+      planChecker,
       plans,
       quarantineStore,
     },
@@ -180,7 +180,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       ...livePanels({
         actors,
         faults,
-        records,
+        faultReporter,
         iterations,
         sessions,
         term,
@@ -193,7 +193,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   );
 
   bus.observe("records", (event) => {
-    records.note(event);
+    faultReporter.note(event);
   });
   bus.observe("plans", (event) => {
     if (event.type === "PLAN.RENDERED") plans.hold("candidate", event.planId);
@@ -218,7 +218,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     bus,
     actors,
     faults,
-    records,
+    faultReporter,
     notes,
     source,
     pool,
@@ -226,7 +226,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     iterations,
     http,
     plans,
-    verdicts,
+    planChecker,
     quarantineStore,
     term,
     lease,

@@ -6,8 +6,8 @@ export {
   type CheckerOptions,
   type CheckVerdict,
   createChecker,
-  judge,
-  refusalWords,
+  parseCheckResult,
+  rejectionMessage,
 } from "./binary/check.ts";
 export {
   cacheFolder,

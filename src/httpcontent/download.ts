@@ -53,7 +53,7 @@ export interface DownloadOptions {
 export async function download(request: HttpRequest, options: DownloadOptions): Promise<Download> {
   const timeout = AbortSignal.timeout(request.timeoutMs);
   try {
-    return await follow(request, { ...options, signal: AbortSignal.any([options.signal, timeout]) });
+    return await fetchWithRedirects(request, { ...options, signal: AbortSignal.any([options.signal, timeout]) });
   } catch (error) {
     if (timeout.aborted) throw new Error(`timed out after ${request.timeoutMs} ms`, { cause: error });
     // A name with several addresses fails with one error for each, and no message of its own.
@@ -61,7 +61,10 @@ export async function download(request: HttpRequest, options: DownloadOptions): 
   }
 }
 
-async function follow(request: HttpRequest, { allowList, previous, signal }: DownloadOptions): Promise<Download> {
+async function fetchWithRedirects(
+  request: HttpRequest,
+  { allowList, previous, signal }: DownloadOptions,
+): Promise<Download> {
   let url = new URL(request.url);
   let credentials = request.auth?.headers();
   for (let redirects = 0; redirects <= MAX_REDIRECTS; redirects++) {

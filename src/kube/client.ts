@@ -14,7 +14,7 @@ import { KubeTransport, type KubeRequest } from "./http/transport.ts";
 import type {
   KubeClient,
   ListOptions,
-  OpenApiAnswer,
+  OpenApiResult,
   PatchOptions,
   ResourceTarget,
   ServedResource,
@@ -163,7 +163,7 @@ class Client implements KubeClient {
     return discoverGroupVersion(this.#transport, apiVersion, signal);
   }
 
-  openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiAnswer>> {
+  openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>> {
     return this.#openApi.read(apiVersions, signal);
   }
 

@@ -7,7 +7,7 @@ import { Observable, type Subscriber } from "rxjs";
 import { KubeError } from "../common/errors.ts";
 import { parseJson } from "../common/json.ts";
 import type { KubeObject } from "../stores/types.ts";
-import { unreachable, watchRefusal } from "./http/errors.ts";
+import { unreachable, watchError } from "./http/errors.ts";
 import { Backoff, WATCH_BACKOFF, type BackoffOptions } from "./backoff.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { LineSplitter } from "./http/json-lines.ts";
@@ -196,10 +196,10 @@ class ListWatchSession {
     this.#abort.signal.addEventListener("abort", stop, { once: true });
     if (this.stopped) stop();
     // One timer that looks how old the last line is, not a new timer a line.
-    let heardAt = clock.now();
+    let lastReceivedAt = clock.now();
     let timer: unknown;
     const guard = (): void => {
-      const quiet = clock.now() - heardAt;
+      const quiet = clock.now() - lastReceivedAt;
       if (quiet < this.#idleLimitMs) timer = clock.setTimeout(guard, this.#idleLimitMs - quiet);
       else abort.abort();
     };
@@ -229,7 +229,7 @@ class ListWatchSession {
       const lines = new LineSplitter();
       let sliceStart = clock.now();
       for await (const chunk of body) {
-        heardAt = clock.now();
+        lastReceivedAt = clock.now();
         for (const line of lines.push(chunk as Buffer)) {
           this.#take(line, what);
           if (this.stopped) return true;
@@ -260,7 +260,7 @@ class ListWatchSession {
     } catch (cause) {
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event is not JSON`, { cause });
     }
-    if (event.type === "ERROR") throw watchRefusal(what, event.object);
+    if (event.type === "ERROR") throw watchError(what, event.object);
     const version = event.object?.metadata?.resourceVersion;
     if (version === undefined)
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event has no resourceVersion`);

@@ -31,7 +31,7 @@ export async function* readPages(
   let next: string | undefined;
   do {
     counted();
-    const answer = await transport.json({
+    const response = await transport.json({
       method: "GET",
       path: resourcePath(target),
       query: {
@@ -44,7 +44,7 @@ export async function* readPages(
       ...(options.metadataOnly === true && { accept: METADATA_ONLY }),
       what: `list ${objectName(target)}`,
     });
-    const body = answer.body as ListBody;
+    const body = response.body as ListBody;
     const items = body.items ?? [];
     // Items of built-in lists carry neither; those of a watch do, and both must give the same object.
     const kind = (body.kind ?? "").replace(/List$/, "");

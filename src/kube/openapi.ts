@@ -3,7 +3,7 @@
  * index of `/openapi/v3` tells the present addresses. Every authenticated client may read them (ClusterRole `system:discovery`).
  */
 import type { KubeTransport } from "./http/transport.ts";
-import type { OpenApiAnswer } from "./types.ts";
+import type { OpenApiResult } from "./types.ts";
 
 const INDEX = "/openapi/v3";
 /** Nobody waits longer for what can be done without. */
@@ -30,10 +30,10 @@ export class OpenApiReader {
   }
 
   /** Rejects with the signal's reason only. A server that does not answer leaves what it said last in force. */
-  async read(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiAnswer>> {
+  async read(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>> {
     const before = this.#held;
     const held = new Map<string, Held>();
-    const answers = new Map<string, OpenApiAnswer>();
+    const results = new Map<string, OpenApiResult>();
     let paths: IndexBody["paths"];
     let fault = "";
     try {
@@ -42,14 +42,14 @@ export class OpenApiReader {
       signal?.throwIfAborted();
       fault = messageOf(error);
     }
-    const answer = async (apiVersion: string): Promise<void> => {
+    const resolveVersion = async (apiVersion: string): Promise<void> => {
       const old = before.get(apiVersion);
       const key = apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`;
       const listed = paths !== undefined && Object.hasOwn(paths, key) ? paths[key]?.serverRelativeURL : undefined;
       const address = paths === undefined ? old?.address : listed;
       // An address of another server is not followed.
       if (typeof address !== "string" || !/^\/(?!\/)/.test(address)) {
-        answers.set(apiVersion, { missing: fault === "" ? `${INDEX} lists no ${key}` : fault });
+        results.set(apiVersion, { missing: fault === "" ? `${INDEX} lists no ${key}` : fault });
         return;
       }
       let found = old?.address === address ? old : undefined;
@@ -62,14 +62,14 @@ export class OpenApiReader {
           found = old;
         }
       }
-      if (found === undefined) return void answers.set(apiVersion, { missing: fault });
+      if (found === undefined) return void results.set(apiVersion, { missing: fault });
       held.set(apiVersion, found);
-      answers.set(apiVersion, { document: found.document });
+      results.set(apiVersion, { document: found.document });
     };
-    await Promise.all([...new Set(apiVersions)].map(answer));
+    await Promise.all([...new Set(apiVersions)].map(resolveVersion));
     signal?.throwIfAborted();
     this.#held = held;
-    return answers;
+    return results;
   }
 
   async #json(address: string, signal: AbortSignal | undefined): Promise<unknown> {

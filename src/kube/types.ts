@@ -60,7 +60,7 @@ export interface ServedResource {
 }
 
 /** A group version's OpenAPI v3 document as parsed, or why there is none. */
-export type OpenApiAnswer = { readonly document: unknown } | { readonly missing: string };
+export type OpenApiResult = { readonly document: unknown } | { readonly missing: string };
 
 /** Errors are KubeError (HAPTIC_E_KUBE_…) with `status` (0 = no answer) and the Status `reason`. */
 export interface KubeClient {
@@ -91,7 +91,7 @@ export interface KubeClient {
    * What the server's OpenAPI says of these group versions (`v1`, `group/version`); the same document object as long as the server
    * names the same hash. Rejects when aborted only.
    */
-  openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiAnswer>>;
+  openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>>;
   /** Counts of requests by verb and of writes, for `/debug/vars`. */
   readonly counters: {
     readonly requests: Readonly<Record<string, number>>;

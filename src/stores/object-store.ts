@@ -28,7 +28,7 @@ const encodeKeys = (keys: readonly string[]): string => {
 };
 
 /** An object's place in the order: the encoded index key, then namespace and name. */
-const placeOf = (keys: readonly string[], { metadata }: KubeObject): string =>
+const sortKeyOf = (keys: readonly string[], { metadata }: KubeObject): string =>
   encodeKeys(keys) + encodePart(metadata.namespace ?? "") + encodePart(metadata.name);
 
 /** One revision of a store. Immutable. */
@@ -37,15 +37,15 @@ export class StoreVersion {
   readonly size: number;
   readonly #store: ObjectStore;
   readonly #ordered: TreeVersion<KubeObject>;
-  readonly #places: TreeVersion<string>;
+  readonly #sortKeys: TreeVersion<string>;
   #list: readonly KubeObject[] | undefined;
 
-  constructor(store: ObjectStore, revision: number, ordered: TreeVersion<KubeObject>, places: TreeVersion<string>) {
+  constructor(store: ObjectStore, revision: number, ordered: TreeVersion<KubeObject>, sortKeys: TreeVersion<string>) {
     this.#store = store;
     this.revision = revision;
     this.size = ordered.size;
     this.#ordered = ordered;
-    this.#places = places;
+    this.#sortKeys = sortKeys;
   }
 
   /** All objects by index key, then id; made once a version, never sorted. */
@@ -59,8 +59,8 @@ export class StoreVersion {
   }
 
   get(id: string): KubeObject | undefined {
-    const place = this.#places.get(id);
-    return place === undefined ? undefined : this.#ordered.get(place);
+    const sortKey = this.#sortKeys.get(id);
+    return sortKey === undefined ? undefined : this.#ordered.get(sortKey);
   }
 
   get loader(): ObjectLoader | undefined {
@@ -88,17 +88,17 @@ export class StoreVersion {
   /** A version with these objects replaced, added or removed. The store is not changed. */
   overlay(entries: Iterable<Omit<OverlayEntry, "alias">>): StoreVersion {
     const ordered = new OrderedTree(this.#ordered);
-    const places = new OrderedTree(this.#places);
+    const sortKeys = new OrderedTree(this.#sortKeys);
     for (const { id, object, stored } of entries) {
-      const oldPlace = places.get(id);
+      const oldSortKey = sortKeys.get(id);
       const kept = object === undefined || stored === true ? object : this.#store.admit(object);
       const keys = kept && this.#store.keysOf(kept);
-      const place = keys?.every((key) => key !== undefined) === true ? placeOf(keys, kept!) : undefined;
-      if (oldPlace !== undefined && oldPlace !== place) ordered.delete(oldPlace);
-      if (place !== undefined) ordered.set(place, deepFreeze(kept!));
-      places.put(id, place);
+      const sortKey = keys?.every((key) => key !== undefined) === true ? sortKeyOf(keys, kept!) : undefined;
+      if (oldSortKey !== undefined && oldSortKey !== sortKey) ordered.delete(oldSortKey);
+      if (sortKey !== undefined) ordered.set(sortKey, deepFreeze(kept!));
+      sortKeys.put(id, sortKey);
     }
-    return new StoreVersion(this.#store, this.revision, ordered.version(), places.version());
+    return new StoreVersion(this.#store, this.revision, ordered.version(), sortKeys.version());
   }
 }
 
@@ -118,7 +118,7 @@ export class ObjectStore {
   /** By id. Keys and places are read from them: kept for each of 30,000 objects they are megabytes. */
   readonly #objects = new Map<string, KubeObject>();
   readonly #ordered = new OrderedTree<KubeObject>();
-  readonly #places = new OrderedTree<string>();
+  readonly #sortKeys = new OrderedTree<string>();
   readonly #unindexed = new Map<string, string>();
   #version: StoreVersion | undefined;
   #revision = 0;
@@ -151,7 +151,7 @@ export class ObjectStore {
 
   /** The present content for good. */
   version(): StoreVersion {
-    return (this.#version ??= new StoreVersion(this, this.revision, this.#ordered.version(), this.#places.version()));
+    return (this.#version ??= new StoreVersion(this, this.revision, this.#ordered.version(), this.#sortKeys.version()));
   }
 
   /**
@@ -177,14 +177,14 @@ export class ObjectStore {
     }
     if (this.#unindexed.size > 0) this.#unindexed.delete(id);
     const after = keys as readonly string[];
-    const place = placeOf(after, kept);
+    const sortKey = sortKeyOf(after, kept);
     const before = old && (this.keysOf(old) as readonly string[]);
-    const oldPlace = old && placeOf(before!, old);
-    if (oldPlace !== place) {
-      if (oldPlace !== undefined) this.#ordered.delete(oldPlace);
-      this.#places.set(id, place);
+    const oldSortKey = old && sortKeyOf(before!, old);
+    if (oldSortKey !== sortKey) {
+      if (oldSortKey !== undefined) this.#ordered.delete(oldSortKey);
+      this.#sortKeys.set(id, sortKey);
     }
-    this.#ordered.set(place, deepFreeze(kept));
+    this.#ordered.set(sortKey, deepFreeze(kept));
     this.#objects.set(id, kept);
     this.#changed();
     return true;
@@ -243,10 +243,10 @@ export class ObjectStore {
     const old = this.#objects.get(id);
     if (old === undefined) return false;
     const keys = this.keysOf(old) as readonly string[];
-    const place = placeOf(keys, old);
+    const sortKey = sortKeyOf(keys, old);
     this.#objects.delete(id);
-    this.#ordered.delete(place);
-    this.#places.delete(id);
+    this.#ordered.delete(sortKey);
+    this.#sortKeys.delete(id);
     this.#changed();
     return true;
   }

@@ -4,8 +4,8 @@ import { ANY_URL, type TestHttpResource } from "../config/index.ts";
 import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import { TemplateFault } from "../templating/index.ts";
 
-const source = (answer: (request: HttpRequest) => unknown): ExternalSource => ({
-  peek: (_, request) => answer(request as HttpRequest),
+const source = (respond: (request: HttpRequest) => unknown): ExternalSource => ({
+  peek: (_, request) => respond(request as HttpRequest),
   load: () => Promise.resolve([]),
 });
 

@@ -7,13 +7,13 @@ import type { Way } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { inventoryView } from "../worker/inventory.ts";
 import type { EntryRecord } from "../state/journal.ts";
-import type { Refusal } from "../reload/rejection-cache.ts";
+import type { Rejection } from "../reload/rejection-cache.ts";
 import { ownReason } from "../state/model.ts";
 import { identitiesOf } from "../state/plan-checksums.ts";
-import { AGENT_OPS_30, agentOpsBeside, FEATURES } from "../capabilities.ts";
+import { AGENT_OPS_30, agentOpsForVersion, FEATURES } from "../capabilities.ts";
 import type { Part, StagedSet } from "./staging.ts";
 
-export interface Answer {
+export interface AgentResponse {
   readonly status: number;
   readonly body: unknown;
   readonly headers?: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ export interface ApplyContext {
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<string, Part>;
   readonly planBlob: Part | undefined;
-  readonly answer: (answer: Answer) => void;
+  readonly respond: (respond: AgentResponse) => void;
   /** Milliseconds, monotonic. */
   readonly received: number;
   readonly marks: { staged: number; admitted: number; written: number; operated: number };
@@ -42,7 +42,7 @@ export interface ApplyContext {
   verdict?: ReloadVerdict & { readonly tookMs: number };
   rolledBack?: { readonly reloaded: boolean };
   /** HAProxy has refused this set before and was not asked. */
-  knownBad?: Refusal;
+  knownBad?: Rejection;
 }
 
 export function haproxyIdentity(info: WorkerInfo): HaproxyIdentity {
@@ -55,23 +55,23 @@ export function haproxyIdentity(info: WorkerInfo): HaproxyIdentity {
 }
 
 export function resultOf(
-  holding: StateStore,
-  ticket: ApplyContext,
+  store: StateStore,
+  context: ApplyContext,
   mode: AppliedMode,
   times: { readonly now: number; readonly at: number },
   error?: { readonly stage: string; readonly message: string },
   scheduledAt?: number,
 ): ApplyResult {
-  const { model } = holding;
-  const { marks, received } = ticket;
+  const { model } = store;
+  const { marks, received } = context;
   const round = (value: number): number => Math.max(0, Math.round(value * 1000) / 1000);
   const result: ApplyResult = {
-    plan_id: ticket.manifest.plan_id,
+    plan_id: context.manifest.plan_id,
     ok: error === undefined,
     mode,
-    ...identitiesOf(model, holding.tree),
+    ...identitiesOf(model, store.tree),
     applied_token: model.token,
-    op_results: ticket.outcomes.map(({ ok, output }, i) => ({ kind: ticket.ops[i]!.kind, ok, output })),
+    op_results: context.outcomes.map(({ ok, output }, i) => ({ kind: context.ops[i]!.kind, ok, output })),
     at: new Date(times.at).toISOString(),
     timing: {
       stage_ms: round(marks.staged - received),
@@ -83,17 +83,17 @@ export function resultOf(
     },
   };
   if (error !== undefined) result.error = error;
-  if (ticket.failure !== undefined) result.failure = ticket.failure;
-  if (ticket.nameInUse !== undefined) result.name_in_use = ticket.nameInUse;
-  const owed = mode === "scheduled" ? ownReason(model) : undefined;
-  if (owed !== undefined) result.reload_owed = owed;
-  const info = holding.session?.info;
+  if (context.failure !== undefined) result.failure = context.failure;
+  if (context.nameInUse !== undefined) result.name_in_use = context.nameInUse;
+  const reloadReason = mode === "scheduled" ? ownReason(model) : undefined;
+  if (reloadReason !== undefined) result.reload_owed = reloadReason;
+  const info = store.session?.info;
   if (info !== undefined) result.haproxy = haproxyIdentity(info);
-  if (ticket.verdict !== undefined) {
-    const { ok, output, tookMs } = ticket.verdict;
+  if (context.verdict !== undefined) {
+    const { ok, output, tookMs } = context.verdict;
     result.reload = { performed: true, ok, worker_pid: info?.pid ?? 0, took_ms: round(tookMs), output };
-  } else if (ticket.knownBad !== undefined) {
-    const { output } = ticket.knownBad;
+  } else if (context.knownBad !== undefined) {
+    const { output } = context.knownBad;
     result.reload = { performed: false, ok: false, worker_pid: info?.pid ?? 0, took_ms: 0, output };
   } else if (scheduledAt !== undefined) {
     result.reload = {
@@ -105,7 +105,7 @@ export function resultOf(
       scheduled_at: new Date(scheduledAt).toISOString(),
     };
   }
-  if (ticket.rolledBack !== undefined) result.rollback = { performed: true, reloaded: ticket.rolledBack.reloaded };
+  if (context.rolledBack !== undefined) result.rollback = { performed: true, reloaded: context.rolledBack.reloaded };
   return result;
 }
 
@@ -118,34 +118,34 @@ export interface StateExtras {
   readonly ownReload: OwnReload | undefined;
 }
 
-export function stateOf(holding: StateStore, extras: StateExtras): AgentState {
-  const { model, inventory } = holding;
-  const info = holding.session?.info;
+export function stateOf(store: StateStore, extras: StateExtras): AgentState {
+  const { model, inventory } = store;
+  const info = store.session?.info;
   const files: AgentState["files"] = {};
   for (const file of model.files.values()) files[file.path] = { digest: file.digest, size: file.size };
   const state: AgentState = {
     api_version: API_VERSION,
     agent_version: extras.agentVersion,
     plan_schema_version: PLAN_SCHEMA_VERSION,
-    agent_ops: [...(info === undefined ? AGENT_OPS_30 : agentOpsBeside(info.version))],
+    agent_ops: [...(info === undefined ? AGENT_OPS_30 : agentOpsForVersion(info.version))],
     features: [...FEATURES],
     haproxy: info === undefined ? null : haproxyIdentity(info),
     generation: model.generation,
-    ...identitiesOf(model, holding.tree),
+    ...identitiesOf(model, store.tree),
     // Of files that are not what they were nobody can say which plan they are.
-    ...(holding.suspect && { applied_plan_id: "", applied_plan_proof: "" }),
+    ...(store.suspect && { applied_plan_id: "", applied_plan_proof: "" }),
     applied_token: model.token,
     applied_plan_stored: extras.planStored,
     files,
-    runtime_inventory: inventoryView(holding.options.baseDir, inventory),
+    runtime_inventory: inventoryView(store.options.baseDir, inventory),
     pending_deletes: { servers: [...model.pendingServers], backends: [...model.pendingBackends] },
   };
   if (extras.appliedPlan !== undefined) state.applied_plan = extras.appliedPlan.toString("base64");
   if (extras.reloadPendingAt !== undefined) state.reload_pending_at = new Date(extras.reloadPendingAt).toISOString();
-  const owed = ownReason(model);
-  if (owed !== undefined) state.reload_owed = owed;
+  const reloadReason = ownReason(model);
+  if (reloadReason !== undefined) state.reload_owed = reloadReason;
   if (extras.ownReload !== undefined) state.own_reload = extras.ownReload;
-  if (holding.lastApply !== undefined) state.last_apply = holding.lastApply;
+  if (store.lastApply !== undefined) state.last_apply = store.lastApply;
   if (extras.violation !== undefined) state.invariant_violation = extras.violation;
   return state;
 }

@@ -1,7 +1,7 @@
 /** May this manifest be applied to what the pod holds? Compared with the model, that is with the journal's tail. */
 import type { Conflict, Manifest, Token } from "../api.ts";
 import type { Model } from "../state/model.ts";
-import { identitiesOf, proofOf } from "../state/plan-checksums.ts";
+import { identitiesOf, checksumOf } from "../state/plan-checksums.ts";
 
 export interface FenceView {
   readonly lkgPlanId: string;
@@ -34,57 +34,57 @@ export function compareTokens(a: Token, b: Token): number {
  * apply must succeed although its "previous plan" is no longer the previous one.
  */
 export function admit(model: Model, manifest: Manifest, view: FenceView): FenceVerdict {
-  const refuse = (reason: Conflict["reason"], message: string): FenceVerdict => ({
+  const reject = (reason: Conflict["reason"], message: string): FenceVerdict => ({
     ok: false,
     conflict: conflictOf(model, view, reason, message),
   });
   const { token } = manifest;
   if (token.leader_epoch < model.maxEpoch)
-    return refuse("stale_epoch", `epoch ${token.leader_epoch} is stale; the current epoch is ${model.maxEpoch}`);
+    return reject("stale_epoch", `epoch ${token.leader_epoch} is stale; the current epoch is ${model.maxEpoch}`);
   const current = model.planId;
   if (manifest.mode === "revert_lkg") {
-    if (view.lkgPlanId === "") return refuse("unknown_baseline", "there is no last known good set");
-    if (manifest.expected_prev_plan_id !== current) return refuse("prev_mismatch", `the pod holds ${name(current)}`);
+    if (view.lkgPlanId === "") return reject("unknown_baseline", "there is no last known good set");
+    if (manifest.expected_prev_plan_id !== current) return reject("prev_mismatch", `the pod holds ${name(current)}`);
     if (isOther(manifest.plan_proof, view.lkgProof))
-      return refuse("prev_mismatch", "the last known good set is not the expected one");
+      return reject("prev_mismatch", "the last known good set is not the expected one");
     return { ok: true, way: view.lkgPlanId === current && model.owed === null ? "noop" : "revert" };
   }
   const settled = model.owed === null && model.runningPlanId === current && model.workerOpsPlanId === current;
   const full = manifest.files !== undefined;
   if (current !== "" && manifest.plan_id === current && (settled || manifest.mode === "auto")) {
-    if (!isOther(manifest.plan_proof, proofOf(model, current))) return { ok: true, way: "noop" };
+    if (!isOther(manifest.plan_proof, checksumOf(model, current))) return { ok: true, way: "noop" };
     if (!(full && manifest.mode === "reload"))
-      return refuse(
+      return reject(
         "unknown_baseline",
         `the pod's files do not match ${name(current)}: send the full set with mode reload`,
       );
   }
   if (token.leader_epoch === model.token.leader_epoch && compareTokens(token, model.token) < 0) {
-    return refuse("prev_mismatch", `render ${token.render_seq} is older than the applied ${model.token.render_seq}`);
+    return reject("prev_mismatch", `render ${token.render_seq} is older than the applied ${model.token.render_seq}`);
   }
   if (current === "" && !(full && manifest.mode === "reload"))
-    return refuse("unknown_baseline", "the pod's plan is unknown: send the full set with mode reload");
+    return reject("unknown_baseline", "the pod's plan is unknown: send the full set with mode reload");
   if (manifest.expected_prev_plan_id !== current)
-    return refuse("prev_mismatch", `the pod holds ${name(current)}, not ${name(manifest.expected_prev_plan_id)}`);
-  if (isOther(manifest.expected_prev_plan_proof, proofOf(model, current)))
-    return refuse("prev_mismatch", `the pod's files do not match ${name(current)}`);
+    return reject("prev_mismatch", `the pod holds ${name(current)}, not ${name(manifest.expected_prev_plan_id)}`);
+  if (isOther(manifest.expected_prev_plan_proof, checksumOf(model, current)))
+    return reject("prev_mismatch", `the pod's files do not match ${name(current)}`);
   const expected = manifest.expected_prev_token;
   if (expected !== undefined && compareTokens(expected, model.token) !== 0)
-    return refuse("prev_mismatch", "the pod's plan was applied with another token");
+    return reject("prev_mismatch", "the pod's plan was applied with another token");
   if (manifest.mode === "reload") {
     // It was read while its reload ran: what was to follow by one more may go without.
     const believed = manifest.expected_worker_ops_plan_id ?? current;
     if (!full && settled && believed !== current)
-      return refuse("worker_ops_mismatch", `the worker runs ${name(current)} by now, not ${name(believed)}`);
+      return reject("worker_ops_mismatch", `the worker runs ${name(current)} by now, not ${name(believed)}`);
     return { ok: true, way: "reload" };
   }
   const hasOps = [manifest.ops, manifest.in_place_ops, ...(manifest.op_batches ?? [])].some((ops) => ops.length > 0);
   const baseline = manifest.expected_worker_ops_plan_id ?? (hasOps ? current : undefined);
-  const baselineProof = proofOf(model, model.workerOpsPlanId);
+  const baselineProof = checksumOf(model, model.workerOpsPlanId);
   if (baseline !== undefined && isOther(manifest.expected_worker_ops_plan_proof, baselineProof))
-    return refuse("worker_ops_mismatch", `the worker's runtime state does not match ${name(model.workerOpsPlanId)}`);
+    return reject("worker_ops_mismatch", `the worker's runtime state does not match ${name(model.workerOpsPlanId)}`);
   if (baseline !== undefined && baseline !== model.workerOpsPlanId) {
-    return refuse(
+    return reject(
       "worker_ops_mismatch",
       `the worker's runtime state is ${name(model.workerOpsPlanId)}, not ${name(baseline)}`,
     );

@@ -11,18 +11,18 @@ import * as changes from "./steps.ts";
 import { admit } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { reportInventory } from "../worker/inventory.ts";
-import { tellRefusal } from "../reload/rejection-cache.ts";
+import { describeRejection } from "../reload/rejection-cache.ts";
 import type { ApplyBody } from "../http/multipart.ts";
 import { RecoveryReloads } from "../reload/recovery-reloads.ts";
 import type { PlanStore } from "../state/plan-store.ts";
 import { readFile } from "node:fs/promises";
-import { proofOf } from "../state/plan-checksums.ts";
+import { checksumOf } from "../state/plan-checksums.ts";
 import { reclaimNames, withoutDraining } from "../worker/removals.ts";
-import { answerOf } from "../http/server.ts";
-import { resultOf, type Answer, type ApplyContext } from "./context.ts";
+import { errorResponse } from "../http/server.ts";
+import { resultOf, type AgentResponse, type ApplyContext } from "./context.ts";
 
 export interface ApplyHandlerOptions {
-  readonly holding: StateStore;
+  readonly store: StateStore;
   readonly plans: PlanStore;
   readonly reloadTimeoutMs: number;
   /** Milliseconds: wall clock and monotonic. */
@@ -36,7 +36,7 @@ export interface ApplyHandlerOptions {
 
 export class ApplyHandler {
   readonly #options: ApplyHandlerOptions;
-  readonly #tickets = new Map<number, ApplyContext>();
+  readonly #contexts = new Map<number, ApplyContext>();
   #last = 0;
   /** When the pending reload is due; undefined = none. */
   reloadPendingAt: number | undefined;
@@ -49,17 +49,17 @@ export class ApplyHandler {
     this.ownReloads = new RecoveryReloads(options.onOwnReload);
   }
 
-  get #holding(): StateStore {
-    return this.#options.holding;
+  get #store(): StateStore {
+    return this.#options.store;
   }
 
   /** A new ticket; the promise is its answer. */
-  open(body: ApplyBody): { id: number; answer: Promise<Answer> } {
+  open(body: ApplyBody): { id: number; response: Promise<AgentResponse> } {
     this.#last += 1;
     const id = this.#last;
     const received = this.#options.monotonic();
-    const answer = new Promise<Answer>((resolve) => {
-      this.#tickets.set(id, {
+    const response = new Promise<AgentResponse>((resolve) => {
+      this.#contexts.set(id, {
         id,
         manifest: body.manifest,
         parts: body.parts,
@@ -68,8 +68,8 @@ export class ApplyHandler {
         marks: { staged: received, admitted: received, written: received, operated: received },
         ops: [],
         outcomes: [],
-        answer: (given) => {
-          this.#tickets.delete(id);
+        respond: (given) => {
+          this.#contexts.delete(id);
           resolve(given);
           // What the set needed of them lies in its folder by now.
           for (const part of [...body.parts.values(), body.plan])
@@ -77,252 +77,252 @@ export class ApplyHandler {
         },
       });
     });
-    return { id, answer };
+    return { id, response };
   }
 
   /** Refuses early what cannot pass, so that its body is not staged. */
-  preview(manifest: Manifest): Answer | undefined {
-    const verdict = admit(this.#holding.model, manifest, this.#holding.tree);
+  preview(manifest: Manifest): AgentResponse | undefined {
+    const verdict = admit(this.#store.model, manifest, this.#store.tree);
     return verdict.ok ? undefined : { status: 409, body: verdict.conflict };
   }
 
   async stage(id: number): Promise<"answered" | "operate" | "reload"> {
-    const ticket = this.#ticket(id);
-    ticket.marks.staged = this.#options.monotonic();
-    const outcome = await changes.stageApply(this.#holding, ticket.manifest, ticket.parts);
+    const context = this.#context(id);
+    context.marks.staged = this.#options.monotonic();
+    const outcome = await changes.stageApply(this.#store, context.manifest, context.parts);
     const admitted = this.#options.monotonic();
-    ticket.marks.admitted = admitted;
-    ticket.marks.written = admitted;
-    ticket.marks.operated = admitted;
+    context.marks.admitted = admitted;
+    context.marks.written = admitted;
+    context.marks.operated = admitted;
     switch (outcome.kind) {
       case "conflict":
-        ticket.answer({ status: 409, body: outcome.conflict });
+        context.respond({ status: 409, body: outcome.conflict });
         return "answered";
       case "missing":
-        ticket.answer({ status: 409, body: { missing: outcome.missing } });
+        context.respond({ status: 409, body: { missing: outcome.missing } });
         return "answered";
       case "noop":
-        await this.#keepPlan(ticket);
-        this.#finish(ticket, "noop");
+        await this.#keepPlan(context);
+        this.#finish(context, "noop");
         return "answered";
       case "known_bad":
-        ticket.knownBad = outcome.refusal;
-        this.#finish(ticket, "rejected", { stage: "known_bad", message: tellRefusal(outcome.refusal) });
+        context.knownBad = outcome.rejection;
+        this.#finish(context, "rejected", { stage: "known_bad", message: describeRejection(outcome.rejection) });
         return "answered";
       case "change": {
-        ticket.set = outcome.set;
-        ticket.way = outcome.way;
+        context.set = outcome.set;
+        context.way = outcome.way;
         if (outcome.way === "revert" && this.#revertsFilesOnly()) return "operate";
         if (outcome.way !== "runtime") return outcome.way === "file_only" ? "operate" : "reload";
-        return this.#reclaimNames(ticket);
+        return this.#reclaimNames(context);
       }
     }
   }
 
   /** Runs before the entry is written, so that a redo after a crash never adopts an object with another definition. */
-  async #reclaimNames(ticket: ApplyContext): Promise<"operate" | "reload"> {
-    const { ops, in_place_ops: inPlace, op_batches: batches = [] } = ticket.manifest;
-    [ticket.nameInUse] = await reclaimNames(this.#holding, [...ops, ...inPlace, ...batches.flat()], ticket.manifest);
-    return ticket.nameInUse === undefined ? "operate" : "reload";
+  async #reclaimNames(context: ApplyContext): Promise<"operate" | "reload"> {
+    const { ops, in_place_ops: inPlace, op_batches: batches = [] } = context.manifest;
+    [context.nameInUse] = await reclaimNames(this.#store, [...ops, ...inPlace, ...batches.flat()], context.manifest);
+    return context.nameInUse === undefined ? "operate" : "reload";
   }
 
   /** The worker still runs the last known good set: only the files have to go back. */
   #revertsFilesOnly(): boolean {
-    const { model, tree } = this.#holding;
+    const { model, tree } = this.#store;
     return model.workerOpsPlanId === tree.lkgPlanId && model.runningPlanId === tree.lkgPlanId;
   }
 
   async write(id: number): Promise<void> {
-    const ticket = this.#ticket(id);
-    const set = ticket.set!;
-    ticket.entry = changes.entryOf(this.#holding, ticket.manifest, set, "operate", this.#planId(ticket));
-    ticket.ops = ticket.entry.ops;
-    await changes.writeEntry(this.#holding, ticket.entry, set);
-    ticket.marks.written = this.#options.monotonic();
+    const context = this.#context(id);
+    const set = context.set!;
+    context.entry = changes.entryOf(this.#store, context.manifest, set, "operate", this.#planId(context));
+    context.ops = context.entry.ops;
+    await changes.writeEntry(this.#store, context.entry, set);
+    context.marks.written = this.#options.monotonic();
   }
 
   async operate(id: number): Promise<boolean> {
-    const ticket = this.#ticket(id);
-    const { ok, outcomes } = await changes.operateEntry(this.#holding, ticket.entry!, ticket.set);
-    ticket.outcomes = outcomes;
-    ticket.marks.operated = this.#options.monotonic();
+    const context = this.#context(id);
+    const { ok, outcomes } = await changes.operateEntry(this.#store, context.entry!, context.set);
+    context.outcomes = outcomes;
+    context.marks.operated = this.#options.monotonic();
     return ok;
   }
 
   async commit(id: number): Promise<void> {
-    const ticket = this.#ticket(id);
-    changes.commitEntry(this.#holding, ticket.entry!, ticket.set!);
-    const hasRemovals = this.#holding.removals.add(ticket.ops, ticket.manifest);
-    if (ticket.planBlob !== undefined) await this.#keepPlan(ticket);
-    this.#finish(ticket, ticket.ops.length > 0 ? "runtime" : "file_only");
+    const context = this.#context(id);
+    changes.commitEntry(this.#store, context.entry!, context.set!);
+    const hasRemovals = this.#store.removals.add(context.ops, context.manifest);
+    if (context.planBlob !== undefined) await this.#keepPlan(context);
+    this.#finish(context, context.ops.length > 0 ? "runtime" : "file_only");
     if (hasRemovals) this.#options.onRemovals();
   }
 
   /** The operations or what follows them could not be done. */
-  tellFailure(id: number, error: unknown): void {
-    this.#ticket(id).failure = error instanceof Error ? error.message : String(error);
+  recordFailure(id: number, error: unknown): void {
+    this.#context(id).failure = error instanceof Error ? error.message : String(error);
   }
 
-  async owe(id: number): Promise<void> {
-    const ticket = this.#ticket(id);
-    const refused = ticket.outcomes.find((outcome) => !outcome.ok)?.output;
-    const reason = refused ?? ticket.failure ?? "an operation failed";
-    await changes.oweReload(this.#holding, ticket.entry!, ticket.set!, reason);
-    ticket.taken = true;
+  async requireReload(id: number): Promise<void> {
+    const context = this.#context(id);
+    const rejected = context.outcomes.find((outcome) => !outcome.ok)?.output;
+    const reason = rejected ?? context.failure ?? "an operation failed";
+    await changes.requireReload(this.#store, context.entry!, context.set!, reason);
+    context.taken = true;
   }
 
   /** The set is taken into the files, the reload comes later; what may run meanwhile runs now. */
   async schedule(id: number): Promise<void> {
-    const ticket = this.#ticket(id);
-    if (ticket.taken !== true) {
-      const set = ticket.set!;
-      if (this.#holding.model.owed === null) await this.#holding.fold();
-      const manifest = { ...ticket.manifest, in_place_ops: await this.#inPlaceOps(ticket.manifest) };
-      ticket.entry = changes.entryOf(this.#holding, manifest, set, "scheduled", this.#planId(ticket));
-      ticket.ops = ticket.entry.ops;
-      await changes.writeEntry(this.#holding, ticket.entry, set);
-      ticket.marks.written = this.#options.monotonic();
-      const { outcomes } = await changes.operateEntry(this.#holding, ticket.entry, set);
-      ticket.outcomes = outcomes;
-      changes.commitEntry(this.#holding, ticket.entry, set);
-      if (this.#holding.removals.add(ticket.ops, manifest)) this.#options.onRemovals();
+    const context = this.#context(id);
+    if (context.taken !== true) {
+      const set = context.set!;
+      if (this.#store.model.owed === null) await this.#store.checkpoint();
+      const manifest = { ...context.manifest, in_place_ops: await this.#inPlaceOps(context.manifest) };
+      context.entry = changes.entryOf(this.#store, manifest, set, "scheduled", this.#planId(context));
+      context.ops = context.entry.ops;
+      await changes.writeEntry(this.#store, context.entry, set);
+      context.marks.written = this.#options.monotonic();
+      const { outcomes } = await changes.operateEntry(this.#store, context.entry, set);
+      context.outcomes = outcomes;
+      changes.commitEntry(this.#store, context.entry, set);
+      if (this.#store.removals.add(context.ops, manifest)) this.#options.onRemovals();
       // A missing server or certificate affects only itself. A missing map entry may be the guard of a later route.
-      if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(ticket.ops[index]!.kind)))
-        this.#holding.append({
+      if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(context.ops[index]!.kind)))
+        this.#store.append({
           type: "owed",
-          seq: this.#holding.number(),
+          seq: this.#store.nextSeq(),
           reason: "an in-place operation was rejected",
         });
-      ticket.marks.operated = this.#options.monotonic();
+      context.marks.operated = this.#options.monotonic();
     }
-    await this.#keepPlan(ticket);
+    await this.#keepPlan(context);
     this.reloadPendingAt ??= this.#options.nextReloadAt();
-    this.ownReloads.toldOwed(this.#holding.model);
-    this.#finish(ticket, "scheduled", undefined, this.reloadPendingAt);
+    this.ownReloads.markReasonReported(this.#store.model);
+    this.#finish(context, "scheduled", undefined, this.reloadPendingAt);
   }
 
   async #inPlaceOps(manifest: Manifest): Promise<Op[]> {
-    if (!changes.fitsWorker(this.#holding, manifest)) return [];
-    await reclaimNames(this.#holding, manifest.in_place_ops, manifest);
-    return withoutDraining(this.#holding, manifest.in_place_ops);
+    if (!changes.fitsWorker(this.#store, manifest)) return [];
+    await reclaimNames(this.#store, manifest.in_place_ops, manifest);
+    return withoutDraining(this.#store, manifest.in_place_ops);
   }
 
   /** False when nothing is owed any more (the pod went back to its last known good set meanwhile). */
   async takeForReload(id: number | undefined): Promise<boolean> {
     this.reloadPendingAt = undefined;
-    if (id === undefined && this.#holding.model.owed === null) return false;
-    this.ownReloads.begins(id !== undefined, this.#holding.model);
+    if (id === undefined && this.#store.model.owed === null) return false;
+    this.ownReloads.begins(id !== undefined, this.#store.model);
     this.#verdict = undefined;
-    this.#formerWorker = this.#holding.session?.info;
-    const ticket = id === undefined ? undefined : this.#ticket(id);
-    if (ticket !== undefined && ticket.taken !== true) {
-      ticket.entry = await changes.takeForReload(this.#holding, ticket.manifest, ticket.set!, this.#planId(ticket));
-      ticket.taken = true;
-      ticket.marks.written = this.#options.monotonic();
+    this.#formerWorker = this.#store.session?.info;
+    const context = id === undefined ? undefined : this.#context(id);
+    if (context !== undefined && context.taken !== true) {
+      context.entry = await changes.takeForReload(this.#store, context.manifest, context.set!, this.#planId(context));
+      context.taken = true;
+      context.marks.written = this.#options.monotonic();
     }
-    await this.#holding.fold();
+    await this.#store.checkpoint();
     return true;
   }
 
   async load(id: number | undefined): Promise<boolean> {
     const began = this.#options.monotonic();
-    const verdict = await changes.reloadMaster(this.#holding, this.#options.reloadTimeoutMs);
-    const { knownBad, model } = this.#holding;
+    const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs);
+    const { knownBad, model } = this.#store;
     if (!verdict.ok && this.#verdict === undefined)
-      knownBad.remember(proofOf(model, model.planId), verdict.output, this.#options.now());
+      knownBad.remember(checksumOf(model, model.planId), verdict.output, this.#options.now());
     // A reload of the restored set follows a refusal: the first verdict is the one to tell.
     this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - began };
-    const ticket = id === undefined ? undefined : this.#tickets.get(id);
-    if (ticket !== undefined) {
-      ticket.verdict = this.#verdict;
-      ticket.marks.operated = this.#options.monotonic();
-      if (ticket.rolledBack !== undefined) ticket.rolledBack = { reloaded: verdict.ok };
+    const context = id === undefined ? undefined : this.#contexts.get(id);
+    if (context !== undefined) {
+      context.verdict = this.#verdict;
+      context.marks.operated = this.#options.monotonic();
+      if (context.rolledBack !== undefined) context.rolledBack = { reloaded: verdict.ok };
     }
     return verdict.ok;
   }
 
   async adopt(): Promise<void> {
-    await changes.adoptWorker(this.#holding, this.#formerWorker);
+    await changes.adoptWorker(this.#store, this.#formerWorker);
   }
 
   async restore(id: number | undefined): Promise<boolean> {
-    const touched = await changes.rollBack(this.#holding);
-    const ticket = id === undefined ? undefined : this.#tickets.get(id);
-    if (ticket !== undefined) ticket.rolledBack = { reloaded: false };
+    const touched = await changes.rollBack(this.#store);
+    const context = id === undefined ? undefined : this.#contexts.get(id);
+    if (context !== undefined) context.rolledBack = { reloaded: false };
     return touched;
   }
 
   /** Answers whoever waited for this reload. */
   async endReload(id: number | undefined, end: ReloadEnd): Promise<void> {
-    this.ownReloads.ended(end, this.#holding.model.planId, this.#options.now());
-    const ticket = id === undefined ? undefined : this.#tickets.get(id);
-    if (ticket === undefined) return;
+    this.ownReloads.ended(end, this.#store.model.planId, this.#options.now());
+    const context = id === undefined ? undefined : this.#contexts.get(id);
+    if (context === undefined) return;
     if (end === "loaded") {
-      await this.#keepPlan(ticket);
-      this.#finish(ticket, "reload");
+      await this.#keepPlan(context);
+      this.#finish(context, "reload");
     } else {
       const message =
         end === "lost"
           ? "HAProxy did not report the result of the reload"
-          : (ticket.verdict?.output ?? "HAProxy rejected the configuration");
-      this.#finish(ticket, "rejected", { stage: "reload", message });
+          : (context.verdict?.output ?? "HAProxy rejected the configuration");
+      this.#finish(context, "rejected", { stage: "reload", message });
     }
   }
 
   fail(id: number | undefined, error: unknown): void {
-    const ticket = id === undefined ? undefined : this.#tickets.get(id);
-    ticket?.answer(answerOf(error));
+    const context = id === undefined ? undefined : this.#contexts.get(id);
+    context?.respond(errorResponse(error));
   }
 
-  refuse(ids: readonly number[], message: string): void {
-    for (const id of ids) this.#tickets.get(id)?.answer({ status: 503, body: { error: message } });
+  reject(ids: readonly number[], message: string): void {
+    for (const id of ids) this.#contexts.get(id)?.respond({ status: 503, body: { error: message } });
   }
 
-  #planId(ticket: ApplyContext): string {
-    return ticket.way === "revert" ? this.#holding.tree.lkgPlanId : ticket.manifest.plan_id;
+  #planId(context: ApplyContext): string {
+    return context.way === "revert" ? this.#store.tree.lkgPlanId : context.manifest.plan_id;
   }
 
-  async #keepPlan(ticket: ApplyContext): Promise<void> {
-    const blob = ticket.planBlob;
-    if (blob === undefined || ticket.manifest.plan_id !== this.#holding.model.planId) return;
-    await this.#options.plans.store(ticket.manifest.plan_id, [
+  async #keepPlan(context: ApplyContext): Promise<void> {
+    const blob = context.planBlob;
+    if (blob === undefined || context.manifest.plan_id !== this.#store.model.planId) return;
+    await this.#options.plans.store(context.manifest.plan_id, [
       "bytes" in blob ? blob.bytes : await readFile(blob.path),
     ]);
   }
 
   #finish(
-    ticket: ApplyContext,
+    context: ApplyContext,
     mode: AppliedMode,
     error?: { stage: string; message: string },
     scheduledAt?: number,
   ): void {
     const times = { now: this.#options.monotonic(), at: this.#options.now() };
-    const result = resultOf(this.#holding, ticket, mode, times, error, scheduledAt);
-    const { inventory, options } = this.#holding;
-    Object.assign(result, reportInventory(options.baseDir, inventory, ticket.manifest.inventory_generation));
+    const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
+    const { inventory, options } = this.#store;
+    Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
     // It is told once, so not to a promotion: nothing is published of its answer.
-    const own = mode === "noop" ? undefined : this.ownReloads.tell();
+    const own = mode === "noop" ? undefined : this.ownReloads.takeUnreported();
     if (own !== undefined) result.own_reload = own;
-    this.#holding.lastApply = result;
-    ticket.answer({ status: 200, body: result });
+    this.#store.lastApply = result;
+    context.respond({ status: 200, body: result });
   }
 
-  #ticket(id: number): ApplyContext {
-    const ticket = this.#tickets.get(id);
-    if (ticket === undefined) throw new AgentRequestError(`request ${id} is over`, 410);
-    return ticket;
+  #context(id: number): ApplyContext {
+    const context = this.#contexts.get(id);
+    if (context === undefined) throw new AgentRequestError(`request ${id} is over`, 410);
+    return context;
   }
 }
 
 /** `PUT /v1/plan`: only for the plan that the pod holds when the blob begins and when it ends. */
 export async function storePlan(
-  holding: StateStore,
+  store: StateStore,
   plans: PlanStore,
   plan: { readonly id: string; readonly proof: string },
   blob: AsyncIterable<Uint8Array>,
-): Promise<Answer> {
-  const proof = (): string => proofOf(holding.model, holding.model.planId);
-  const isHeld = (): boolean => plan.id === holding.model.planId && (plan.proof === "" || plan.proof === proof());
+): Promise<AgentResponse> {
+  const proof = (): string => checksumOf(store.model, store.model.planId);
+  const isHeld = (): boolean => plan.id === store.model.planId && (plan.proof === "" || plan.proof === proof());
   if (plan.id === "" || !isHeld()) {
     // Nothing of it is written, but a body that is too large or too slow is told so, whatever its plan.
     for await (const _ of blob);
@@ -330,5 +330,5 @@ export async function storePlan(
   } else if (await plans.store(plan.id, blob, isHeld)) {
     return { status: 200, body: { plan_id: plan.id, proof: proof() } };
   }
-  return { status: 409, body: { applied_plan_id: holding.model.planId, applied_plan_proof: proof() } };
+  return { status: 409, body: { applied_plan_id: store.model.planId, applied_plan_proof: proof() } };
 }

@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { UsageError } from "../../common/errors.ts";
 import { type BasicCredentials, checkBasic } from "./basic-auth.ts";
-import type { Answer } from "../apply/context.ts";
+import type { AgentResponse } from "../apply/context.ts";
 
 /** Mutual TLS. */
 export interface TlsIdentity {
@@ -25,22 +25,22 @@ export interface BasicIdentity {
 export type AgentIdentity = TlsIdentity | BasicIdentity;
 
 /** Why the peer may not speak; undefined when it may. */
-export type Gate = (request: IncomingMessage) => Answer | undefined;
+export type Gate = (request: IncomingMessage) => AgentResponse | undefined;
 
 /** Judges a connection once. */
 export function certificateGate(clientName: string): Gate {
-  const judged = new WeakMap<TLSSocket, Answer | "trusted">();
+  const decisions = new WeakMap<TLSSocket, AgentResponse | "trusted">();
   return ({ socket }) => {
-    let verdict = judged.get(socket as TLSSocket);
+    let verdict = decisions.get(socket as TLSSocket);
     if (verdict === undefined) {
       verdict = peerObstacle(socket as TLSSocket, clientName) ?? "trusted";
-      judged.set(socket as TLSSocket, verdict);
+      decisions.set(socket as TLSSocket, verdict);
     }
     return verdict === "trusted" ? undefined : verdict;
   };
 }
 
-function peerObstacle(socket: TLSSocket, clientName: string): Answer | undefined {
+function peerObstacle(socket: TLSSocket, clientName: string): AgentResponse | undefined {
   if (!socket.authorized) {
     const reason = String(socket.authorizationError ?? "no client certificate");
     return { status: 401, body: { error: `the client's certificate is not trusted: ${reason}` } };
@@ -50,7 +50,7 @@ function peerObstacle(socket: TLSSocket, clientName: string): Answer | undefined
   return { status: 403, body: { error: `the client's certificate does not carry the DNS name ${clientName}` } };
 }
 
-const ASKS: Answer = {
+const ASKS: AgentResponse = {
   status: 401,
   body: { error: "username and password of HTTP Basic are missing or wrong" },
   headers: { "www-authenticate": 'Basic realm="haptic agent", charset="UTF-8"' },

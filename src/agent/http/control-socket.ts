@@ -9,10 +9,10 @@ import { connect, createServer as createGuard, type Server as Guard, type Socket
 import { basename, dirname } from "node:path";
 import { AgentRequestError, AgentTreeError } from "../../common/errors.ts";
 import { listenPlain, type PlainServer } from "../../common/plain-server.ts";
-import type { Answer } from "../apply/context.ts";
-import { answerOf } from "./server.ts";
+import type { AgentResponse } from "../apply/context.ts";
+import { errorResponse } from "./server.ts";
 
-export type LocalHandler = (method: string, url: URL) => Promise<Answer>;
+export type LocalHandler = (method: string, url: URL) => Promise<AgentResponse>;
 
 export class LocalLock {
   readonly #guard: Guard;
@@ -42,13 +42,13 @@ export class LocalLock {
     const handler = Promise.withResolvers<LocalHandler>();
     const server = await listenPlain({ path }, (incoming, response) => {
       const url = URL.parse(incoming.url ?? "/", "http://agent");
-      const answer =
+      const pending =
         url === null
           ? Promise.reject(new AgentRequestError("invalid request URL"))
           : handler.promise.then((handle) => handle(incoming.method ?? "GET", url));
-      void answer.catch(answerOf).then((answer) => {
-        response.writeHead(answer.status, { "content-type": "application/json" });
-        response.end(`${JSON.stringify(answer.body)}\n`);
+      void pending.catch(errorResponse).then((result) => {
+        response.writeHead(result.status, { "content-type": "application/json" });
+        response.end(`${JSON.stringify(result.body)}\n`);
       });
     });
     return new LocalLock(guard, waiting, handler, server);
@@ -114,7 +114,7 @@ function claim(address: string, connected: Set<Socket>): Promise<Guard | undefin
 
 async function isInService(path: string): Promise<boolean> {
   try {
-    return (await askAgent(path, "GET", "/health")) !== undefined;
+    return (await requestAgent(path, "GET", "/health")) !== undefined;
   } catch {
     return false;
   }
@@ -124,7 +124,7 @@ async function isInService(path: string): Promise<boolean> {
  * Asks a living agent; undefined when none listens.
  * @throws AgentTreeError when it answers with an error.
  */
-export async function askAgent(path: string, method: string, target: string): Promise<unknown> {
+export async function requestAgent(path: string, method: string, target: string): Promise<unknown> {
   // An agent asks nobody, but for one that may be there before it: see plain-server.ts.
   const { request } = await import("node:http");
   return new Promise((resolve, reject) => {

@@ -11,21 +11,21 @@ import { trustForClientAuth } from "../auth/trust-anchors.ts";
 import { CredentialDirectory } from "../auth/cert-loader.ts";
 import { basicGate, certificateGate, type AgentIdentity, type Gate } from "../auth/authenticate.ts";
 import { readApplyBody, type ApplyBody, type BodyOptions } from "./multipart.ts";
-import type { Answer } from "../apply/context.ts";
+import type { AgentResponse } from "../apply/context.ts";
 
 export interface ServerHandlers {
   readonly isReady: () => boolean;
-  readonly state: (query: { readonly verify: boolean; readonly plan: boolean }) => Promise<Answer>;
+  readonly state: (query: { readonly verify: boolean; readonly plan: boolean }) => Promise<AgentResponse>;
   /** A refusal that is certain from the manifest alone, before any body is read; throws AgentRequestError for limits. */
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
-  readonly apply: (body: ApplyBody) => Promise<Answer>;
+  readonly apply: (body: ApplyBody) => Promise<AgentResponse>;
   readonly storePlan: (
     plan: { readonly id: string; readonly proof: string },
     blob: AsyncIterable<Uint8Array>,
-  ) => Promise<Answer>;
+  ) => Promise<AgentResponse>;
   /** An apply is answered, whoever refused it. */
-  readonly onApplied: (answer: Answer) => void;
+  readonly onApplied: (result: AgentResponse) => void;
 }
 
 export interface ServerOptions {
@@ -41,11 +41,11 @@ export interface ServerOptions {
 type Service = Required<Omit<ServerOptions, "identity" | "onUnusable">> & { readonly gate: Gate };
 
 /** Thrown by a handler to answer at once. */
-export class EarlyAnswer extends Error {
-  readonly answer: Answer;
-  constructor(answer: Answer) {
+export class EarlyResponse extends Error {
+  readonly result: AgentResponse;
+  constructor(result: AgentResponse) {
     super("answered early");
-    this.answer = answer;
+    this.result = result;
   }
 }
 
@@ -89,43 +89,43 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
 }
 
 async function serve(service: Service, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  let late: Answer | undefined;
+  let late: AgentResponse | undefined;
   const onIdle = (error: AgentRequestError): void => {
     if (response.headersSent) return void request.socket.destroy();
-    late = answerOf(error);
+    late = errorResponse(error);
     send(request, response, late);
     // The connection ends with its answer; who reads the body hears of that so only.
     response.once("close", () => request.destroy(error));
   };
-  let answer: Answer;
+  let result: AgentResponse;
   try {
-    answer = await route(service, request, onIdle);
+    result = await route(service, request, onIdle);
   } catch (error) {
-    answer = late ?? answerOf(error);
+    result = late ?? errorResponse(error);
   }
-  if (request.method === "POST" && request.url === "/v1/apply") service.handlers.onApplied(answer);
-  if (late === undefined) send(request, response, answer);
+  if (request.method === "POST" && request.url === "/v1/apply") service.handlers.onApplied(result);
+  if (late === undefined) send(request, response, result);
 }
 
-export function answerOf(error: unknown): Answer {
-  if (error instanceof EarlyAnswer) return error.answer;
+export function errorResponse(error: unknown): AgentResponse {
+  if (error instanceof EarlyResponse) return error.result;
   if (error instanceof AgentRequestError)
     return { status: error.status, body: { error: error.message, code: error.code } };
   const code = error instanceof HapticError ? error.code : "HAPTIC_E_AGENT_TREE";
   return { status: 500, body: { error: error instanceof Error ? error.message : String(error), code } };
 }
 
-export function send(request: IncomingMessage, response: ServerResponse, answer: Answer): void {
+export function send(request: IncomingMessage, response: ServerResponse, result: AgentResponse): void {
   // As text it leaves together with its head, in one write.
-  const body = `${JSON.stringify(answer.body)}\n`;
+  const body = `${JSON.stringify(result.body)}\n`;
   const headers: Record<string, string | number> = {
-    ...answer.headers,
+    ...result.headers,
     "content-type": "application/json",
     "content-length": Buffer.byteLength(body),
   };
   // The rest of a refused body is read and dropped, so that the client sees the answer; not without an end, though.
-  if (answer.status === 413 || answer.status === 408) headers["connection"] = "close";
-  response.writeHead(answer.status, headers);
+  if (result.status === 413 || result.status === 408) headers["connection"] = "close";
+  response.writeHead(result.status, headers);
   response.end(body);
   request.resume();
 }
@@ -134,7 +134,7 @@ async function route(
   { gate, handlers, bodyTimes, monotonic }: Service,
   request: IncomingMessage,
   onIdle: (error: AgentRequestError) => void,
-): Promise<Answer> {
+): Promise<AgentResponse> {
   const url = URL.parse(request.url ?? "/", "https://agent");
   if (url === null) throw new AgentRequestError("invalid request URL");
   if (request.method === "GET" && url.pathname === "/healthz") return { status: 200, body: { ok: true } };

@@ -51,6 +51,6 @@ export function bootstrapModel(options: BootstrapOptions): Model {
 /** Puts the first set into the files when there is none. */
 export async function ensureSet(tree: Tree, options: BootstrapOptions): Promise<Model> {
   const model = bootstrapModel(options);
-  await tree.fold(model);
+  await tree.checkpoint(model);
   return model;
 }

@@ -11,7 +11,7 @@ import {
   type HaproxySockets,
 } from "../../haproxy/index.ts";
 import { listenPlain } from "../../common/plain-server.ts";
-import { answerOf } from "../http/server.ts";
+import { errorResponse } from "../http/server.ts";
 
 export interface DrainOptions extends HaproxySockets {
   /** No new connection for so long = quiet. */
@@ -29,7 +29,7 @@ export interface Drained {
 }
 
 /** Draining configurations answer their readiness path by `var(proc.haptic.draining) -m bool`. */
-const SAY_NOT_READY = "set var proc.haptic.draining bool(true)";
+const SET_DRAINING = "set var proc.haptic.draining bool(true)";
 /** Configurations add `Connection: close` to responses while this variable is set. */
 const CLOSE_CONNECTIONS = "set var proc.haptic.closing bool(true)";
 /** Every proxy, frontends alone, every server. */
@@ -72,7 +72,7 @@ async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<D
     // The master still relays to a stopping worker, which cannot exit until the agent disconnects.
     if (session.info.stopping) throw new RuntimeError("the worker is stopping");
     await session.enableExperimental(LOOK_TIMEOUT_MS);
-    await session.command(SAY_NOT_READY, undefined, LOOK_TIMEOUT_MS);
+    await session.command(SET_DRAINING, undefined, LOOK_TIMEOUT_MS);
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);
     const { pid, startMicros } = session.info;
     const ignored = new Set(ignoredFrontends);
@@ -125,7 +125,7 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
   rmSync(path, { force: true });
   const begun = new Set<Drain>();
   let running: Drain | undefined;
-  const answerTo = async (method: string, target: string): Promise<{ status: number; body: object }> => {
+  const handleRequest = async (method: string, target: string): Promise<{ status: number; body: object }> => {
     if (method !== "GET" || target !== "/drain")
       return { status: 404, body: { error: "only GET /drain is supported" } };
     running ??= startDrain(options, letGo);
@@ -136,8 +136,8 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
   };
   // A drain is as long as it is.
   const server = await listenPlain({ path }, (request, response) => {
-    void answerTo(request.method ?? "", request.url ?? "")
-      .catch(answerOf)
+    void handleRequest(request.method ?? "", request.url ?? "")
+      .catch(errorResponse)
       .then(({ status, body }) => {
         response.writeHead(status, { "content-type": "application/json" });
         response.end(`${JSON.stringify(body)}\n`);

@@ -9,11 +9,11 @@ import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
  * the same, and the agent brings the worker what the journal holds besides.
  * @throws the reason when there is no set at all.
  */
-export async function foldForStart(holding: StateStore): Promise<void> {
+export async function checkpointForStart(store: StateStore): Promise<void> {
   try {
-    await holding.fold();
+    await store.checkpoint();
   } catch (error) {
-    if (holding.tree.folded === undefined) throw error;
+    if (store.tree.lastCheckpoint === undefined) throw error;
   }
 }
 
@@ -21,19 +21,19 @@ export async function foldForStart(holding: StateStore): Promise<void> {
  * The files become the last known good set's, or the bootstrap's when there is none or it is in force already. Runs while
  * HAProxy is down.
  */
-export async function returnToLastGood(holding: StateStore): Promise<void> {
-  const { model, tree } = holding;
-  await holding.fold();
+export async function returnToLastGood(store: StateStore): Promise<void> {
+  const { model, tree } = store;
+  await store.checkpoint();
   const name = tree.lkgName;
   const set =
     name !== undefined && tree.lkgPlanId !== model.planId
       ? { ...tree.readSet(name).model, files: tree.filesOf(name) }
       : bootstrapModel({
-          config: holding.options.config,
-          workerSocket: holding.options.workerSocket,
-          listenSocket: join(holding.options.baseDir, PRIVATE_DIR, "bootstrap.sock"),
+          config: store.options.config,
+          workerSocket: store.options.workerSocket,
+          listenSocket: join(store.options.baseDir, PRIVATE_DIR, "bootstrap.sock"),
         });
-  await holding.replace({
+  await store.replace({
     ...model,
     files: set.files,
     planId: set.planId,

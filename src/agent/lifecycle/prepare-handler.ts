@@ -1,21 +1,21 @@
 /** The start wrapper's requests to a living agent: make the files whole, or go back to the last known good set. */
 import { AgentTreeError } from "../../common/errors.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { foldForStart, returnToLastGood } from "./prepare-files.ts";
+import { checkpointForStart, returnToLastGood } from "./prepare-files.ts";
 
-interface StartTicket {
+interface PrepareRequest {
   readonly fallBack: boolean;
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
 }
 
 export class PrepareHandler {
-  readonly #holding: StateStore;
-  readonly #tickets = new Map<number, StartTicket>();
+  readonly #store: StateStore;
+  readonly #requests = new Map<number, PrepareRequest>();
   #last = 0;
 
-  constructor(holding: StateStore) {
-    this.#holding = holding;
+  constructor(store: StateStore) {
+    this.#store = store;
   }
 
   /** The promise settles when the files are ready for HAProxy to read. */
@@ -23,23 +23,23 @@ export class PrepareHandler {
     // Below zero: the charts carry numbers of applies and of starts side by side.
     this.#last -= 1;
     const id = this.#last;
-    const done = new Promise<void>((resolve, reject) => this.#tickets.set(id, { fallBack, resolve, reject }));
+    const done = new Promise<void>((resolve, reject) => this.#requests.set(id, { fallBack, resolve, reject }));
     return { id, done };
   }
 
   async serve(id: number): Promise<void> {
-    const ticket = this.#tickets.get(id);
-    if (ticket === undefined) return;
-    this.#holding.settle();
-    if (ticket.fallBack) await returnToLastGood(this.#holding);
-    else await foldForStart(this.#holding);
-    this.#tickets.delete(id);
-    ticket.resolve();
+    const request = this.#requests.get(id);
+    if (request === undefined) return;
+    this.#store.settle();
+    if (request.fallBack) await returnToLastGood(this.#store);
+    else await checkpointForStart(this.#store);
+    this.#requests.delete(id);
+    request.resolve();
   }
 
   fail(id: number, error: unknown): void {
-    const ticket = this.#tickets.get(id);
-    this.#tickets.delete(id);
-    ticket?.reject(error instanceof Error ? error : new AgentTreeError(String(error)));
+    const request = this.#requests.get(id);
+    this.#requests.delete(id);
+    request?.reject(error instanceof Error ? error : new AgentTreeError(String(error)));
   }
 }

@@ -8,12 +8,12 @@ import { firstValueFrom, timer } from "rxjs";
 import { AgentTreeError } from "../../common/errors.ts";
 import { checkConfig } from "../../haproxy/index.ts";
 import { StateStore } from "../state/state-store.ts";
-import { askAgent, LocalLock } from "../http/control-socket.ts";
+import { requestAgent, LocalLock } from "../http/control-socket.ts";
 import type { AgentPaths } from "../options.ts";
-import { foldForStart, returnToLastGood } from "./prepare-files.ts";
+import { checkpointForStart, returnToLastGood } from "./prepare-files.ts";
 
 /** An agent that holds the lock is about to listen, or about to be gone. */
-const BETWEEN_ASKING_MS = 20;
+const RETRY_DELAY_MS = 20;
 
 export interface PrepareOptions extends AgentPaths {
   /** The haproxy binary. */
@@ -33,24 +33,26 @@ export interface Prepared {
 export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   mkdirSync(options.baseDir, { recursive: true });
   for (;;) {
-    const living = await askAgent(options.localSocket, "POST", "/start");
+    const living = await requestAgent(options.localSocket, "POST", "/start");
     if (living !== undefined)
-      return checked(options, () => askAgent(options.localSocket, "POST", "/start?fallback=1").then(() => undefined));
+      return checked(options, () =>
+        requestAgent(options.localSocket, "POST", "/start?fallback=1").then(() => undefined),
+      );
     const lock = await LocalLock.tryTake(options.localSocket);
     if (lock !== undefined) return prepareAlone(options, lock);
-    await firstValueFrom(timer(BETWEEN_ASKING_MS));
+    await firstValueFrom(timer(RETRY_DELAY_MS));
   }
 }
 
 async function prepareAlone(options: PrepareOptions, lock: LocalLock): Promise<Prepared> {
   try {
-    const holding = new StateStore({ ...options });
-    await holding.recover();
-    await foldForStart(holding);
+    const store = new StateStore({ ...options });
+    await store.recover();
+    await checkpointForStart(store);
     try {
-      return await checked(options, () => returnToLastGood(holding));
+      return await checked(options, () => returnToLastGood(store));
     } finally {
-      holding.close();
+      store.close();
     }
   } finally {
     await lock.release();

@@ -73,10 +73,10 @@ const isOverride = (entry: { key?: unknown; value?: unknown } | null): boolean =
 
 /** @throws AgentRequestError naming the operation and its field. */
 export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
-  if (typeof op !== "object" || op === null || Array.isArray(op)) throw refusal("an operation is not an object");
-  if (!AGENT_OPS_34.includes(op.kind)) throw refusal(`operation ${JSON.stringify(op.kind)} is not supported`);
+  if (typeof op !== "object" || op === null || Array.isArray(op)) throw invalid("an operation is not an object");
+  if (!AGENT_OPS_34.includes(op.kind)) throw invalid(`operation ${JSON.stringify(op.kind)} is not supported`);
   const need = (condition: boolean, field: Field, what: string): void => {
-    if (!condition) throw refusal(`operation ${op.kind}: ${field} ${what}`);
+    if (!condition) throw invalid(`operation ${op.kind}: ${field} ${what}`);
   };
   for (const field of NEEDED[op.kind] ?? []) need(op[field] !== undefined, field, "is missing");
   for (const field of TEXTS) need(op[field] === undefined || isText(op[field]), field, "is not a text");
@@ -108,4 +108,4 @@ export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
   if (op.cert !== undefined) checkPath(op.cert, reserved);
 }
 
-const refusal = (message: string): AgentRequestError => new AgentRequestError(`manifest: ${message}`);
+const invalid = (message: string): AgentRequestError => new AgentRequestError(`manifest: ${message}`);

@@ -16,22 +16,22 @@ export const STATE_FILE = ".haptic-agent.json";
  */
 export function checkPath(path: string, reserved: ReadonlySet<string> = new Set()): void {
   if (typeof path !== "string") throw new AgentRequestError("a path is not a string");
-  const refuse = (why: string): never => {
+  const reject = (why: string): never => {
     throw new AgentRequestError(`path ${JSON.stringify(path.slice(0, 300))}: ${why}`);
   };
-  if (path === "") refuse("empty");
-  if (!path.isWellFormed()) refuse("is not valid Unicode");
-  if (Buffer.byteLength(path) >= LIMITS.pathBytes) refuse(`not shorter than ${LIMITS.pathBytes} bytes`);
-  if (path.startsWith("/")) refuse("not relative");
+  if (path === "") reject("empty");
+  if (!path.isWellFormed()) reject("is not valid Unicode");
+  if (Buffer.byteLength(path) >= LIMITS.pathBytes) reject(`not shorter than ${LIMITS.pathBytes} bytes`);
+  if (path.startsWith("/")) reject("not relative");
   // oxlint-disable-next-line no-control-regex
-  if (/[\u0000-\u001f\u007f\\"]/.test(path)) refuse("holds a control character, a quote or a backslash");
+  if (/[\u0000-\u001f\u007f\\"]/.test(path)) reject("holds a control character, a quote or a backslash");
   const components = path.split("/");
   for (const component of components) {
-    if (component === "") refuse("not canonical");
-    if (component.startsWith(".")) refuse("has a component that begins with a dot");
+    if (component === "") reject("not canonical");
+    if (component.startsWith(".")) reject("has a component that begins with a dot");
   }
   const first = components[0] ?? "";
-  if (first === CURRENT_LINK || reserved.has(first)) refuse("is reserved by the agent");
+  if (first === CURRENT_LINK || reserved.has(first)) reject("is reserved by the agent");
 }
 
 /** A path may not be a file and a folder at once. */

@@ -6,24 +6,24 @@ import { ownReason, type Model } from "../state/model.ts";
 export class RecoveryReloads {
   /** The last one that HAProxy gave its verdict on. */
   last: OwnReload | undefined;
-  readonly #hear: (reload: OwnReload) => void;
-  #isTold = true;
+  readonly #onReload: (reload: OwnReload) => void;
+  #isReported = true;
   /** Why the one under way was owed. */
   #reason: string | undefined;
   /** Why a reload is owed, as far as answers have told it. */
-  #toldOwed: string | null = null;
+  #reportedReason: string | null = null;
 
-  constructor(hear: (reload: OwnReload) => void) {
-    this.#hear = hear;
+  constructor(onReload: (reload: OwnReload) => void) {
+    this.#onReload = onReload;
   }
 
   /** A set waits for the reload that is owed, and its answer says why. */
-  toldOwed({ owed }: Model): void {
-    this.#toldOwed = owed;
+  markReasonReported({ owed }: Model): void {
+    this.#reportedReason = owed;
   }
 
-  begins(isAsked: boolean, model: Model): void {
-    this.#reason = isAsked || model.owed === this.#toldOwed ? undefined : ownReason(model);
+  begins(isRequested: boolean, model: Model): void {
+    this.#reason = isRequested || model.owed === this.#reportedReason ? undefined : ownReason(model);
   }
 
   /** `at` in milliseconds since 1970. */
@@ -32,14 +32,14 @@ export class RecoveryReloads {
     if (this.#reason === undefined || end === "lost") return;
     this.last = { at: new Date(at).toISOString(), plan_id: planId, reason: this.#reason, ok: end === "loaded" };
     this.#reason = undefined;
-    this.#isTold = false;
-    this.#hear(this.last);
+    this.#isReported = false;
+    this.#onReload(this.last);
   }
 
   /** What no answer has told yet; the answer that asks tells it. */
-  tell(): OwnReload | undefined {
-    const untold = this.#isTold ? undefined : this.last;
-    this.#isTold = true;
-    return untold;
+  takeUnreported(): OwnReload | undefined {
+    const unreported = this.#isReported ? undefined : this.last;
+    this.#isReported = true;
+    return unreported;
   }
 }

@@ -7,7 +7,7 @@
 const KEPT_MS = 60_000;
 const KEPT_SETS = 16;
 
-export interface Refusal {
+export interface Rejection {
   /** HAProxy's words. */
   readonly output: string;
   /** Milliseconds since 1970. */
@@ -16,27 +16,27 @@ export interface Refusal {
 }
 
 export class RejectionCache {
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #rejections = new Map<string, Rejection>();
 
   /** `proof` names the set by its bytes. */
   remember(proof: string, output: string, now: number): void {
-    this.#refusals.delete(proof);
-    this.#refusals.set(proof, { output, at: now, until: now + KEPT_MS });
-    for (const oldest of this.#refusals.keys()) {
-      if (this.#refusals.size <= KEPT_SETS) break;
-      this.#refusals.delete(oldest);
+    this.#rejections.delete(proof);
+    this.#rejections.set(proof, { output, at: now, until: now + KEPT_MS });
+    for (const oldest of this.#rejections.keys()) {
+      if (this.#rejections.size <= KEPT_SETS) break;
+      this.#rejections.delete(oldest);
     }
   }
 
-  find(proof: string, now: number): Refusal | undefined {
-    const refusal = this.#refusals.get(proof);
-    if (refusal === undefined || refusal.until > now) return refusal;
-    this.#refusals.delete(proof);
+  find(proof: string, now: number): Rejection | undefined {
+    const rejection = this.#rejections.get(proof);
+    if (rejection === undefined || rejection.until > now) return rejection;
+    this.#rejections.delete(proof);
     return undefined;
   }
 }
 
-export function tellRefusal({ output, at, until }: Refusal): string {
+export function describeRejection({ output, at, until }: Rejection): string {
   const time = (ms: number): string => new Date(ms).toISOString();
   return `HAProxy rejected these files at ${time(at)}; they are not retried before ${time(until)}: ${output}`;
 }

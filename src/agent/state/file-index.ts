@@ -1,7 +1,7 @@
 /** Checksum and directories of a file set, updated with each change so that an apply never walks all files. */
-import { formatProof, proofTerm, type ProvenFile } from "../../plan/index.ts";
+import { formatProof, checksumTerm, type ChecksumFile } from "../../plan/index.ts";
 
-export interface IndexedFile extends ProvenFile {
+export interface IndexedFile extends ChecksumFile {
   readonly reload_on_change: boolean;
 }
 type Files = ReadonlyMap<string, IndexedFile>;
@@ -16,7 +16,8 @@ interface FileIndex {
 
 const indexes = new WeakMap<Files, FileIndex>();
 
-const termOf = (file: IndexedFile | null | undefined): bigint => (file ? proofTerm(file, file.reload_on_change) : 0n);
+const termOf = (file: IndexedFile | null | undefined): bigint =>
+  file ? checksumTerm(file, file.reload_on_change) : 0n;
 
 function* parentsOf(path: string): Generator<string> {
   for (let at = path.indexOf("/"); at > 0; at = path.indexOf("/", at + 1)) yield path.slice(0, at);
@@ -52,7 +53,7 @@ export function changeFiles<F extends IndexedFile>(files: Map<string, F>, change
 }
 
 /** The `plan_proof` that `files` would have after `changes`. */
-export function proofOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
+export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
   let { sum } = indexOf(files);
   for (const [path, file] of changes) sum += termOf(file) - termOf(files.get(path));
   return formatProof(sum);

@@ -24,7 +24,7 @@ import { sha256 } from "./digests.ts";
 import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
 import { discard, linkTarget, readLink, turnLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
-import { proofOfFiles } from "./file-index.ts";
+import { checksumOfFiles } from "./file-index.ts";
 
 /** Links or small files made between two turns of the event loop. */
 const SLICE = 128;
@@ -40,19 +40,19 @@ export interface TreeOptions {
 }
 
 /** A set as it lies in its folder. */
-export interface FoldedSet {
+export interface Checkpoint {
   /** Name below `sets/`. */
   readonly name: string;
   readonly seq: number;
   readonly planId: string;
-  readonly foldedAt: number;
+  readonly createdAt: number;
   readonly files: ReadonlyMap<string, StoredFile>;
 }
 
 export class Tree {
   readonly baseDir: string;
   readonly #now: () => number;
-  #folded: FoldedSet | undefined;
+  #lastCheckpoint: Checkpoint | undefined;
   #lkg: { name: string; planId: string; proof: string } | undefined;
   /** Sets that were in force since HAProxy began to read; undefined while it does not. */
   #read: Set<string | undefined> | undefined;
@@ -71,8 +71,8 @@ export class Tree {
     for (const folder of ["sets", "staging"]) mkdirSync(this.#private(folder), { recursive: true, mode: 0o700 });
   }
 
-  get folded(): FoldedSet | undefined {
-    return this.#folded;
+  get lastCheckpoint(): Checkpoint | undefined {
+    return this.#lastCheckpoint;
   }
 
   get lkgPlanId(): string {
@@ -132,11 +132,11 @@ export class Tree {
     }
     if (name === undefined || document === undefined) return undefined;
     const model = decodeState(document);
-    this.#folded = {
+    this.#lastCheckpoint = {
       name,
       seq: model.seq,
       planId: model.planId,
-      foldedAt: document.folded_at,
+      createdAt: document.folded_at,
       files: new Map(model.files),
     };
     this.#prune(model.former);
@@ -146,10 +146,10 @@ export class Tree {
 
   /** Hashes the folded files; the paths of those that are not what the state file says. */
   async damaged(): Promise<string[]> {
-    const folded = this.#folded;
+    const checkpoint = this.#lastCheckpoint;
     const found: string[] = [];
-    for (const file of folded?.files.values() ?? []) {
-      const bytes = await readFile(join(this.#setDir(folded!.name), file.path)).catch(() => undefined);
+    for (const file of checkpoint?.files.values() ?? []) {
+      const bytes = await readFile(join(this.#setDir(checkpoint!.name), file.path)).catch(() => undefined);
       if (bytes === undefined || !isContent(file, bytes)) found.push(file.path);
     }
     return found;
@@ -157,27 +157,27 @@ export class Tree {
 
   /** True when every folded block is what the state file says. */
   async verify(): Promise<boolean> {
-    return this.#folded !== undefined && (await this.damaged()).length === 0;
+    return this.#lastCheckpoint !== undefined && (await this.damaged()).length === 0;
   }
 
   /** These folded files are not what they were: none of their content is used again. */
   forget(paths: readonly string[]): void {
     this.#reusable.clear();
-    if (this.#folded === undefined) return;
-    const files = new Map(this.#folded.files);
+    if (this.#lastCheckpoint === undefined) return;
+    const files = new Map(this.#lastCheckpoint.files);
     for (const path of paths) files.delete(path);
-    this.#folded = { ...this.#folded, files };
+    this.#lastCheckpoint = { ...this.#lastCheckpoint, files };
   }
 
   /** Writes the model as a new set and turns `current` to it. The journal's records up to `model.seq` are then spare. One at a time. */
-  async fold(model: Model): Promise<FoldedSet> {
+  async checkpoint(model: Model): Promise<Checkpoint> {
     const snapshot = snapshotOf(model);
     this.#counter += 1;
     const name = String(this.#counter);
-    const foldedAt = Math.round(this.#now() * 1000);
+    const createdAt = Math.round(this.#now() * 1000);
     const topNames = topLevel(snapshot.files.keys());
     try {
-      await this.#writeSet(name, snapshot, foldedAt);
+      await this.#writeSet(name, snapshot, createdAt);
       this.#linkTopLevel(topNames);
       turnLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
@@ -185,7 +185,7 @@ export class Tree {
       if (this.#isSpare(name)) discard(this.#setDir(name));
       throw error;
     }
-    this.#folded = { name, seq: snapshot.seq, planId: snapshot.planId, foldedAt, files: snapshot.files };
+    this.#lastCheckpoint = { name, seq: snapshot.seq, planId: snapshot.planId, createdAt, files: snapshot.files };
     this.#read?.add(name);
     if (snapshot.files.size >= REUSE_FROM) this.#reusable.set(name, snapshot.files);
     for (const file of snapshot.files.values()) {
@@ -202,7 +202,7 @@ export class Tree {
     } catch {
       // A file system that fails.
     }
-    return this.#folded;
+    return this.#lastCheckpoint;
   }
 
   /** No link leads to the set: not even one that was turned although the file system said that it was not. */
@@ -233,8 +233,8 @@ export class Tree {
     return files;
   }
 
-  async #writeSet(name: string, snapshot: Model, foldedAt: number): Promise<void> {
-    const base = this.#folded;
+  async #writeSet(name: string, snapshot: Model, createdAt: number): Promise<void> {
+    const base = this.#lastCheckpoint;
     const dir = this.#setDir(name);
     rmSync(dir, { recursive: true, force: true });
     const present = await this.#reuseObsolete(dir, snapshot.files);
@@ -262,7 +262,7 @@ export class Tree {
       turn += 1;
       if (turn % SLICE === 0) await breathe();
     }
-    const text = encodeState(snapshot, foldedAt, statSync(dir).ino);
+    const text = encodeState(snapshot, createdAt, statSync(dir).ino);
     await writeFile(join(dir, STATE_FILE), text, { mode: 0o600 });
   }
 
@@ -278,7 +278,7 @@ export class Tree {
     const { model, source } = this.readSet(name);
     const files = new Map<string, StoredFile>();
     for (const [path, file] of model.files) {
-      const same = this.#folded?.files.get(path);
+      const same = this.#lastCheckpoint?.files.get(path);
       if (same?.digest === file.digest) {
         files.set(path, file);
         continue;
@@ -292,15 +292,15 @@ export class Tree {
 
   /** The folded set becomes the last known good one. */
   promote(): void {
-    if (this.#folded === undefined) throw new AgentTreeError("there is no set to promote");
-    turnLink(this.#private("lkg"), join("sets", this.#folded.name));
-    const { name, planId, files } = this.#folded;
+    if (this.#lastCheckpoint === undefined) throw new AgentTreeError("there is no set to promote");
+    turnLink(this.#private("lkg"), join("sets", this.#lastCheckpoint.name));
+    const { name, planId, files } = this.#lastCheckpoint;
     this.#lkg = describeSet(name, planId, files);
   }
 
   /** HAProxy reads the set in force while `work` runs: its folder stays until the next fold, whatever is folded meanwhile. */
   async whileRead<T>(work: () => Promise<T>): Promise<T> {
-    this.#read = new Set([this.#folded?.name]);
+    this.#read = new Set([this.#lastCheckpoint?.name]);
     try {
       return await work();
     } finally {
@@ -311,23 +311,23 @@ export class Tree {
   /** The whole content of a held file, folded or not. A fold moves it: what was read across one is read again. */
   async content(file: StoredFile): Promise<Buffer> {
     for (;;) {
-      const base = this.#folded;
+      const base = this.#lastCheckpoint;
       try {
         const content = await this.#contentIn(base, file);
         if (content !== undefined) return content;
       } catch (error) {
-        if (this.#folded === base) throw error;
+        if (this.#lastCheckpoint === base) throw error;
       }
     }
   }
 
   /** undefined = `base` is not in force any more. */
-  async #contentIn(base: FoldedSet | undefined, file: StoredFile): Promise<Buffer | undefined> {
+  async #contentIn(base: Checkpoint | undefined, file: StoredFile): Promise<Buffer | undefined> {
     if (file.staged !== undefined) return readFile(file.staged);
     if (file.blocks.every((block) => block.bytes !== undefined))
       return Buffer.concat(file.blocks.map((block) => block.bytes as Uint8Array));
     const bytes = base === undefined ? Buffer.alloc(0) : await readFile(join(this.#setDir(base.name), file.path));
-    if (this.#folded !== base) return undefined;
+    if (this.#lastCheckpoint !== base) return undefined;
     const offsets = offsetsOf(base?.files.get(file.path));
     return Buffer.concat(
       file.blocks.map((block) => {
@@ -341,7 +341,7 @@ export class Tree {
   async #compose(
     target: string,
     file: StoredFile,
-    base: FoldedSet | undefined,
+    base: Checkpoint | undefined,
     before: StoredFile | undefined,
   ): Promise<void> {
     const offsets = offsetsOf(before);
@@ -404,7 +404,7 @@ export class Tree {
 
   /** Deletes the sets that are neither in force, nor last known good, nor what an owed reload may return to, nor being read. */
   #prune(former: string | null): void {
-    const keep = new Set([this.#folded?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
+    const keep = new Set([this.#lastCheckpoint?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
     // Two, because a promotion keeps a set out of the rotation and releases another one later.
     this.#obsolete = [...this.#reusable.keys()].filter((name) => !keep.has(name)).slice(-2);
     for (const name of readdirSync(this.#private("sets"))) {
@@ -428,7 +428,7 @@ function describeSet(
   planId: string,
   files: ReadonlyMap<string, StoredFile>,
 ): { name: string; planId: string; proof: string } {
-  return { name, planId, proof: proofOfFiles(files) };
+  return { name, planId, proof: checksumOfFiles(files) };
 }
 
 /** First components of paths. */

@@ -185,8 +185,8 @@ export class Journal {
   }
 
   /** Drops the records that a fold holds: those with a `seq` up to `folded`. */
-  cut(folded: number): void {
-    this.#kept = this.#kept.filter((record) => record.seq > folded);
+  cut(checkpoint: number): void {
+    this.#kept = this.#kept.filter((record) => record.seq > checkpoint);
     this.#rewrite();
   }
 

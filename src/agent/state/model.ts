@@ -8,7 +8,7 @@ import type { BlockRef, Token } from "../api.ts";
 import type { JournalFile, JournalRecord, ReadRecord } from "./journal.ts";
 import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles } from "./file-index.ts";
-import { keepProofs } from "./plan-checksums.ts";
+import { keepChecksums } from "./plan-checksums.ts";
 
 /** A block of a held file. Its bytes are here until a fold has put them into the file. */
 export interface StoredBlock extends BlockRef {
@@ -126,7 +126,7 @@ function fileFromJournal(
 }
 
 /** Takes one record into the model at start. Returns false when it does not fit (the model is then not to be trusted). */
-export function replay(model: Model, { record, blocks }: ReadRecord, foldedName: string | null): boolean {
+export function replay(model: Model, { record, blocks }: ReadRecord, checkpointName: string | null): boolean {
   if (record.seq <= model.seq) return true;
   if (record.type === "entry") {
     // Staged files reach the tree by the fold of the same number; not folded means that nothing was operated.
@@ -139,7 +139,7 @@ export function replay(model: Model, { record, blocks }: ReadRecord, foldedName:
       changes.set(file.path, next);
     }
     for (const path of record.removed) changes.set(path, null);
-    takeEntry(model, record, changes, foldedName);
+    takeEntry(model, record, changes, checkpointName);
     return true;
   }
   takeRecord(model, record);
@@ -151,9 +151,9 @@ export function takeEntry(
   model: Model,
   entry: Extract<JournalRecord, { type: "entry" }>,
   changes: ReadonlyMap<string, StoredFile | null>,
-  foldedName: string | null,
+  checkpointName: string | null,
 ): void {
-  if (entry.scheduled) keepProofs(model);
+  if (entry.scheduled) keepChecksums(model);
   changeFiles(model.files, changes);
   model.seq = Math.max(model.seq, entry.seq);
   model.generation += 1;
@@ -165,7 +165,7 @@ export function takeEntry(
     model.proofs.set(entry.worker_ops_plan_id, entry.worker_ops_plan_proof);
   if (entry.scheduled) {
     model.owed ??= SCHEDULED;
-    model.former ??= foldedName;
+    model.former ??= checkpointName;
   } else {
     model.runningPlanId = entry.plan_id;
   }
@@ -198,7 +198,7 @@ export function takeRecord(model: Model, record: Exclude<JournalRecord, { type: 
     case "loaded":
       model.runningPlanId = record.plan_id;
       model.workerOpsPlanId = record.plan_id;
-      keepProofs(model);
+      keepChecksums(model);
       model.worker = record.worker;
       model.owed = null;
       model.former = null;
@@ -251,7 +251,7 @@ export interface StateDocument {
 const fileJson = new WeakMap<StoredFile, string>();
 
 /** The state file's text. The files' parts are kept from fold to fold: only changed files are written anew. */
-export function encodeState(model: Model, foldedAt: number, folder: number): string {
+export function encodeState(model: Model, createdAt: number, folder: number): string {
   const head: Omit<StateDocument, "files"> = {
     format: 1,
     seq: model.seq,
@@ -267,7 +267,7 @@ export function encodeState(model: Model, foldedAt: number, folder: number): str
     former: model.former,
     pending_servers: [...model.pendingServers],
     pending_backends: [...model.pendingBackends],
-    folded_at: foldedAt,
+    folded_at: createdAt,
     folder,
   };
   const files: string[] = [];

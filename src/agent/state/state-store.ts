@@ -57,7 +57,7 @@ export class StateStore {
   /** The worker's name of a map, certificate or crt-list of the set. */
   nameOf: (path: string) => string = (path) => path;
   #journal: Journal | undefined;
-  #folding: Promise<void> | undefined;
+  #checkpointing: Promise<void> | undefined;
   #last = 0;
   /** Files and journal were read. Who asks for a fold before would have the files hold nothing. */
   #recovered = false;
@@ -67,7 +67,7 @@ export class StateStore {
   /** Written to the journal, not the tail yet: its operations are under way. */
   #open: { readonly entry: EntryRecord; readonly changes: ReadonlyMap<string, StoredFile | null> } | undefined;
   /** Entries that are not folded yet, in order, for redoing. */
-  #unfolded: EntryRecord[] = [];
+  #pendingEntries: EntryRecord[] = [];
   #done = new Map<number, { pid: number; startMicros: number }>();
 
   constructor(options: StateStoreOptions) {
@@ -92,16 +92,16 @@ export class StateStore {
 
   /** Something is in the journal that the files do not hold. */
   get dirty(): boolean {
-    return this.#recovered && this.#foldable > (this.tree.folded?.seq ?? -1);
+    return this.#recovered && this.#checkpointableSeq > (this.tree.lastCheckpoint?.seq ?? -1);
   }
 
   /** An entry that is written but not taken yet stays out of a fold, and so in the journal. */
-  get #foldable(): number {
+  get #checkpointableSeq(): number {
     return this.#open === undefined ? this.model.seq : this.#open.entry.seq - 1;
   }
 
-  get unfolded(): readonly EntryRecord[] {
-    return this.#unfolded;
+  get pendingEntries(): readonly EntryRecord[] {
+    return this.#pendingEntries;
   }
 
   /** Which worker took an entry's operations, if that is known. */
@@ -110,7 +110,7 @@ export class StateStore {
   }
 
   /** The number of the next record. */
-  number(): number {
+  nextSeq(): number {
     this.#last += 1;
     return this.#last;
   }
@@ -130,7 +130,7 @@ export class StateStore {
     this.#journal = journal;
     this.#open = undefined;
     this.#last = Math.max(loaded?.model.seq ?? 0, ...records.map(({ record }) => record.seq));
-    this.#unfolded = [];
+    this.#pendingEntries = [];
     this.#done.clear();
     if (loaded === undefined) {
       this.model = await ensureSet(this.tree, {
@@ -145,15 +145,15 @@ export class StateStore {
     let intact = !loaded.strange && loaded.damaged.length === 0;
     for (const read of records) {
       if (!intact) break;
-      const fresh = read.record.seq > (this.tree.folded?.seq ?? 0);
-      intact = replay(this.model, read, this.tree.folded?.name ?? null);
+      const fresh = read.record.seq > (this.tree.lastCheckpoint?.seq ?? 0);
+      intact = replay(this.model, read, this.tree.lastCheckpoint?.name ?? null);
       if (!fresh) continue;
-      if (read.record.type === "entry" && !read.record.staged) this.#unfolded.push(read.record);
+      if (read.record.type === "entry" && !read.record.staged) this.#pendingEntries.push(read.record);
       if (read.record.type === "done") this.#done.set(read.record.entry, read.record.worker);
     }
     if (!intact) this.#distrust(loaded.damaged);
     // A kill came between the last fold and the cut.
-    else if (this.model.seq === this.tree.folded?.seq && records.length > 0) this.#cutJournal(this.#last);
+    else if (this.model.seq === this.tree.lastCheckpoint?.seq && records.length > 0) this.#cutJournal(this.#last);
     return { intact };
   }
 
@@ -163,10 +163,10 @@ export class StateStore {
   /** Paths of folded files that are not what they shall be. */
   async checkFiles(): Promise<readonly string[]> {
     if (!this.#recovered) return [];
-    const { folded } = this.tree;
+    const { lastCheckpoint: checkpoint } = this.tree;
     const damaged = await this.tree.damaged();
     // A fold meanwhile has removed the folder that was read.
-    if (damaged.length === 0 || this.tree.folded !== folded) return [];
+    if (damaged.length === 0 || this.tree.lastCheckpoint !== checkpoint) return [];
     this.suspect = true;
     return damaged;
   }
@@ -244,8 +244,8 @@ export class StateStore {
   }
 
   /** A reload is owed. Where the journal cannot say so, the last entry lacks its `done` record, which says enough after a kill. */
-  owe(reason: string): void {
-    const record = { type: "owed", seq: this.number(), reason } as const;
+  requireReload(reason: string): void {
+    const record = { type: "owed", seq: this.nextSeq(), reason } as const;
     try {
       this.append(record);
     } catch {
@@ -257,7 +257,7 @@ export class StateStore {
   begin(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>, blocks: readonly Uint8Array[]): void {
     this.#opened.append(entry, blocks);
     this.#open = { entry, changes };
-    if (!entry.staged) this.#unfolded.push(entry);
+    if (!entry.staged) this.#pendingEntries.push(entry);
   }
 
   get #opened(): Journal {
@@ -280,7 +280,7 @@ export class StateStore {
     this.#open = undefined;
     const { pendingServers: servers, pendingBackends: backends } = this.model;
     const [former, formerBackends] = [servers.size, backends.size];
-    takeEntry(this.model, entry, changes, this.tree.folded?.name ?? null);
+    takeEntry(this.model, entry, changes, this.tree.lastCheckpoint?.name ?? null);
     this.#noteRemovals("deferred", servers.size - former, backends.size - formerBackends);
   }
 
@@ -296,24 +296,24 @@ export class StateStore {
   }
 
   /** Makes the files hold the model as it is now. One at a time: a second call waits for the first, then looks again. */
-  async fold(): Promise<void> {
-    while (this.#folding !== undefined) await this.#folding;
-    if (this.dirty) await this.#foldNow({ ...this.model, seq: this.#foldable });
+  async checkpoint(): Promise<void> {
+    while (this.#checkpointing !== undefined) await this.#checkpointing;
+    if (this.dirty) await this.#writeCheckpoint({ ...this.model, seq: this.#checkpointableSeq });
   }
 
   /** Goes to another set as a whole: first the files, then what the agent says of itself. Nothing may be under way. */
   async replace(model: Model): Promise<void> {
-    while (this.#folding !== undefined) await this.#folding;
-    const next = { ...model, seq: this.number() };
-    await this.#foldNow(next);
+    while (this.#checkpointing !== undefined) await this.#checkpointing;
+    const next = { ...model, seq: this.nextSeq() };
+    await this.#writeCheckpoint(next);
     this.model = next;
   }
 
-  async #foldNow(model: Model): Promise<void> {
-    this.#folding = this.tree
-      .fold(model)
+  async #writeCheckpoint(model: Model): Promise<void> {
+    this.#checkpointing = this.tree
+      .checkpoint(model)
       .then((set) => {
-        this.#unfolded = this.#unfolded.filter((entry) => entry.seq > set.seq);
+        this.#pendingEntries = this.#pendingEntries.filter((entry) => entry.seq > set.seq);
         for (const entry of this.#done.keys()) if (entry <= set.seq) this.#done.delete(entry);
         this.#cutJournal(set.seq);
       })
@@ -323,9 +323,9 @@ export class StateStore {
         throw error;
       })
       .finally(() => {
-        this.#folding = undefined;
+        this.#checkpointing = undefined;
       });
-    await this.#folding;
+    await this.#checkpointing;
   }
 
   /** The files hold these records now; where they cannot be dropped, their numbers tell the next start to pass over them. */

@@ -10,7 +10,7 @@ import { readOldWorkers, type ReloadLimiter } from "../reload/rate-limit.ts";
 export interface MetricsEndpointOptions {
   readonly listen: string;
   readonly tlsDir: string | undefined;
-  readonly holding: StateStore;
+  readonly store: StateStore;
   readonly pacer: ReloadLimiter;
   readonly isReady: () => boolean;
   readonly isReloadPending: () => boolean;
@@ -26,18 +26,18 @@ export interface MetricsEndpoint {
 }
 
 export async function exposeMetrics(options: MetricsEndpointOptions): Promise<MetricsEndpoint> {
-  const { holding, pacer, log } = options;
+  const { store, pacer, log } = options;
   const metrics = new AgentMetrics({
-    generation: () => holding.model.generation,
+    generation: () => store.model.generation,
     isReady: options.isReady,
     isReloadPending: options.isReloadPending,
     ejectedServers: options.ejectedServers,
     pendingRemovals: () => ({
-      server: holding.model.pendingServers.size,
-      backend: holding.model.pendingBackends.size,
+      server: store.model.pendingServers.size,
+      backend: store.model.pendingBackends.size,
     }),
     reloadIntervalMs: () => pacer.intervalMs,
-    oldWorkers: () => readOldWorkers(holding.options.masterSocket, holding.session?.info.pid).catch(() => undefined),
+    oldWorkers: () => readOldWorkers(store.options.masterSocket, store.session?.info.pid).catch(() => undefined),
   });
   metrics.addProcess();
   if (options.tlsDir !== undefined) exportCertificateExpiry(metrics.registry, options.tlsDir);

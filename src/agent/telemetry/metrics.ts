@@ -2,7 +2,7 @@
 import { Counter, Gauge, Registry } from "prom-client";
 import type { AgentNote } from "./events.ts";
 import type { OldWorkers } from "../reload/rate-limit.ts";
-import type { Answer } from "../apply/context.ts";
+import type { AgentResponse } from "../apply/context.ts";
 import type { ApplyResult, Conflict, Missing } from "../api.ts";
 
 /** What is read when the metrics are asked for. */
@@ -20,7 +20,7 @@ export interface AgentMetricSources {
 }
 
 /** Why an apply was refused, by its answer; undefined = it was taken. */
-export function refusalStage({ status, body }: Answer): string | undefined {
+export function rejectionStage({ status, body }: AgentResponse): string | undefined {
   switch (status) {
     case 200:
       return (body as ApplyResult).error?.stage;
@@ -155,10 +155,10 @@ export class AgentMetrics {
     this.registry.registerMetric(seconds);
   }
 
-  answered(answer: Answer): void {
+  recordResponse(response: AgentResponse): void {
     const { applies, refusals } = this.#counters;
-    if (answer.status === 200) applies.inc({ mode: (answer.body as ApplyResult).mode });
-    const stage = refusalStage(answer);
+    if (response.status === 200) applies.inc({ mode: (response.body as ApplyResult).mode });
+    const stage = rejectionStage(response);
     if (stage !== undefined) refusals.inc({ stage });
   }
 

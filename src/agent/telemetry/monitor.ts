@@ -8,7 +8,7 @@ import { brokenBy, type ObservedState } from "./invariants.ts";
 import type { AgentMetrics } from "./metrics.ts";
 import type { AgentNote, Invariant } from "./events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
-import type { Answer } from "../apply/context.ts";
+import type { AgentResponse } from "../apply/context.ts";
 
 export class AgentMonitor {
   /** The rule that was broken last. */
@@ -51,17 +51,17 @@ export class AgentMonitor {
     this.#metrics?.note(note);
   }
 
-  sight(holding: StateStore): ObservedState {
-    return { generation: holding.model.generation, worker: holding.session?.info, reloads: this.#reloads };
+  observe(store: StateStore): ObservedState {
+    return { generation: store.model.generation, worker: store.session?.info, reloads: this.#reloads };
   }
 
   /** An apply was answered. */
-  answered(answer: Answer): void {
-    this.#metrics?.answered(answer);
+  recordResponse(response: AgentResponse): void {
+    this.#metrics?.recordResponse(response);
   }
 
   /** An apply went through: is it what its answer says? */
-  judge(result: ApplyResult, before: ObservedState, after: ObservedState): void {
+  checkInvariants(result: ApplyResult, before: ObservedState, after: ObservedState): void {
     for (const invariant of brokenBy(result, before, after)) this.note({ what: "broken", invariant });
   }
 
@@ -73,7 +73,7 @@ export class AgentMonitor {
   }
 
   /** After `verify=1`: are the files what they shall be, and is the journal as short as it can be? */
-  checkFiles(holding: StateStore, damaged: readonly string[]): void {
+  checkFiles(store: StateStore, damaged: readonly string[]): void {
     if (damaged.length === 0 && this.broken === "disk_is_the_desired_set") this.broken = undefined;
     if (damaged.length > 0) {
       this.#log.error(
@@ -82,6 +82,6 @@ export class AgentMonitor {
       );
       this.note({ what: "broken", invariant: "disk_is_the_desired_set" });
     }
-    if (holding.journalLingers) this.note({ what: "broken", invariant: "journal_only_while_diverged" });
+    if (store.journalLingers) this.note({ what: "broken", invariant: "journal_only_while_diverged" });
   }
 }

@@ -13,44 +13,47 @@ const MARGIN_MICROS = 20_000;
  * - Another worker, started after the last fold: it has the folded set; all later entries are redone.
  * - Another worker, started before: which set it has read is not known.
  */
-export async function reconcile(holding: StateStore): Promise<boolean> {
-  holding.settle();
-  const { model } = holding;
-  const folded = holding.tree.folded;
-  if (model.planId === "" || folded === undefined) return false;
-  const same = holding.sameWorker;
+export async function reconcile(store: StateStore): Promise<boolean> {
+  store.settle();
+  const { model } = store;
+  const checkpoint = store.tree.lastCheckpoint;
+  if (model.planId === "" || checkpoint === undefined) return false;
+  const same = store.sameWorker;
   if (!same) {
-    if (holding.worker.startMicros <= folded.foldedAt + MARGIN_MICROS)
-      return owe(holding, "the worker's configuration is unknown");
+    if (store.worker.startMicros <= checkpoint.createdAt + MARGIN_MICROS)
+      return requireReload(store, "the worker's configuration is unknown");
     if (model.owed !== null) {
-      if (holding.unfolded.length > 0) return true;
-      adoptStarted(holding);
+      if (store.pendingEntries.length > 0) return true;
+      adoptStarted(store);
       return false;
     }
-    if (holding.unfolded.length === 0) {
-      adoptStarted(holding);
+    if (store.pendingEntries.length === 0) {
+      adoptStarted(store);
       return false;
     }
   }
   if (model.owed !== null) return true;
-  const entries = same ? holding.unfolded.filter((entry) => holding.doneBy(entry.seq) === undefined) : holding.unfolded;
+  const entries = same
+    ? store.pendingEntries.filter((entry) => store.doneBy(entry.seq) === undefined)
+    : store.pendingEntries;
   for (const entry of entries) {
-    const { ok, outcomes } = await operateEntry(holding, entry, undefined, true);
-    if (!ok) return owe(holding, outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected");
-    const { pid, startMicros } = holding.worker;
-    holding.append({ type: "done", seq: holding.number(), entry: entry.seq, worker: { pid, startMicros } });
+    const { ok, outcomes } = await operateEntry(store, entry, undefined, true);
+    if (!ok)
+      return requireReload(store, outcomes.find((outcome) => !outcome.ok)?.output ?? "an operation was rejected");
+    const { pid, startMicros } = store.worker;
+    store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } });
   }
   if (entries.length === 0) return false;
   const difference = await differsFrom(
-    holding,
+    store,
     entries.flatMap((entry) => entry.ops),
   );
   if (difference === undefined) return false;
-  holding.note({ what: "divergence", ...difference });
-  return owe(holding, `the worker was read back: ${difference.text}`);
+  store.note({ what: "divergence", ...difference });
+  return requireReload(store, `the worker was read back: ${difference.text}`);
 }
 
-function owe(holding: StateStore, reason: string): boolean {
-  holding.append({ type: "owed", seq: holding.number(), reason });
+function requireReload(store: StateStore, reason: string): boolean {
+  store.append({ type: "owed", seq: store.nextSeq(), reason });
   return true;
 }

@@ -62,7 +62,7 @@ function record(
   success: "done" | "superseded",
 ): void {
   const ended = names.filter((_, index) => results[index] !== "busy");
-  if (ended.length > 0) store.append({ type: "deleted", seq: store.number(), names: ended });
+  if (ended.length > 0) store.append({ type: "deleted", seq: store.nextSeq(), names: ended });
   for (const [index, name] of names.entries())
     if (results[index] !== "busy") noteRemoval(store, name, results[index] === "gone" ? success : "abandoned");
 }

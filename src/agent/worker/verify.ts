@@ -29,8 +29,8 @@ interface Expected {
 }
 
 /** The first difference; undefined when there is none. */
-export async function differsFrom(holding: StateStore, ops: readonly Op[]): Promise<Difference | undefined> {
-  const session = holding.session;
+export async function differsFrom(store: StateStore, ops: readonly Op[]): Promise<Difference | undefined> {
+  const session = store.session;
   if (session === undefined) throw new RuntimeError("HAProxy is not running");
   const expected: Expected = {
     servers: new Map(),
@@ -42,11 +42,11 @@ export async function differsFrom(holding: StateStore, ops: readonly Op[]): Prom
   };
   for (const op of ops) expect(op, expected);
   return (
-    (await backendDifference(session, holding, expected)) ??
+    (await backendDifference(session, store, expected)) ??
     (await serverDifference(session, expected)) ??
-    (await mapDifference(session, holding, expected)) ??
-    (await fileDifference(session, holding, expected.files)) ??
-    (await listDifference(session, holding, expected.listed))
+    (await mapDifference(session, store, expected)) ??
+    (await fileDifference(session, store, expected.files)) ??
+    (await listDifference(session, store, expected.listed))
   );
 }
 
@@ -57,39 +57,39 @@ const READ_OPS = 1_000;
  * Is the worker what the operations since the last look were to make of it? True when it is not: a reload is owed then. Where an
  * apply came between, nothing is concluded; the next look is at all of it.
  */
-export async function readBack(holding: StateStore): Promise<boolean> {
-  const { operated, model } = holding;
+export async function readBack(store: StateStore): Promise<boolean> {
+  const { operated, model } = store;
   if (operated.length === 0) return false;
   const { generation } = model;
   const isMoving = (): boolean =>
-    holding.isOperating ||
-    holding.model.generation !== generation ||
-    holding.model !== model ||
+    store.isOperating ||
+    store.model.generation !== generation ||
+    store.model !== model ||
     // A worker was loaded meanwhile.
-    holding.operated !== operated;
-  if (model.owed !== null || !holding.sameWorker) {
+    store.operated !== operated;
+  if (model.owed !== null || !store.sameWorker) {
     // The reload makes up for everything.
-    holding.operated = [];
+    store.operated = [];
     return false;
   }
   if (isMoving()) return false;
-  const difference = await differsFrom(holding, operated.slice(-READ_OPS));
+  const difference = await differsFrom(store, operated.slice(-READ_OPS));
   if (isMoving()) return false;
-  holding.operated = [];
+  store.operated = [];
   if (difference === undefined) return false;
-  holding.note({ what: "divergence", ...difference });
-  holding.owe(`the worker was read back: ${difference.text}`);
+  store.note({ what: "divergence", ...difference });
+  store.requireReload(`the worker was read back: ${difference.text}`);
   return true;
 }
 
 async function backendDifference(
   session: RuntimeSession,
-  holding: StateStore,
+  store: StateStore,
   { backends }: Expected,
 ): Promise<Difference | undefined> {
   for (const [name, isWanted] of backends) {
     // One that is to go may wait for its removal.
-    if (!isWanted && holding.model.pendingBackends.has(name)) continue;
+    if (!isWanted && store.model.pendingBackends.has(name)) continue;
     // Asked for by its name: `show backend` lists all that there are.
     const isThere = (await readServers(session, name)) !== undefined;
     if (isThere !== isWanted)
@@ -111,11 +111,11 @@ async function serverDifference(session: RuntimeSession, { servers }: Expected):
 
 async function mapDifference(
   session: RuntimeSession,
-  holding: StateStore,
+  store: StateStore,
   { entries, maps }: Expected,
 ): Promise<Difference | undefined> {
   for (const { path, key, value } of entries.values()) {
-    const held = await getEntry(session, holding.nameOf(path), key);
+    const held = await getEntry(session, store.nameOf(path), key);
     if (held === value) continue;
     const how = held === undefined ? "is absent" : value === undefined ? "is still there" : "has another value";
     // The key is left out: this text is logged, and the keys of a sensitive map are secrets.
@@ -124,10 +124,10 @@ async function mapDifference(
   if (maps.size === 0) return undefined;
   const lines = (await session.command("show map")).text.split("\n");
   for (const path of maps) {
-    const content = await holding.contentOf(path);
+    const content = await store.contentOf(path);
     if (content === undefined) continue;
     const wanted = parseMapFile(content.toString("utf8")).length;
-    const name = holding.nameOf(path);
+    const name = store.nameOf(path);
     const line = lines.find((each) => each.includes(`(${name})`));
     if (Number(/entry_cnt=(\d+)/.exec(line ?? "")?.[1]) === wanted) continue;
     // entry_cnt is too high for a map that is used with several match types, such as map_beg and map_str.
@@ -139,16 +139,16 @@ async function mapDifference(
 
 async function fileDifference(
   session: RuntimeSession,
-  holding: StateStore,
+  store: StateStore,
   files: Expected["files"],
 ): Promise<Difference | undefined> {
   for (const [path, { noun, held }] of files) {
     // What is to go may be in use still.
     if (!held) continue;
     const object = noun === "cert" ? ("certificate" as const) : ("ca" as const);
-    const shown = (await session.command(`show ssl ${noun} ${holding.nameOf(path)}`)).text;
+    const shown = (await session.command(`show ssl ${noun} ${store.nameOf(path)}`)).text;
     if (!/^Filename: /m.test(shown)) return { object, text: `${path} is not loaded` };
-    const content = await holding.contentOf(path);
+    const content = await store.contentOf(path);
     const wanted = content === undefined ? [] : fingerprints(content);
     const missing = (noun === "cert" ? wanted.slice(0, 1) : wanted).find((print) => !shown.includes(print));
     if (missing !== undefined) return { object, text: `${path} has other certificates than its file` };
@@ -158,16 +158,16 @@ async function fileDifference(
 
 async function listDifference(
   session: RuntimeSession,
-  holding: StateStore,
+  store: StateStore,
   listed: Expected["listed"],
 ): Promise<Difference | undefined> {
   const lists = new Map<string, Set<string>>();
   for (const { path, cert, held } of listed.values()) {
     if (!lists.has(path)) {
-      const { text } = await session.command(`show ssl crt-list ${holding.nameOf(path)}`);
+      const { text } = await session.command(`show ssl crt-list ${store.nameOf(path)}`);
       lists.set(path, new Set(text.split("\n").map((line) => line.split(" ", 1)[0] ?? "")));
     }
-    if (lists.get(path)!.has(holding.nameOf(cert)) !== held)
+    if (lists.get(path)!.has(store.nameOf(cert)) !== held)
       return { object: "crt-list", text: `crt-list ${path} ${held ? "lacks" : "still has"} ${cert}` };
   }
   return undefined;

@@ -1,5 +1,5 @@
 /** Formats the result of `haptic diff`. */
-import { type Op, redactOperations, tellCause, tellHint, tellReason } from "../../plan/index.ts";
+import { type Op, redactOperations, describeCause, describeHint, describeReason } from "../../plan/index.ts";
 import type { PlanDiff, PlanFile } from "../../plan/types.ts";
 
 /** The difference for one version of HAProxy. */
@@ -34,8 +34,8 @@ function bodyOf({ verdict, reloads, ops, inPlaceOps, changed, removed }: PlanDif
   const lines = [WORDS[verdict]];
   // The words are those of statuses, Events and logs.
   for (const reason of reloads) {
-    const hint = tellHint(reason);
-    lines.push(`  because ${tellCause(reason)}${hint === "" ? "" : ";"}`);
+    const hint = describeHint(reason);
+    lines.push(`  because ${describeCause(reason)}${hint === "" ? "" : ";"}`);
     if (hint !== "") lines.push(`          ${hint}`);
   }
   lines.push(
@@ -84,7 +84,7 @@ export function diffJson({ haproxy, diff }: VersionDiff): object {
   return {
     haproxy,
     verdict,
-    reasons: reloads.map((reason) => ({ ...reason, told: tellReason(reason) })),
+    reasons: reloads.map((reason) => ({ ...reason, told: describeReason(reason) })),
     operations: redactOperations(ops, changed),
     inPlaceOperations: verdict === "reload" ? redactOperations(inPlaceOps, changed) : [],
     files: { changed: changed.map(fileJson), removed },

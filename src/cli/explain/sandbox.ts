@@ -10,7 +10,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { ConfigError } from "../../common/errors.ts";
-import { claimScratch, haproxyEnvironment, judge, maskVariables } from "../../haproxy/index.ts";
+import { claimScratch, haproxyEnvironment, parseCheckResult, maskVariables } from "../../haproxy/index.ts";
 import { joinBlocks, redactSecrets, type RenderPlan } from "../../plan/index.ts";
 import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS, STUB_SOCKET } from "./isolate.ts";
 import type { VARIABLES } from "./isolate.ts";
@@ -151,7 +151,11 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
   const assertRunning = async (): Promise<void> => {
     if (!hasExited) return;
     await close();
-    const { message } = judge(1, maskVariables(redactSecrets(messages, plan.files.values()), process.env), binary);
+    const { message } = parseCheckResult(
+      1,
+      maskVariables(redactSecrets(messages, plan.files.values()), process.env),
+      binary,
+    );
     throw new ConfigError(
       `the private HAProxy stopped:\n${message}`,
       [],

@@ -1,7 +1,7 @@
 /** Renders, compares, checks and tests the playground's files, with the same code and limits as the other commands. */
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
-import { agentOpsBeside } from "../../agent/index.ts";
+import { agentOpsForVersion } from "../../agent/index.ts";
 import { CONFIG_KIND, fieldPath, type HAProxyTemplateConfig, parseObjects, PODS_ALIAS } from "../../config/index.ts";
 import { MAX_OPS } from "../../controller/index.ts";
 import {
@@ -218,7 +218,7 @@ export class Evaluator {
     const haproxy = this.#version;
     const diff = diffPlans(plan, before, {
       haproxyVersion: haproxy,
-      agentOps: new Set(agentOpsBeside(haproxy)),
+      agentOps: new Set(agentOpsForVersion(haproxy)),
       maxOps: MAX_OPS,
     });
     return { type: "compared", verdict: diff.verdict, details: diffText([{ haproxy, diff }]) };

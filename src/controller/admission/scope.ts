@@ -7,7 +7,7 @@ import type { ControllerServices } from "../services.ts";
 
 /** `checkFiles` is admission's own HAProxy slot, so that neither it nor the render gate waits for the other. */
 export function followReviewScope(
-  { iterations, verdicts, bus }: ControllerServices,
+  { iterations, planChecker, bus }: ControllerServices,
   checkFiles: CheckFiles,
 ): () => ReviewScope | undefined {
   const create = ({ config: { assembled }, service, inputs, validators }: Iteration): ReviewScope => ({
@@ -15,7 +15,7 @@ export function followReviewScope(
     service,
     context: () => inputs.context(),
     check: (plan, comparison, signal) =>
-      validators.before(() => verdicts.changes.checkDifference(plan, comparison, checkFiles, signal))(plan, signal),
+      validators.before(() => planChecker.changes.checkDifference(plan, comparison, checkFiles, signal))(plan, signal),
     needsSingleSubject: JSON.stringify(toTemplateSources(assembled)).includes("admissionSubject"),
     async isolate(signal) {
       const { revision } = inputs.quarantine;

@@ -6,7 +6,7 @@ export function connectAgents(transport: AgentTransport): AgentConnect {
   const scheme = transport.tls === undefined ? "http" : "https";
   return (address) => {
     // Callers limit each request with its signal.
-    const client = createAgentClient({ ...transport, answerTimeoutMs: 0, url: `${scheme}://${address}` });
+    const client = createAgentClient({ ...transport, responseTimeoutMs: 0, url: `${scheme}://${address}` });
     return {
       state: ({ verify, plan }, signal) => client.state({ verify, plan }, signal),
       apply: (manifest, parts, signal) =>

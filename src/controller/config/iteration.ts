@@ -49,7 +49,7 @@ export interface IterationDeps {
   readonly capabilities: () => Readonly<Record<string, boolean>>;
   readonly deployed: DeployedStateTracker;
   readonly http: HttpSources;
-  readonly verdicts: PlanChecker;
+  readonly planChecker: PlanChecker;
   readonly plans: PlanCache;
   readonly quarantineStore: QuarantineStore;
 }
@@ -84,8 +84,8 @@ export class Iteration {
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
-    this.check = this.validators.before((plan, signal) => deps.verdicts.judgePlan(plan, signal));
-    this.checkChange = this.validators.before((plan, signal) => deps.verdicts.checkChange(plan, signal));
+    this.check = this.validators.before((plan, signal) => deps.planChecker.judgePlan(plan, signal));
+    this.checkChange = this.validators.before((plan, signal) => deps.planChecker.checkChange(plan, signal));
     this.inputs = new AcceptedInputs({
       catalog: createCatalog(config.assembled.spec),
       service,

@@ -2,7 +2,7 @@
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
-import { diffPlans, planProof, splices, WORKER_BEHIND } from "../../plan/index.ts";
+import { diffPlans, planChecksum, splices, WORKER_BEHIND } from "../../plan/index.ts";
 import type { DiffOptions } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts";
@@ -100,7 +100,7 @@ const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
   identity_version: IDENTITY_VERSION,
   plan_id: plan.id,
   plan_schema_version: PLAN_SCHEMA_VERSION,
-  plan_proof: planProof(plan),
+  plan_proof: planChecksum(plan),
   token,
   expected_prev_plan_id: pod.applied,
   expected_prev_plan_proof: pod.proofs.applied,
@@ -194,7 +194,7 @@ export function deltaDelivery(
         expected_worker_ops_plan_proof: pod.proofs.workerOps,
       }),
       ...(inPlaceOps.length > 0 &&
-        pod.workerOps !== "" && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planProof(plan) }),
+        pod.workerOps !== "" && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planChecksum(plan) }),
       changed,
       removed: [...diff.removed],
       ops,

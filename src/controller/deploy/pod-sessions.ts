@@ -6,7 +6,7 @@ import {
   agentVersion,
   decodePlan,
   encodePlan,
-  planProof,
+  planChecksum,
   REFUSED_PLAN,
   UNKNOWN_BASELINE,
   WHOLE_SET,
@@ -314,7 +314,7 @@ export class PodSessions {
     if (state.applied === "") return undefined;
     const { applied: proof } = state.proofs;
     // Files that only bear the plan's name are no baseline.
-    const isOf = (plan: RenderPlan): boolean => proof === "" || planProof(plan) === proof;
+    const isOf = (plan: RenderPlan): boolean => proof === "" || planChecksum(plan) === proof;
     const held = this.#deps.plans.get(state.applied);
     if (held !== undefined) return isOf(held) ? held : undefined;
     if (!state.blobStored) return undefined;

@@ -1,10 +1,10 @@
 /** Why a pod's HAProxy was reloaded, as the controller tells it: reasons of the difference, of the pod's state, and the agent's own. */
 import type { ApplyResult } from "../../agent/api.ts";
-import { objectName, reloadReason, type ReloadReason, tellReason } from "../../plan/index.ts";
+import { objectName, reloadReason, type ReloadReason, describeReason } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
-export const tellReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(tellReason);
+export const tellReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
 
 /** What the agent reloads, or owes a reload, though no apply asked for it. */
 export const agentReload = (reason: string): ReloadReason =>

@@ -16,7 +16,7 @@ import { refusalOf } from "./apply-error.ts";
 import { fullDelivery, podStateOf } from "./apply-request.ts";
 
 /** The published files as a plan without declared structure, so the first regular deployment after it reloads. */
-async function loadPublished({ ports, verdicts }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
+async function loadPublished({ ports, planChecker }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
   const published = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
   if (published === undefined) throw new ControllerError("no configuration has been accepted and published yet");
   const files = ChunkedTree.from(
@@ -24,7 +24,7 @@ async function loadPublished({ ports, verdicts }: ControllerServices, signal: Ab
     fileDigest,
   );
   const plan = assemblePlan({ ...emptyTrees(), files });
-  const { passed, message } = await verdicts.judgePlan(plan, signal);
+  const { passed, message } = await planChecker.judgePlan(plan, signal);
   if (!passed) throw new ControllerError(`HAProxy rejects the published configuration: ${message}`);
   return plan;
 }
@@ -70,10 +70,10 @@ async function restorePod(
   }
 }
 
-function report({ records }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
+function report({ faultReporter }: ControllerServices, { state, message }: Omit<RetainedConfigEmitted, "type">): void {
   const active = "new pods get the last accepted configuration until the error in the Validated condition is fixed";
-  records.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
-  records.warnOnConfig(
+  faultReporter.warnOnConfig("retained", "RetainedConfigActive", state === "active" ? active : undefined);
+  faultReporter.warnOnConfig(
     "retainedError",
     "RetainedConfigUnavailable",
     state === "unavailable" ? `new pods cannot be configured: ${message}` : undefined,
@@ -81,7 +81,7 @@ function report({ records }: ControllerServices, { state, message }: Omit<Retain
 }
 
 export function retainedConfigFeature(services: ControllerServices): Feature {
-  const { bus, actors, records, iterations, plans } = services;
+  const { bus, actors, faultReporter, iterations, plans } = services;
   let retained: RenderPlan | undefined;
   bus.observe("retained", (event) => {
     if (event.type === "PLAN.PASSED") retained = plans.get(event.planId) ?? retained;
@@ -100,7 +100,7 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
     return results.filter((result) => result.status === "fulfilled" && result.value).length;
   };
   const isNeeded = (): boolean => {
-    const { config, render, refusal } = records.book;
+    const { config, render, refusal } = faultReporter.book;
     return iterations.serving === undefined ? config?.status === "False" : render !== "" || refusal !== "";
   };
   const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });

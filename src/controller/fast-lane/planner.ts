@@ -11,7 +11,7 @@ import { BaseTracker } from "./base-tracker.ts";
 import { Lane } from "./lane.ts";
 import { hasSameStructure } from "./structure.ts";
 
-type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "verdicts">;
+type PlannerDeps = Pick<ControllerServices, "iterations" | "plans" | "planChecker">;
 
 const NOTHING: FastLaneResult = { planId: "", hasMore: false };
 
@@ -92,8 +92,8 @@ export class FastLanePlanner {
 
   /** The plan's id, or "" when it is scheduled already or known to be invalid. */
   #offer(plan: RenderPlan): string {
-    const { plans, verdicts } = this.#deps;
-    if (plan.id === this.#tracker.scheduled || verdicts.of(plan.id)?.passed === false) return "";
+    const { plans, planChecker } = this.#deps;
+    if (plan.id === this.#tracker.scheduled || planChecker.of(plan.id)?.passed === false) return "";
     plans.hold("expedited", plan.id);
     plans.put(plan);
     return plan.id;

@@ -9,7 +9,7 @@ import { onBus } from "../runtime/component.ts";
 import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 
-export function validatorMonitorFeature({ bus, actors, iterations, records }: ControllerServices): Feature {
+export function validatorMonitorFeature({ bus, actors, iterations, faultReporter }: ControllerServices): Feature {
   let problem: string | undefined;
   const probe = fromPromise<ValidatorHealth>(async ({ signal }) => {
     const validators = iterations.serving?.validators;
@@ -17,9 +17,9 @@ export function validatorMonitorFeature({ bus, actors, iterations, records }: Co
     signal.throwIfAborted();
     problem =
       errors.length === 0 ? undefined : `${errors.join("; ")}. No change is deployed until the sidecar responds.`;
-    records.warnOnConfig("validators", "ValidatorUnavailable", problem);
+    faultReporter.warnOnConfig("validators", "ValidatorUnavailable", problem);
     if (validators?.isEmpty === false) return problem === undefined ? "reachable" : "unreachable";
-    records.warnOnConfig("validatorWarnings", "ValidatorWarning", undefined);
+    faultReporter.warnOnConfig("validatorWarnings", "ValidatorWarning", undefined);
     return "none";
   });
   const machine = onBus(validatorMonitorMachine.provide({ actors: { probe } }), validatorMonitorReads, bus, actors);

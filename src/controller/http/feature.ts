@@ -40,15 +40,15 @@ function report(services: ControllerServices): void {
   for (const reason of REASONS) {
     const lines = (byReason.get(reason) ?? []).map(({ url, message }) => `${url}: ${message}`);
     if (lines.length > LISTED) lines.splice(LISTED, Infinity, "See /debug/vars/httpSources for more.");
-    services.records.warnOnConfig(reason, reason, lines.length === 0 ? undefined : lines.join("\n"));
+    services.faultReporter.warnOnConfig(reason, reason, lines.length === 0 ? undefined : lines.join("\n"));
   }
 }
 
 function connectToBus(services: ControllerServices): void {
-  const { bus, http, iterations, plans, verdicts } = services;
+  const { bus, http, iterations, plans, planChecker } = services;
   bus.observe("httpConfirmation", (event) => {
     if (event.type !== "PLAN.PASSED" && event.type !== "PLAN.RENDERED" && event.type !== "GRAPH.WARMED") return;
-    const plan = verdicts.of(event.planId)?.passed === true ? plans.get(event.planId) : undefined;
+    const plan = planChecker.of(event.planId)?.passed === true ? plans.get(event.planId) : undefined;
     if (plan !== undefined) iterations.serving?.http.notePassed(plan);
   });
   http.on("fetched", (source, result) => {

@@ -33,7 +33,7 @@ function describe({ input, reason, message }: Rejection) {
   return { object, reason, message, serving: servingOf(input) };
 }
 
-function report({ faults, records }: ControllerServices, quarantine: Quarantine): void {
+function report({ faults, faultReporter }: ControllerServices, quarantine: Quarantine): void {
   const warnings = quarantine
     .list()
     .map(describe)
@@ -49,7 +49,7 @@ function report({ faults, records }: ControllerServices, quarantine: Quarantine)
       object: `${warning.object.kind} ${warning.object.namespace}/${warning.object.name}`,
     })),
   );
-  records.ledger.state("quarantine", warnings);
+  faultReporter.eventQueue.state("quarantine", warnings);
 }
 
 export function isolatorFeature(services: ControllerServices): Feature {

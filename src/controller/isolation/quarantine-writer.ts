@@ -10,8 +10,9 @@ import type { ControllerServices } from "../services.ts";
 import { toRecord } from "./records.ts";
 
 export function quarantineWriterFeature(services: ControllerServices): Feature {
-  const { bus, actors, iterations, source, records, quarantineStore: store, term, backoffMs } = services;
-  const warn = (message?: string): void => records.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
+  const { bus, actors, iterations, source, faultReporter, quarantineStore: store, term, backoffMs } = services;
+  const warn = (message?: string): void =>
+    faultReporter.warnOnConfig("quarantineStore", "QuarantineNotStored", message);
   const currentState = (): string => {
     const quarantine = iterations.serving?.inputs.quarantine;
     return `${term.epoch} ${iterations.count} ${quarantine?.revision} ${quarantine?.attemptCount}`;

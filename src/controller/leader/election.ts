@@ -171,18 +171,18 @@ export class LeaseLock {
   }
 }
 
-export const wireLeaderElection = (desk: LeaseLock, bus: Bus, registry: ActorRegistry) =>
+export const wireLeaderElection = (lock: LeaseLock, bus: Bus, registry: ActorRegistry) =>
   onBus(
     leaderElectionMachine.provide({
       actors: {
         watchLease: fromCallback<LeaderElectionEvent, ElectionSettings>(({ input, sendBack }) =>
-          desk.watch(input, (lease) => {
+          lock.watch(input, (lease) => {
             sendBack({ type: "LEASE.SEEN", lease });
           }),
         ),
-        claim: fromPromise<ClaimReply, ClaimRequest>(({ input, signal }) => desk.claim(input, signal)),
-        renew: fromPromise<RenewReply>(({ signal }) => desk.renew(signal)),
-        release: fromPromise<void>(({ signal }) => desk.release(signal)),
+        claim: fromPromise<ClaimReply, ClaimRequest>(({ input, signal }) => lock.claim(input, signal)),
+        renew: fromPromise<RenewReply>(({ signal }) => lock.renew(signal)),
+        release: fromPromise<void>(({ signal }) => lock.release(signal)),
       },
     }),
     leaderElectionReads,

@@ -22,7 +22,7 @@ export interface CoordinatorDeps {
   readonly term: Term;
   readonly quarantineStore: QuarantineStore;
   readonly plans: PlanCache;
-  readonly records: FaultReporter;
+  readonly faultReporter: FaultReporter;
   readonly observation: Pick<ControllerObserver, "renderBegan" | "renderMeasured">;
   readonly log: Log;
 }
@@ -40,7 +40,7 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
 }
 
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
-  const { iterations, term, plans, records, observation, log } = deps;
+  const { iterations, term, plans, faultReporter, observation, log } = deps;
   const { serving, count } = iterations;
   observation.renderBegan();
   if (serving === undefined) throw new ControllerError("no configuration is active");
@@ -60,7 +60,7 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     if (verdict instanceof ValidatorError) return { ...failure, cause: "validatorUnavailable" };
     if (!verdict.passed) return { ...failure, cause: "validatorRejected" };
     const { warnings = [] } = verdict;
-    records.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
+    faultReporter.warnOnConfig("validatorWarnings", "ValidatorWarning", warnings.slice(0, 10).join("\n") || undefined);
   }
   const seq = term.nextRender();
   term.lastRender = {

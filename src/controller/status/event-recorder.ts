@@ -14,8 +14,15 @@ const statusOf = (error: unknown): number => (error as { status?: number }).stat
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;
 
-export function eventRecorderFeature({ ports, records, term, bus, actors, backoffMs }: ControllerServices): Feature {
-  const queue = records.ledger;
+export function eventRecorderFeature({
+  ports,
+  faultReporter,
+  term,
+  bus,
+  actors,
+  backoffMs,
+}: ControllerServices): Feature {
+  const queue = faultReporter.eventQueue;
   const writer = new EventWriter({
     client: ports.kube,
     component: "haptic",
@@ -25,7 +32,7 @@ export function eventRecorderFeature({ ports, records, term, bus, actors, backof
   });
   bus.observe("templateEvents", (event) => {
     if (event.type === "PLAN.RENDERED" && term.lastRender !== undefined)
-      records.objects.setEvents(term.lastRender.effects.events);
+      faultReporter.objects.setEvents(term.lastRender.effects.events);
   });
 
   async function recordBatch(signal: AbortSignal): Promise<Batch> {

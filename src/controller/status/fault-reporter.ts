@@ -54,7 +54,7 @@ const MISSING =
   "the configuration object does not exist; kubectl apply of it (with haptic dev: saving its file again) brings it back";
 
 export class FaultReporter {
-  readonly ledger = new EventQueue();
+  readonly eventQueue = new EventQueue();
   /** Id of the newest render; "" before the first. */
   renderedPlan = "";
   readonly counters: Counters = {
@@ -77,7 +77,7 @@ export class FaultReporter {
 
   constructor(deps: FaultReporterDeps) {
     this.#deps = deps;
-    this.objects = new ObjectWarnings(deps.faults, this.ledger);
+    this.objects = new ObjectWarnings(deps.faults, this.eventQueue);
   }
 
   get configSubject(): EventSubject {
@@ -91,7 +91,7 @@ export class FaultReporter {
   #watchIsWell(watch: string): void {
     this.#faultedWatches.delete(watch);
     this.#deps.faults.state(`watch:${watch}`, []);
-    this.ledger.state(`watch:${watch}`, []);
+    this.eventQueue.state(`watch:${watch}`, []);
   }
 
   /** Hears the bus before the charts do. */
@@ -113,16 +113,16 @@ export class FaultReporter {
         faults.state("render", []);
         faults.state("gate", []);
         for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#watchIsWell(watch);
-        if (this.ledger.stands("config")) this.ledger.state("config", [], "Validated");
+        if (this.eventQueue.stands("config")) this.eventQueue.state("config", [], "Validated");
         else if (this.#deps.observedGeneration() !== event.generation) {
-          this.ledger.note({
+          this.eventQueue.note({
             object: this.#deps.subject(),
             reason: "Validated",
             message: `generation ${event.generation} is valid`,
           });
         }
-        this.ledger.state("render", []);
-        return this.ledger.state("gate", [], "RenderAcceptedByHAProxy");
+        this.eventQueue.state("render", []);
+        return this.eventQueue.state("gate", [], "RenderAcceptedByHAProxy");
       }
       case "RENDER.FAILED":
         this.counters.renderFailures += 1;
@@ -133,21 +133,21 @@ export class FaultReporter {
         this.counters.renders += 1;
         this.renderedPlan = event.planId;
         faults.state("render", []);
-        return this.ledger.state("render", []);
+        return this.eventQueue.state("render", []);
       case "PLAN.REFUSED":
         faults.state("gate", [{ object: config, reason: "HAProxyValidationFailed", message: event.message }]);
-        return this.ledger.state("gate", [this.#warning("RenderRefusedByHAProxy", event.message)]);
+        return this.eventQueue.state("gate", [this.#warning("RenderRefusedByHAProxy", event.message)]);
       case "PLAN.PASSED":
         faults.state("unproven", []);
         faults.state("gate", []);
-        return this.ledger.state("gate", [], "RenderAcceptedByHAProxy");
+        return this.eventQueue.state("gate", [], "RenderAcceptedByHAProxy");
       case "PLAN.UNPROVEN":
         return faults.state("unproven", [{ object: "renderGate", reason: "Unproven", message: event.message }]);
       case "WATCH.FAULTED":
         this.#faultedWatches.add(event.watch);
         if (event.refused) {
           const message = `watchedResources.${event.alias}: ${event.message}`;
-          this.ledger.state(`watch:${event.watch}`, [this.#warning("WatchFailed", message)]);
+          this.eventQueue.state(`watch:${event.watch}`, [this.#warning("WatchFailed", message)]);
         }
         return faults.state(`watch:${event.watch}`, [
           { object: `watchedResources.${event.alias}`, reason: "WatchFailed", message: event.message },
@@ -165,9 +165,9 @@ export class FaultReporter {
         return this.#contested(event.epoch, event.times);
       case "TERM.UNDISPUTED":
         faults.state("contested", []);
-        return this.ledger.state("contested", [], "LeadershipUndisputed");
+        return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
-        this.ledger.beginTerm(this.#deps.observedGeneration() !== this.#book.generation);
+        this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#book.generation);
         // The writers of the former term took their troubles with them.
         faults.state("publication", []);
         faults.state("unpublishable", []);
@@ -222,21 +222,21 @@ export class FaultReporter {
         faults.state("publication", [{ object: "publisher", reason: "PublishFailed", message: event.message }]);
         // What passes by itself is not worth an Event.
         if (LASTING.has(event.reason))
-          this.ledger.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
+          this.eventQueue.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
         return;
       case "PUBLICATION.REFUSED":
         faults.state("publication", []);
         faults.state("unpublishable", [{ object: config, reason: "Unpublishable", message: event.message }]);
-        this.ledger.state("publication", [], "Published");
-        return this.ledger.state("unpublishable", [this.#warning("Unpublishable", event.message)], "Published");
+        this.eventQueue.state("publication", [], "Published");
+        return this.eventQueue.state("unpublishable", [this.#warning("Unpublishable", event.message)], "Published");
       case "PUBLICATION.WRITTEN":
         faults.state("unpublishable", []);
         faults.state("publication", []);
-        this.ledger.state("unpublishable", [], "Published");
-        return this.ledger.state("publication", [], "Published");
+        this.eventQueue.state("unpublishable", [], "Published");
+        return this.eventQueue.state("publication", [], "Published");
       case "PUBLICATION.RECOVERED":
         faults.state("publication", []);
-        return this.ledger.state("publication", [], "Published");
+        return this.eventQueue.state("publication", [], "Published");
       case "EVENTS.FAILED":
         return faults.state("events", [
           { object: "eventRecorder", reason: "EventWriteFailed", message: event.message },
@@ -266,13 +266,13 @@ export class FaultReporter {
     this.#applyFailures.set(pod, failures);
     if (failures !== LASTING_APPLY_FAILURES) return;
     const name = this.#podNames.get(pod) ?? `Pod ${pod}`;
-    this.ledger.state(`pod:${pod}`, [
+    this.eventQueue.state(`pod:${pod}`, [
       this.#warning("ApplyFailed", `${name} does not run the latest configuration: ${message}`),
     ]);
   }
 
   #applyRecovered(pod: string): void {
-    if (this.#applyFailures.delete(pod)) this.ledger.state(`pod:${pod}`, []);
+    if (this.#applyFailures.delete(pod)) this.eventQueue.state(`pod:${pod}`, []);
   }
 
   readonly #probed = new Set<string>();
@@ -303,13 +303,13 @@ export class FaultReporter {
     const told = `${planId} ${message}`;
     if (this.#toldReload === told) return;
     this.#toldReload = told;
-    this.ledger.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
+    this.eventQueue.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
   }
 
   /** Raises a fault and a Warning Event on the configuration; without a message, resolves those of `source`. */
   warnOnConfig(source: string, reason: string, message: string | undefined): void {
     this.#deps.faults.state(source, message === undefined ? [] : [{ object: this.#deps.configName, reason, message }]);
-    this.ledger.state(source, message === undefined ? [] : [this.#warning(reason, message)]);
+    this.eventQueue.state(source, message === undefined ? [] : [this.#warning(reason, message)]);
   }
 
   noteCheck(passed: boolean): void {
@@ -326,7 +326,7 @@ export class FaultReporter {
 
   #config(faultReason: string, eventReason: string, message: string): void {
     this.#deps.faults.state("config", [{ object: this.#deps.configName, reason: faultReason, message }]);
-    this.ledger.state("config", [this.#warning(eventReason, message)], "Validated");
+    this.eventQueue.state("config", [this.#warning(eventReason, message)], "Validated");
   }
 
   #contested(epoch: number, times: number): void {
@@ -334,7 +334,7 @@ export class FaultReporter {
       `agents refuse this controller's work for the ${times}th time in a row: another controller works on the same HAProxy pods ` +
       `(epoch ${epoch}); let both use one Lease with controller.leaderElection.enabled, or select different pods with podSelector`;
     this.#deps.faults.state("contested", [{ object: "leaderElection", reason: "LeadershipContested", message }]);
-    this.ledger.state("contested", [
+    this.eventQueue.state("contested", [
       this.#warning(
         "LeadershipContested",
         "another controller works on the same HAProxy pods: let both use one Lease with controller.leaderElection.enabled, " +

@@ -9,7 +9,14 @@ import { onBus } from "../runtime/component.ts";
 import { conditionDiffers, conditionStatus } from "./condition.ts";
 import { API_VERSION } from "../ports.ts";
 
-export function statusWriterFeature({ ports, source, records, bus, actors, backoffMs }: ControllerServices): Feature {
+export function statusWriterFeature({
+  ports,
+  source,
+  faultReporter,
+  bus,
+  actors,
+  backoffMs,
+}: ControllerServices): Feature {
   const { kube, namespace, configName } = ports;
   const target = {
     apiVersion: API_VERSION,
@@ -23,7 +30,7 @@ export function statusWriterFeature({ ports, source, records, bus, actors, backo
         write: fromPromise<void>(async ({ signal }) => {
           const config = source.config;
           if (config === undefined) return;
-          const status = conditionStatus(records.book, config, new Date(ports.wallClock()).toISOString());
+          const status = conditionStatus(faultReporter.book, config, new Date(ports.wallClock()).toISOString());
           source.adopt(await applyStatus(kube, target, configName, status, { signal }));
         }),
       },
@@ -35,7 +42,10 @@ export function statusWriterFeature({ ports, source, records, bus, actors, backo
   );
   return {
     components: [
-      component("term", machine, () => ({ differs: () => conditionDiffers(records.book, source.config), backoffMs })),
+      component("term", machine, () => ({
+        differs: () => conditionDiffers(faultReporter.book, source.config),
+        backoffMs,
+      })),
     ],
   };
 }

@@ -3,12 +3,13 @@ import { summarize } from "../../plan/index.ts";
 import type { ControllerServices } from "../services.ts";
 
 export function debugVariables(services: ControllerServices): Readonly<Record<string, () => unknown>> {
-  const { ports, bus, actors, faults, records, notes, source, iterations, sessions, plans, term, lease } = services;
+  const { ports, bus, actors, faults, faultReporter, notes, source, iterations, sessions, plans, term, lease } =
+    services;
   const { history, lives } = services.observation;
   const startedAt = ports.wallClock();
   return {
     counters: () => ({
-      ...records.counters,
+      ...faultReporter.counters,
       apiWrites: { ...ports.kube.counters.writes },
       apiRequests: { ...ports.kube.counters.requests },
     }),
@@ -32,7 +33,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
     },
     pods: () => sessions.view(),
     rendered: () => {
-      const plan = plans.get(records.renderedPlan);
+      const plan = plans.get(faultReporter.renderedPlan);
       return plan === undefined ? null : summarize(plan);
     },
     templates: () => iterations.serving?.profile() ?? null,

@@ -13,7 +13,7 @@ import type { Term } from "../leader/term.ts";
 export interface PanelSources {
   readonly actors: RunningActors;
   readonly faults: FaultRegistry;
-  readonly records: FaultReporter;
+  readonly faultReporter: FaultReporter;
   readonly iterations: IterationManager;
   readonly sessions: PodSessions;
   readonly term: Term;
@@ -33,7 +33,7 @@ interface Panels {
 export function livePanels({
   actors,
   faults,
-  records,
+  faultReporter,
   iterations,
   sessions,
   term,
@@ -71,13 +71,13 @@ export function livePanels({
       held: faults.list().map(({ object, reason, since }) => ({ object, reason, since })),
       stores: stores(),
       pods: sessions.view().map((pod) => ({ ...pod, last: lastApplies().get(pod.id) ?? null })),
-      counters: records.counters,
+      counters: faultReporter.counters,
     }),
     metrics: {
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
-      rejectedInputs: () => faults.count("quarantine") + records.objects.size,
+      rejectedInputs: () => faults.count("quarantine") + faultReporter.objects.size,
       retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
-      validated: () => verdictOf(records.book),
+      validated: () => verdictOf(faultReporter.book),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),
       gatePinned: () => gate() === "pinned",
     },

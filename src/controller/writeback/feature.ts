@@ -50,7 +50,7 @@ function instanceName(namespace: string, name: string): string {
 }
 
 export function writeBackFeature(services: ControllerServices): Feature {
-  const { ports, bus, actors, source, iterations, pool, records, backoffMs } = services;
+  const { ports, bus, actors, source, iterations, pool, faultReporter, backoffMs } = services;
   const { kube, namespace, log, wallClock, pause } = ports;
   const instance = instanceName(namespace, ports.configName);
   const now = (): number => ports.clock.now();
@@ -97,7 +97,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
     const patcher = new StatusPatcher({
       kube,
       progress: rollout.progress(),
-      events: records.ledger,
+      events: faultReporter.eventQueue,
       now,
       wallClock,
       fieldManager: `${FIELD_MANAGER}/${instance}`,

@@ -18,14 +18,14 @@ export interface RolloutMonitor {
 }
 
 export function createRolloutMonitor(services: ControllerServices): RolloutMonitor {
-  const { ports, bus, actors, term, verdicts, iterations, records } = services;
+  const { ports, bus, actors, term, planChecker, iterations, faultReporter } = services;
   const rollout = new PodRollout(() => ports.clock.now());
   let progress = new RenderProgress();
 
   function reportLag(): void {
     const pods = rollout.lagging().map(({ name, cause }) => `${name} (${cause})`);
     const message = `Ready HAProxy pods do not enforce the latest configuration: ${pods.join(", ")}`;
-    records.warnOnConfig("rollout", "PodLagging", pods.length === 0 ? undefined : message);
+    faultReporter.warnOnConfig("rollout", "PodLagging", pods.length === 0 ? undefined : message);
   }
 
   bus.observe("renderProgress", (event) => {
@@ -34,7 +34,7 @@ export function createRolloutMonitor(services: ControllerServices): RolloutMonit
     else if (event.type === "PODS.LISTED") rollout.setPods(iterations.serving?.pods()?.list() ?? []);
     else if (event.type !== "PLAN.RENDERED") progress.observe(event);
     else if (term.lastRender !== undefined)
-      progress.addRender(term.lastRender, verdicts.of(term.lastRender.planId)?.passed);
+      progress.addRender(term.lastRender, planChecker.of(term.lastRender.planId)?.passed);
     if (event.type === "ROLLOUT.CHANGED" || event.type === "TERM.ENDED") reportLag();
     progress.noteServedPlans(rollout.servedPlans);
   });

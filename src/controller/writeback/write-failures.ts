@@ -29,14 +29,14 @@ export function ownerOf(object: KubeObject | undefined): EventSubject | undefine
 }
 
 export class WriteFailures {
-  readonly #services: Pick<ControllerServices, "faults" | "records">;
+  readonly #services: Pick<ControllerServices, "faults" | "faultReporter">;
   readonly #source: string;
   readonly #reason: string;
   readonly #errors = new Map<string, string>();
   /** Keys that are reported on the configuration, for lack of another owner. */
   readonly #unowned = new Set<string>();
 
-  constructor(services: Pick<ControllerServices, "faults" | "records">, source: string, reason: string) {
+  constructor(services: Pick<ControllerServices, "faults" | "faultReporter">, source: string, reason: string) {
     this.#services = services;
     this.#source = source;
     this.#reason = reason;
@@ -48,26 +48,26 @@ export class WriteFailures {
 
   /** Without an error, resolves the key's failure. */
   set(key: string, error: Error | undefined, owner?: EventSubject): void {
-    const { faults, records } = this.#services;
+    const { faults, faultReporter } = this.#services;
     const reason = this.#reason;
     const source = `${this.#source}:${key}`;
     if (error === undefined) {
       this.#errors.delete(key);
       this.#unowned.delete(key);
-      records.ledger.state(source, []);
+      faultReporter.eventQueue.state(source, []);
     } else {
       this.#errors.set(key, error.message);
       if (isLasting(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
-      const object = owner ?? (this.#unowned.has(key) ? records.configSubject : undefined);
+      const object = owner ?? (this.#unowned.has(key) ? faultReporter.configSubject : undefined);
       if (isLasting(error) && object !== undefined)
-        records.ledger.state(source, [{ object, reason, message: `${key}: ${error.message}` }]);
+        faultReporter.eventQueue.state(source, [{ object, reason, message: `${key}: ${error.message}` }]);
     }
     const examples = this.#errors.entries().take(MAX_EXAMPLES);
     faults.state(this.#source, examples.map(([object, message]) => ({ object, reason, message })).toArray());
   }
 
   clear(): void {
-    for (const key of this.#errors.keys()) this.#services.records.ledger.state(`${this.#source}:${key}`, []);
+    for (const key of this.#errors.keys()) this.#services.faultReporter.eventQueue.state(`${this.#source}:${key}`, []);
     this.#errors.clear();
     this.#unowned.clear();
     this.#services.faults.state(this.#source, []);

@@ -59,7 +59,7 @@ function parse(line: string): LogLine | undefined {
 
 export class ConsoleReporter implements DevListener {
   readonly #options: ConsoleReporterOptions;
-  readonly #ledger: RolloutTracker;
+  readonly #tracker: RolloutTracker;
   readonly #tails = new Map<string, string[]>();
   #hushed = false;
   #serves = false;
@@ -71,7 +71,7 @@ export class ConsoleReporter implements DevListener {
 
   constructor(options: ConsoleReporterOptions) {
     this.#options = options;
-    this.#ledger = new RolloutTracker(options.pods);
+    this.#tracker = new RolloutTracker(options.pods);
   }
 
   say(line: string): void {
@@ -86,8 +86,8 @@ export class ConsoleReporter implements DevListener {
 
   changed(object: string): void {
     const now = this.#options.now();
-    if (isConfiguration(object)) this.#ledger.configurationChanged(object, now);
-    else this.#ledger.changed(object, now);
+    if (isConfiguration(object)) this.#tracker.configurationChanged(object, now);
+    else this.#tracker.changed(object, now);
   }
 
   output(source: string, line: string): void {
@@ -147,13 +147,13 @@ export class ConsoleReporter implements DevListener {
     const { outlet, now, controllers } = this.#options;
     const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
     if (event === "pod.applied") {
-      this.#tell(this.#ledger.applied({ pod, plan, mode }, now()));
+      this.#tell(this.#tracker.applied({ pod, plan, mode }, now()));
     } else if (event === "config.accepted") {
-      this.#tell(this.#ledger.configurationAccepted(plan, now()));
+      this.#tell(this.#tracker.configurationAccepted(plan, now()));
     } else if (event === "leader.elected" && controllers > 1) {
       outlet.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
     } else if (event === "fault.raised") {
-      if (isConfiguration(object)) this.#ledger.configurationRefused();
+      if (isConfiguration(object)) this.#tracker.configurationRefused();
       const isTold = this.#standing.has(`${object} ${reason}`);
       if (!this.#isNews(source, `${object} ${reason} ${message}`, true) || (isTold && REPEATED.test(message))) return;
       this.#standing.add(`${object} ${reason}`);

@@ -90,7 +90,7 @@ export function createChecker(options: CheckerOptions): Checker {
       throw new HaproxyBinaryError(`${options.binary} did not finish its check within ${limitMs / 1_000} s`);
     });
     return {
-      ...judge(
+      ...parseCheckResult(
         code,
         (code === 0 ? output : redactSecrets(output, files)).replaceAll(held.directory, baseDir),
         options.binary,
@@ -127,7 +127,11 @@ export async function checkConfiguration(
 }
 
 /** What exit status and output mean. Throws HaproxyBinaryError when the binary did not judge at all. */
-export function judge(code: number, output: string, binary: string): Pick<CheckVerdict, "accepted" | "message"> {
+export function parseCheckResult(
+  code: number,
+  output: string,
+  binary: string,
+): Pick<CheckVerdict, "accepted" | "message"> {
   const entries = splitMessages(output);
   const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
   if (code === 0 && alerts.length === 0) {
@@ -143,7 +147,7 @@ export function judge(code: number, output: string, binary: string): Pick<CheckV
     throw new HaproxyBinaryError(`${binary} cannot be started: ${output.trim().slice(0, 200)}`);
   if (code > 128)
     throw new HaproxyBinaryError(`${binary} was killed by signal ${code - 128} while checking the configuration`);
-  const message = refusalWords(output);
+  const message = rejectionMessage(output);
   return {
     accepted: false,
     message: message === "" ? `HAProxy rejected the configuration with status ${code}` : message,
@@ -151,7 +155,7 @@ export function judge(code: number, output: string, binary: string): Pick<CheckV
 }
 
 /** What HAProxy said when it refused a configuration, for people: its alerts, or everything where it gave none. */
-export function refusalWords(output: string): string {
+export function rejectionMessage(output: string): string {
   const entries = splitMessages(output);
   const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
   return clean(alerts.length > 0 ? alerts : entries);

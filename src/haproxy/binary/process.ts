@@ -16,8 +16,8 @@ export function checkConfig(binary: string, path: string): Promise<CheckOutcome>
       { cwd: dirname(path), maxBuffer: 4 * 1024 * 1024 },
       (error, stdout, stderr) => {
         const output = `${stdout}${stderr}`.trim();
-        const said = output === "" && error !== null ? error.message : output;
-        resolve({ ok: error === null && !/^\[ALERT\]/m.test(output), output: said });
+        const message = output === "" && error !== null ? error.message : output;
+        resolve({ ok: error === null && !/^\[ALERT\]/m.test(output), output: message });
       },
     );
   });

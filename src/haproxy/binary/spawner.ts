@@ -103,13 +103,13 @@ export function createSpawner(
     child.on("error", (error) => lost(child, error.message));
     child.on("exit", (code, signal) => lost(child, `status ${code ?? signal}`));
     child.stdin.on("error", (error) => lost(child, error.message));
-    createInterface({ input: child.stdout }).on("line", (line) => answer(line));
+    createInterface({ input: child.stdout }).on("line", (line) => respond(line));
     hold(child, false);
     shell = child;
     return child;
   };
 
-  const answer = (line: string): void => {
+  const respond = (line: string): void => {
     const [word, idText, value, user, system] = line.split(" ");
     const id = Number(idText);
     const entry = running.get(id);

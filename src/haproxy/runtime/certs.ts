@@ -36,7 +36,7 @@ export function certificatePayloads(pem: Uint8Array): readonly Payload[] | undef
 }
 
 /** What is sent for a CA file: certificates and revocation lists in as many payloads as they need. */
-export function authorityPayloads(pem: Uint8Array): readonly string[] | undefined {
+export function caPayloads(pem: Uint8Array): readonly string[] | undefined {
   const payloads: string[] = [];
   for (const { text } of pemBlocks(pem)) {
     if (Buffer.byteLength(text) >= LINE_LIMIT) return undefined;
@@ -80,25 +80,25 @@ export async function setCertificate(
   if (payloads === undefined)
     return { ok: false, output: `${name}: its chain is too large for the runtime CLI (${LINE_LIMIT} bytes)` };
   const steps = payloads.map(({ suffix, text }) => ({ command: `set ssl cert ${name}${suffix}`, text }));
-  return putInForce(session, "cert", name, create, steps);
+  return runTransaction(session, "cert", name, create, steps);
 }
 
 /** The same for a CA file, of any size. */
-export async function setAuthority(
+export async function setCaFile(
   session: RuntimeSession,
   name: string,
   pem: Uint8Array | undefined,
   create: boolean,
 ): Promise<OpOutcome> {
   if (pem === undefined) return superseded;
-  const payloads = authorityPayloads(pem);
+  const payloads = caPayloads(pem);
   if (payloads === undefined)
     return { ok: false, output: `${name}: one of its blocks is too large for the runtime CLI (${LINE_LIMIT} bytes)` };
   const steps = payloads.map((text, i) => ({ command: `${i === 0 ? "set" : "add"} ssl ca-file ${name}`, text }));
-  return putInForce(session, "ca-file", name, create, steps);
+  return runTransaction(session, "ca-file", name, create, steps);
 }
 
-async function putInForce(
+async function runTransaction(
   session: RuntimeSession,
   noun: Noun,
   name: string,

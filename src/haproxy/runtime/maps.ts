@@ -12,7 +12,7 @@ export interface Entry {
 const DELETE_LIMIT = 64;
 
 const ok: OpOutcome = { ok: true, output: "" };
-const refused = (reply: RuntimeReply): OpOutcome => ({ ok: false, output: reply.text });
+const rejected = (reply: RuntimeReply): OpOutcome => ({ ok: false, output: reply.text });
 
 /** Payloads of entries below the limit that HAProxy takes whole. */
 export function payloads(entries: readonly Entry[]): string[] {
@@ -44,7 +44,7 @@ export async function addEntries(
     payloads(entries).map((payload) => session.command(`add map ${version}${map}`, payload)),
   );
   const bad = replies.find((reply) => reply.text !== "");
-  return bad === undefined ? ok : refused(bad);
+  return bad === undefined ? ok : rejected(bad);
 }
 
 /** For a repeated addition: the key exists with this value, or is set to it, or is added. */
@@ -83,7 +83,7 @@ export async function deleteEntry(session: RuntimeSession, map: string, key: str
     const replies = await session.batch([`del map ${map} ${key}`, `del map ${map} ${key}`]);
     for (const reply of replies) {
       if (/Key not found/.test(reply.text)) return ok;
-      if (reply.text !== "") return refused(reply);
+      if (reply.text !== "") return rejected(reply);
     }
   }
   return { ok: false, output: `${map}: a key is still there after ${2 * DELETE_LIMIT} deletions` };
@@ -124,9 +124,9 @@ export async function replaceMap(
   const entries = withOverrides(parseMapFile(Buffer.from(content).toString("utf8")), overrides);
   const prepared = await session.command(`prepare map ${map}`);
   const version = /New version created: (\d+)/.exec(prepared.text)?.[1];
-  if (version === undefined) return refused(prepared);
+  if (version === undefined) return rejected(prepared);
   const added = await addEntries(session, map, entries, `@${version} `);
   if (!added.ok) return added;
   const committed = await session.command(`commit map @${version} ${map}`);
-  return committed.text === "" ? ok : refused(committed);
+  return committed.text === "" ? ok : rejected(committed);
 }

@@ -5,7 +5,7 @@
 import { isIP } from "node:net";
 import { RuntimeTokenError } from "../../common/errors.ts";
 import type { Op } from "../../plan/ops.ts";
-import { setAuthority, setCertificate, unload } from "./certs.ts";
+import { setCaFile, setCertificate, unload } from "./certs.ts";
 import { addEntries, addMissingEntry, deleteEntry, replaceMap } from "./maps.ts";
 import { deletePattern, escapePattern } from "./patterns.ts";
 import { isFailure, isWord, safePayloadText, safeWord, type OpOutcome, type RuntimeReply } from "./protocol.ts";
@@ -26,13 +26,13 @@ export interface OpsContext {
   readonly lingering?: ReadonlySet<string>;
 }
 
-type Judge = (
+type ReplyCheck = (
   replies: readonly RuntimeReply[],
 ) => OpOutcome | { readonly next: (session: RuntimeSession) => Promise<OpOutcome> };
 
 /** Joined with its neighbours into one line, or a small conversation of its own. */
 type Step =
-  | { readonly lines: readonly string[]; readonly judge: Judge }
+  | { readonly lines: readonly string[]; readonly check: ReplyCheck }
   | { readonly talk: (session: RuntimeSession) => Promise<OpOutcome> };
 
 const done: OpOutcome = { ok: true, output: "" };
@@ -42,20 +42,20 @@ const outcome = (ok: boolean, reply: RuntimeReply | undefined): OpOutcome => ({
 });
 
 /** Every answer empty. */
-const silent: Judge = (replies) => {
+const silent: ReplyCheck = (replies) => {
   const spoken = replies.find((reply) => reply.text !== "");
   return spoken === undefined ? done : outcome(false, spoken);
 };
 
 /** Like `silent`, but what is gone already is as good as gone. */
-const silentOrGone: Judge = (replies) => {
+const silentOrGone: ReplyCheck = (replies) => {
   const spoken = replies.find((reply) => reply.text !== "" && !/^No such (server|backend)\./.test(reply.text));
   return spoken === undefined ? done : outcome(false, spoken);
 };
 
 /** Warnings may stand before the acknowledgement, hence not equality. */
-const says =
-  (text: string): Judge =>
+const expectReply =
+  (text: string): ReplyCheck =>
   (replies) =>
     outcome(replies[0]?.text.trimEnd().endsWith(text) === true, replies[0]);
 
@@ -99,9 +99,10 @@ function addServer(op: Op): Step {
   if (weight !== undefined) again.push(`set server ${name} weight ${weight}`);
   return {
     lines,
-    judge: (replies) => {
+    check: (replies) => {
       const [reply] = replies;
-      if (reply?.text.startsWith("Already exists a server") !== true) return says("New server registered.")(replies);
+      if (reply?.text.startsWith("Already exists a server") !== true)
+        return expectReply("New server registered.")(replies);
       return { next: async (session) => addressSet(await session.batch(again)) };
     },
   };
@@ -118,7 +119,7 @@ function addBackend(op: Op, context: OpsContext): Step {
   if (op.guid !== undefined) words.push(`guid ${safeWord("guid", op.guid)}`);
   return {
     lines: [words.join(" ")],
-    judge: ([reply]) => {
+    check: ([reply]) => {
       const text = reply?.text.trimEnd() ?? "";
       const mayExist = context.redo || context.revived?.has(op.backend ?? "") === true;
       if (mayExist && text.includes(`name is already used by other proxy 'backend ${op.backend}'`)) return done;
@@ -230,7 +231,7 @@ function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
 function deleteFromCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
-  const judge = (reply: RuntimeReply | undefined): OpOutcome =>
+  const check = (reply: RuntimeReply | undefined): OpOutcome =>
     outcome(
       /deleted in crtlist/.test(reply?.text ?? "") ||
         (context.redo && /not found|doesn't exist|can't/i.test(reply?.text ?? "")),
@@ -238,13 +239,13 @@ function deleteFromCrtList(op: Op, context: OpsContext): Step {
     );
   return {
     lines: [`del ssl crt-list ${list} ${cert}`],
-    judge: ([reply]) => {
+    check: ([reply]) => {
       const numbers = /in several entries, .*\(([\d, ]+)\)/.exec(reply?.text ?? "")?.[1]?.split(/, */);
-      if (numbers === undefined) return judge(reply);
+      if (numbers === undefined) return check(reply);
       const lines = numbers.map((number) => `del ssl crt-list ${list} ${cert}:${number}`);
       return {
         next: async (session) => {
-          const outcomes = (await session.batch(lines)).map(judge);
+          const outcomes = (await session.batch(lines)).map(check);
           return outcomes.find(({ ok }) => !ok) ?? done;
         },
       };
@@ -252,7 +253,7 @@ function deleteFromCrtList(op: Op, context: OpsContext): Step {
   };
 }
 
-const QUEUED: Step = { lines: [], judge: () => ({ ok: true, output: "queued" }) };
+const QUEUED: Step = { lines: [], check: () => ({ ok: true, output: "queued" }) };
 const STOPS_TRAFFIC = new Set(["server_disable", "server_del", "backend_unpublish", "backend_del"]);
 
 function compile(op: Op, context: OpsContext): Step {
@@ -265,29 +266,33 @@ function compile(op: Op, context: OpsContext): Step {
       const name = serverName(op);
       return {
         lines: op.health === true ? [`enable health ${name}`, `enable server ${name}`] : [`enable server ${name}`],
-        judge: silent,
+        check: silent,
       };
     }
     case "server_disable":
     case "server_del":
-      return { lines: [`disable server ${serverName(op)}`], judge: silentOrGone };
+      return { lines: [`disable server ${serverName(op)}`], check: silentOrGone };
     case "server_set_addr": {
       const { address, port } = endpoint(op);
-      return { lines: [`set server ${serverName(op)} addr ${address} port ${port}`], judge: addressSet };
+      return { lines: [`set server ${serverName(op)} addr ${address} port ${port}`], check: addressSet };
     }
     case "server_set_weight":
-      return { lines: [`set server ${serverName(op)} weight ${weightOf(op.weight ?? 1)}`], judge: silent };
+      return { lines: [`set server ${serverName(op)} weight ${weightOf(op.weight ?? 1)}`], check: silent };
     case "server_set_state":
-      return { lines: [`set server ${serverName(op)} state ${safeWord("state", op.state)}`], judge: silent };
+      return { lines: [`set server ${serverName(op)} state ${safeWord("state", op.state)}`], check: silent };
     case "backend_add":
       return addBackend(op, context);
     case "backend_publish":
-      return { lines: [`publish backend ${safeWord("backend", op.backend)}`], judge: says("Backend published.") };
+      return {
+        lines: [`publish backend ${safeWord("backend", op.backend)}`],
+        check: expectReply("Backend published."),
+      };
     case "backend_unpublish":
     case "backend_del":
       return {
         lines: [`unpublish backend ${safeWord("backend", op.backend)}`],
-        judge: (replies) => (replies[0]?.text === "No such backend." ? done : says("Backend unpublished.")(replies)),
+        check: (replies) =>
+          replies[0]?.text === "No such backend." ? done : expectReply("Backend unpublished.")(replies),
       };
     case "wait_srv_removable":
     case "wait_be_removable":
@@ -308,7 +313,7 @@ function compile(op: Op, context: OpsContext): Step {
       const value = safeWord("value", op.value);
       return {
         lines: [`set map ${name} ${key} ${value}`],
-        judge: (replies) =>
+        check: (replies) =>
           /entry not found/i.test(replies[0]?.text ?? "")
             ? { next: (session) => addEntries(session, name, [{ key, value }]) }
             : silent(replies),
@@ -324,7 +329,7 @@ function compile(op: Op, context: OpsContext): Step {
       return { talk: async (session) => replaceMap(session, name, await context.content(op.path ?? ""), op.overrides) };
     }
     case "acl_add":
-      return { lines: [`add acl ${file()} ${escapePattern(op.value)}`], judge: silent };
+      return { lines: [`add acl ${file()} ${escapePattern(op.value)}`], check: silent };
     case "acl_del": {
       const name = file();
       const pattern = escapePattern(op.value);
@@ -350,8 +355,7 @@ function compile(op: Op, context: OpsContext): Step {
     case "ca_new": {
       const name = file();
       return {
-        talk: async (session) =>
-          setAuthority(session, name, await context.content(op.path ?? ""), op.kind === "ca_new"),
+        talk: async (session) => setCaFile(session, name, await context.content(op.path ?? ""), op.kind === "ca_new"),
       };
     }
     case "cert_del":
@@ -369,7 +373,7 @@ function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | 
   if (context.redo || !isEntry(op) || isEntry(ops[at - 1]) || isEntry(ops[at + 1])) return undefined;
   if (!isWord(op.value)) return undefined;
   const name = safeWord(op.kind, context.nameOf(op.path ?? ""));
-  return { lines: [`add map ${name} ${safeWord("key", op.key)} ${op.value}`], judge: silent };
+  return { lines: [`add map ${name} ${safeWord("key", op.key)} ${op.value}`], check: silent };
 }
 
 /**
@@ -420,9 +424,9 @@ async function runLines(
   const outcomes: OpOutcome[] = [];
   let at = 0;
   for (const step of steps) {
-    const judged = step.judge(replies.slice(at, at + step.lines.length));
+    const outcome = step.check(replies.slice(at, at + step.lines.length));
     at += step.lines.length;
-    outcomes.push("next" in judged ? await judged.next(session) : judged);
+    outcomes.push("next" in outcome ? await outcome.next(session) : outcome);
   }
   return outcomes;
 }

@@ -105,8 +105,8 @@ export class RuntimeSession {
 
   /** One command alone on its line, with a payload if given (lines, each ended by a line feed, none empty). */
   async command(line: string, payload?: string, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<RuntimeReply> {
-    const refusal = tooLong(line) ?? tooLong(payload ?? "");
-    if (refusal !== undefined) return refusal;
+    const tooLongError = tooLong(line) ?? tooLong(payload ?? "");
+    if (tooLongError !== undefined) return tooLongError;
     const text = payload === undefined ? line : `${line} <<\n${payload}`;
     const [reply] = await this.#send(text, 1, timeoutMs);
     if (reply === undefined) throw new RuntimeError("HAProxy gave no answer");
@@ -118,8 +118,8 @@ export class RuntimeSession {
     const lines = joinCommands(commands);
     const replies = await Promise.all(
       lines.map(({ line, count }) => {
-        const refusal = count === 1 ? tooLong(line) : undefined;
-        return refusal === undefined ? this.#send(line, count, timeoutMs) : Promise.resolve([refusal]);
+        const tooLongError = count === 1 ? tooLong(line) : undefined;
+        return tooLongError === undefined ? this.#send(line, count, timeoutMs) : Promise.resolve([tooLongError]);
       }),
     );
     return lines.length === 1 && replies[0] !== undefined ? replies[0] : replies.flat();

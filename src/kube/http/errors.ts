@@ -32,22 +32,27 @@ function withoutValues(message: string): string {
 }
 
 /** `what` = verb and object: `update leases.coordination.k8s.io default/haptic-leader`. */
-export function refusal(what: string, status: number, body: unknown, retryAfter?: string): KubeError {
-  const answer: StatusBody =
+export function statusError(what: string, status: number, body: unknown, retryAfter?: string): KubeError {
+  const statusBody: StatusBody =
     typeof body === "object" && body !== null && (body as StatusBody).kind === "Status" ? body : {};
-  const seconds = answer.details?.retryAfterSeconds ?? (retryAfter === undefined ? NaN : Number(retryAfter));
-  const said = typeof answer.message === "string" && answer.message !== "" ? `: ${withoutValues(answer.message)}` : "";
-  return new KubeError(codeOf(status), `${what}: ${status}${answer.reason ? ` ${answer.reason}` : ""}${said}`, {
-    status,
-    reason: answer.reason ?? "",
-    retryAfterMs: Number.isFinite(seconds) && seconds > 0 ? seconds * 1000 : undefined,
-  });
+  const seconds = statusBody.details?.retryAfterSeconds ?? (retryAfter === undefined ? NaN : Number(retryAfter));
+  const detail =
+    typeof statusBody.message === "string" && statusBody.message !== "" ? `: ${withoutValues(statusBody.message)}` : "";
+  return new KubeError(
+    codeOf(status),
+    `${what}: ${status}${statusBody.reason ? ` ${statusBody.reason}` : ""}${detail}`,
+    {
+      status,
+      reason: statusBody.reason ?? "",
+      retryAfterMs: Number.isFinite(seconds) && seconds > 0 ? seconds * 1000 : undefined,
+    },
+  );
 }
 
 /** The Status that a watch's ERROR event carries. */
-export function watchRefusal(what: string, object: unknown): KubeError {
+export function watchError(what: string, object: unknown): KubeError {
   const code = (object as StatusBody | null)?.code;
-  return refusal(what, typeof code === "number" ? code : 500, object);
+  return statusError(what, typeof code === "number" ? code : 500, object);
 }
 
 const TIMEOUTS = new Set(["UND_ERR_HEADERS_TIMEOUT", "UND_ERR_BODY_TIMEOUT", "UND_ERR_CONNECT_TIMEOUT", "ETIMEDOUT"]);

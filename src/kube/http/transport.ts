@@ -7,7 +7,7 @@ import { gunzip } from "node:zlib";
 import { Agent, ProxyAgent, type Dispatcher } from "undici";
 import { KubeError } from "../../common/errors.ts";
 import { parseJson } from "../../common/json.ts";
-import { brokenConnection, refusal, unreachable } from "./errors.ts";
+import { brokenConnection, statusError, unreachable } from "./errors.ts";
 import { type Clock, sleep } from "../clock.ts";
 import { selectProxy } from "../connection/proxy.ts";
 import type { Credentials, KubeConnection } from "../connection/connection.ts";
@@ -155,7 +155,12 @@ export class KubeTransport {
       // Proxies and overload answer in plain text; the status code says enough.
     }
     const retryAfter = response.headers["retry-after"];
-    throw refusal(request.what, response.statusCode, status, Array.isArray(retryAfter) ? retryAfter[0] : retryAfter);
+    throw statusError(
+      request.what,
+      response.statusCode,
+      status,
+      Array.isArray(retryAfter) ? retryAfter[0] : retryAfter,
+    );
   }
 
   #dispatch(session: Session, request: KubeRequest, signal: AbortSignal, watch: boolean): Promise<Response> {

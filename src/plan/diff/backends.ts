@@ -1,9 +1,9 @@
 /** What changed backends ask of a running HAProxy. */
-import type { Ledger } from "./diff-builder.ts";
+import type { DiffBuilder } from "./diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import { treeDifferences, type TreeDifference } from "../tree/keyed-tree.ts";
 import type { Op } from "../ops.ts";
-import type { Makers } from "./change-sources.ts";
+import type { ChangeSources } from "./change-sources.ts";
 import { changeOf } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
 import { loadServerFiles } from "../servers/server-files.ts";
@@ -23,12 +23,17 @@ import type { BackendRecord, PlanBackend, RenderPlan, ServerRecord } from "../ty
 /** First version with dynamic backends. */
 const DYNAMIC_BACKENDS = 3004;
 
-export function diffBackends(next: RenderPlan, baseline: RenderPlan, makers: Makers, ledger: Ledger): void {
+export function diffBackends(
+  next: RenderPlan,
+  baseline: RenderPlan,
+  sources: ChangeSources,
+  builder: DiffBuilder,
+): void {
   const differences = [...treeDifferences(baseline.backends, next.backends, backendDigest)];
   const guids = heldGuids(differences);
   for (const { key, before, after } of differences) {
     const origin = after?.origin ?? before?.origin;
-    const notes = new BackendNotes(key, () => makers.of(`backend ${key}`, origin), ledger);
+    const notes = new BackendNotes(key, () => sources.of(`backend ${key}`, origin), builder);
     if (before === undefined) added((after as PlanBackend).record, { next, baseline, notes, guids });
     else if (after === undefined) removed(before.record, notes);
     else changed(before, after, { next, baseline, notes, guids });
@@ -43,34 +48,34 @@ export class BackendEditor {
     next: RenderPlan,
     running: RenderPlan,
     differences: readonly TreeDifference<PlanBackend>[],
-    ledger: Ledger,
+    builder: DiffBuilder,
   ) {
     this.#scene = {
       next,
       baseline: running,
-      notes: new BackendNotes("", () => "", ledger),
+      notes: new BackendNotes("", () => "", builder),
       guids: heldGuids(differences),
     };
   }
 
   add(record: BackendRecord): boolean {
-    return this.#scene.notes.ledger.attempt(() => added(record, this.#scene));
+    return this.#scene.notes.builder.attempt(() => added(record, this.#scene));
   }
 
   addServer(record: BackendRecord, server: ServerRecord): boolean {
     const ops = newServer(record, server, this.#profileText(record), this.#scene);
-    if (Array.isArray(ops)) this.#scene.notes.ledger.add("servers", ops);
+    if (Array.isArray(ops)) this.#scene.notes.builder.add("servers", ops);
     return Array.isArray(ops);
   }
 
   changeServer(record: BackendRecord, was: ServerRecord, now: ServerRecord): boolean {
     const { notes } = this.#scene;
-    return notes.ledger.attempt(() => changedServer(record, was, now, this.#profileText(record), notes));
+    return notes.builder.attempt(() => changedServer(record, was, now, this.#profileText(record), notes));
   }
 
   removeServer(record: BackendRecord, { name }: ServerRecord): boolean {
-    const { ledger } = this.#scene.notes;
-    if (isPlainName(name)) ledger.add("remove", removeServerOps(record.name, name, ledger.waitMs));
+    const { builder } = this.#scene.notes;
+    if (isPlainName(name)) builder.add("remove", removeServerOps(record.name, name, builder.waitMs));
     return isPlainName(name);
   }
 
@@ -100,23 +105,23 @@ function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): Readonl
 
 /** The ledger, speaking of one backend. */
 class BackendNotes {
-  readonly ledger: Ledger;
+  readonly builder: DiffBuilder;
   readonly section: string;
   readonly #object: () => string;
 
-  constructor(name: string, object: () => string, ledger: Ledger) {
-    this.ledger = ledger;
+  constructor(name: string, object: () => string, builder: DiffBuilder) {
+    this.builder = builder;
     this.section = `backend ${name}`;
     this.#object = object;
   }
 
   reload(rule: ReloadRuleName, text: string, field: string, change = ""): void {
     const { section } = this;
-    this.ledger.reload(rule, `${section}${text}`, () => ({ section, object: this.#object(), field, change }));
+    this.builder.reload(rule, `${section}${text}`, () => ({ section, object: this.#object(), field, change }));
   }
 
   /** A reason why a server cannot have what is asked for. */
-  refuse(lead: string, server: string, { what, rule, key }: Obstacle): void {
+  requireReload(lead: string, server: string, { what, rule, key }: Obstacle): void {
     this.reload(rule, `${lead}server ${server}: ${what}`, `servers.${server}.${key}`);
   }
 }
@@ -128,21 +133,21 @@ function newServer(
   profileText: string,
   { next, notes, guids }: Scene,
 ): ServerOps {
-  const { ledger } = notes;
+  const { builder } = notes;
   const owner = server.guid === undefined ? undefined : guids.get(server.guid);
   if (owner !== undefined)
     return { what: `its guid ${server.guid} is still that of ${owner}`, rule: "server-guid", key: "guid" };
-  const ops = addServerOps(record, server, profileText, ledger.version);
+  const ops = addServerOps(record, server, profileText, builder.version);
   if (!Array.isArray(ops)) return ops;
-  return loadServerFiles(ops, next, ledger) ?? ops;
+  return loadServerFiles(ops, next, builder) ?? ops;
 }
 
 function added(record: BackendRecord, scene: Scene): void {
   const { next, baseline, notes, guids } = scene;
-  const { ledger } = notes;
+  const { builder } = notes;
   const profile = record.profile === undefined ? undefined : next.profiles.get(record.profile);
   const known = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
-  if (ledger.version < DYNAMIC_BACKENDS)
+  if (builder.version < DYNAMIC_BACKENDS)
     return notes.reload("backend-version", " is new, which requires a reload before HAProxy 3.4", "");
   if (record.shape !== "dynamic") {
     const why = record.shapeReason === undefined ? "" : ` (${record.shapeReason})`;
@@ -166,29 +171,29 @@ function added(record: BackendRecord, scene: Scene): void {
   const ops: Op[] = [add];
   for (const server of record.servers) {
     const result = newServer(record, server, profile.text, scene);
-    if (!Array.isArray(result)) return notes.refuse(" is new, ", server.name, result);
+    if (!Array.isArray(result)) return notes.requireReload(" is new, ", server.name, result);
     ops.push(...result);
   }
   ops.push({ kind: "backend_publish", backend: record.name });
-  ledger.backendChanges++;
-  ledger.add("create", ops);
+  builder.backendChanges++;
+  builder.add("create", ops);
 }
 
 function removed(record: BackendRecord, notes: BackendNotes): void {
-  const { ledger } = notes;
-  if (ledger.version < DYNAMIC_BACKENDS)
+  const { builder } = notes;
+  if (builder.version < DYNAMIC_BACKENDS)
     return notes.reload("backend-version", " is gone, which requires a reload before HAProxy 3.4", "");
   if (record.shape !== "dynamic") return notes.reload("backend-structural", " is gone and was structural", "shape");
   if (!isPlainName(record.name))
     return notes.reload("backend-name", " is gone and its name cannot be used at run time", "name");
   const ops: Op[] = [{ kind: "backend_unpublish", backend: record.name }];
-  for (const server of record.servers) ops.push(...removeServerOps(record.name, server.name, ledger.waitMs));
+  for (const server of record.servers) ops.push(...removeServerOps(record.name, server.name, builder.waitMs));
   ops.push(
-    { kind: "wait_be_removable", backend: record.name, timeout_ms: ledger.waitMs },
+    { kind: "wait_be_removable", backend: record.name, timeout_ms: builder.waitMs },
     { kind: "backend_del", backend: record.name },
   );
-  ledger.backendChanges++;
-  ledger.add("remove", ops);
+  builder.backendChanges++;
+  builder.add("remove", ops);
 }
 
 /** Fields that HAProxy reads at a load only, and the rule of each. */
@@ -218,7 +223,7 @@ const changesOf = (fields: readonly FixedField[], was: BackendRecord, is: Backen
 
 function changed(before: PlanBackend, after: PlanBackend, scene: Scene): void {
   const { next, notes } = scene;
-  const { ledger } = notes;
+  const { builder } = notes;
   const fields = FIELDS.filter((field) => before.record[field] !== after.record[field]);
   const [first] = fields;
   if (first !== undefined) {
@@ -238,16 +243,16 @@ function changed(before: PlanBackend, after: PlanBackend, scene: Scene): void {
     old.delete(server.name);
     if (was === undefined) {
       const ops = newServer(after.record, server, profileText, scene);
-      if (!Array.isArray(ops)) notes.refuse(", new ", server.name, ops);
-      else ledger.add("servers", ops);
+      if (!Array.isArray(ops)) notes.requireReload(", new ", server.name, ops);
+      else builder.add("servers", ops);
     } else {
       changedServer(after.record, was, server, profileText, notes);
     }
   }
   for (const gone of old.keys()) {
     if (isPlainName(gone)) {
-      ledger.add("remove", removeServerOps(after.record.name, gone, ledger.waitMs));
-      ledger.stopInPlace(after.record.name, gone);
+      builder.add("remove", removeServerOps(after.record.name, gone, builder.waitMs));
+      builder.stopInPlace(after.record.name, gone);
     } else {
       notes.reload(
         "backend-name",
@@ -265,14 +270,15 @@ function changedServer(
   profileText: string,
   notes: BackendNotes,
 ): void {
-  const { ledger } = notes;
-  const refuse = (rule: ReloadRuleName, text: string, key: string, change = ""): void =>
+  const { builder } = notes;
+  const requireReload = (rule: ReloadRuleName, text: string, key: string, change = ""): void =>
     notes.reload(rule, `, server ${now.name}${text}`, `servers.${now.name}.${key}`, change);
-  const obstructed = ({ rule, what, key }: Obstacle): void => refuse(rule, `: ${what}`, key);
+  const obstructed = ({ rule, what, key }: Obstacle): void => requireReload(rule, `: ${what}`, key);
   const target = { backend: record.name, server: now.name };
-  if (was.guid !== now.guid) return refuse("server-guid", " changed its guid", "guid", changeOf(was.guid, now.guid));
+  if (was.guid !== now.guid)
+    return requireReload("server-guid", " changed its guid", "guid", changeOf(was.guid, now.guid));
   if ((was.extra ?? "").trim() !== (now.extra ?? "").trim())
-    return refuse("server-extra", " changed its keywords", "extra", changedKeywords(was.extra, now.extra));
+    return requireReload("server-extra", " changed its keywords", "extra", changedKeywords(was.extra, now.extra));
   const ops: Op[] = [];
   const stops: Op[] = [];
   if (was.address !== now.address || was.port !== now.port) {
@@ -294,9 +300,9 @@ function changedServer(
     else ops.push({ kind: "server_set_state", ...target, state: "ready" });
   }
   if (ops.length + stops.length > 0 && !isPlainName(now.name))
-    return refuse("backend-name", ": its name cannot be used at run time", "name");
-  ledger.add("servers", ops);
-  ledger.add("stop", stops);
+    return requireReload("backend-name", ": its name cannot be used at run time", "name");
+  builder.add("servers", ops);
+  builder.add("stop", stops);
 }
 
 /** The weight of a server that names none: its default-server's, else 1. */

@@ -13,7 +13,7 @@ export function fewObjects(objects: Iterable<string>): string {
   return more.length === 0 ? `${first} and ${second}` : `${first} and ${more.length + 1} more`;
 }
 
-export class Makers {
+export class ChangeSources {
   readonly #next: RenderPlan;
   readonly #baseline: RenderPlan;
 

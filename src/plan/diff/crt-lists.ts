@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { joinBlocks } from "../tree/chunks.ts";
 import { affectedEntries } from "../files/crt-list-changes.ts";
 import type { CrtListEntry } from "../files/crt-list.ts";
-import type { Ledger } from "./diff-builder.ts";
+import type { DiffBuilder } from "./diff-builder.ts";
 import type { Op } from "../ops.ts";
 import { isTooLong } from "../files/payloads.ts";
 import { changeOf } from "../reasons/reasons.ts";
@@ -12,7 +12,7 @@ import type { PlanFile, RenderPlan } from "../types.ts";
 
 interface ListContext {
   readonly next: RenderPlan;
-  readonly ledger: Ledger;
+  readonly builder: DiffBuilder;
   /** Who made the list. */
   readonly object: () => string;
 }
@@ -22,17 +22,17 @@ interface ListContext {
  * file when no entry after it could answer for the same names. The first entry is the default certificate and stays, unless the list
  * is declared to have none (strict-sni).
  */
-export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger, object }: ListContext): void {
-  const refuse = (rule: ReloadRuleName, what: string, field = "entries", change = ""): void =>
-    ledger.reload(rule, `crt-list ${after.path}${what}`, () => ({
+export function changedCrtList(before: PlanFile, after: PlanFile, { next, builder, object }: ListContext): void {
+  const requireReload = (rule: ReloadRuleName, what: string, field = "entries", change = ""): void =>
+    builder.reload(rule, `crt-list ${after.path}${what}`, () => ({
       section: after.path,
       field,
       change,
       object: object(),
     }));
-  if (ledger.holds("crtLists", after.path) === false) return;
+  if (builder.holds("crtLists", after.path) === false) return;
   const affected = affectedEntries(before.blocks, after.blocks);
-  if (affected === undefined) return refuse("crt-list-lines", " changed in a way that cannot be compared");
+  if (affected === undefined) return requireReload("crt-list-lines", " changed in a way that cannot be compared");
   const [old, now] = affected;
   const grown = grownEntries(old, now);
   // An entry that only gained names counts as kept; the gain is added as one more entry of its certificate.
@@ -45,7 +45,12 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
   if (unchanged) return;
   const firstStays = old[0] !== undefined && now[0] !== undefined && old[0].line === lineOf(now[0]);
   if (!firstStays && (before.defaultFirst !== false || after.defaultFirst !== false))
-    return refuse("crt-list-first", " changed its first entry", "entries[0]", changeOf(old[0]?.cert, now[0]?.cert));
+    return requireReload(
+      "crt-list-first",
+      " changed its first entry",
+      "entries[0]",
+      changeOf(old[0]?.cert, now[0]?.cert),
+    );
   const keptOld = old.filter((entry) => newLines.has(entry.line));
   const keptNew = now.filter((entry) => oldLines.has(lineOf(entry)));
   if (
@@ -53,7 +58,11 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
     keptOld.some((entry, i) => entry.line !== lineOf(keptNew[i] as CrtListEntry))
   ) {
     const moved = keptOld.findIndex((entry, i) => entry.line !== (keptNew[i] && lineOf(keptNew[i])));
-    return refuse("crt-list-order", " changed its order", `entries, from ${keptOld[moved]?.cert ?? "the first"} on`);
+    return requireReload(
+      "crt-list-order",
+      " changed its order",
+      `entries, from ${keptOld[moved]?.cert ?? "the first"} on`,
+    );
   }
   const remaining = Map.groupBy(now, (entry) => entry.cert);
   const kept = new Set(keptOld.map((entry) => entry.cert));
@@ -70,19 +79,24 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
       !rest.some((entry) => entry.filters.some((name) => filters.has(name)))
     )
       removals.push({ kind: "crtlist_del_names", path: after.path, cert, sni_filters: [...filters] });
-    else return refuse("crt-list-lines", ` changed an entry of ${cert}, which it names several times`, `entry ${cert}`);
+    else
+      return requireReload(
+        "crt-list-lines",
+        ` changed an entry of ${cert}, which it names several times`,
+        `entry ${cert}`,
+      );
   }
   const obstacle = orderObstacle(now, new Set(added), grown, next);
-  if (obstacle !== undefined) return refuse("crt-list-order", `: ${obstacle}`);
+  if (obstacle !== undefined) return requireReload("crt-list-order", `: ${obstacle}`);
   for (const { cert } of added) {
     // Nothing named it when HAProxy started.
-    if (ledger.holds("certs", cert) !== false) continue;
-    if (next.files.get(cert)?.kind === "cert") ledger.load("cert", cert);
-    else return refuse("crt-list-file", `: it names ${cert}, which HAProxy has not loaded`, `entry ${cert}`);
+    if (builder.holds("certs", cert) !== false) continue;
+    if (next.files.get(cert)?.kind === "cert") builder.load("cert", cert);
+    else return requireReload("crt-list-file", `: it names ${cert}, which HAProxy has not loaded`, `entry ${cert}`);
   }
   const long = [...added, ...grown.keys()].find((entry) => isTooLong(entry.line));
   if (long !== undefined)
-    return refuse("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
+    return requireReload("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
   const add = (entry: CrtListEntry, filters: readonly string[]): Op => ({
     // Other options, or fewer names, of an entry that stays.
     kind: replaced.has(entry.cert) ? "crtlist_set" : "crtlist_add",
@@ -92,8 +106,8 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, ledger
     sni_filters: [...filters],
   });
   const gains = [...grown].map(([entry, was]) => add(entry, gainedNames(entry, was)));
-  ledger.add("crtAdd", [...gains, ...added.map((entry) => add(entry, entry.filters))]);
-  ledger.add("crtDel", removals);
+  builder.add("crtAdd", [...gains, ...added.map((entry) => add(entry, entry.filters))]);
+  builder.add("crtDel", removals);
 }
 
 /** Entries that kept certificate, options and all names, and gained names; with what they were. */

@@ -37,14 +37,14 @@ const STAGES = [
 ] as const;
 export type Stage = (typeof STAGES)[number];
 
-export interface LedgerOptions {
+export interface DiffBuilderOptions {
   readonly version: number;
   readonly supported: ReadonlySet<OpKind>;
   readonly loaded: LoadedFiles | undefined;
   readonly waitMs: number;
 }
 
-export class Ledger {
+export class DiffBuilder {
   readonly version: number;
   readonly waitMs: number;
   /** Backends added or removed: each costs more than other operations the more backends there are. */
@@ -60,7 +60,7 @@ export class Ledger {
   #count = 0;
   #obstacles = 0;
 
-  constructor({ version, supported, loaded, waitMs }: LedgerOptions) {
+  constructor({ version, supported, loaded, waitMs }: DiffBuilderOptions) {
     this.version = version;
     this.#supported = supported;
     this.#loaded = loaded;
@@ -72,9 +72,9 @@ export class Ledger {
     this.#obstacles += 1;
     if (this.#reasonTexts.has(text)) return;
     this.#reasonTexts.add(text);
-    const told = this.#reasons.get(rule) ?? [];
-    if (told.length === 0) this.#reasons.set(rule, told);
-    if (told.length < MAX_REASONS) told.push(reloadReason(rule, text, details()));
+    const reasons = this.#reasons.get(rule) ?? [];
+    if (reasons.length === 0) this.#reasons.set(rule, reasons);
+    if (reasons.length < MAX_REASONS) reasons.push(reloadReason(rule, text, details()));
   }
 
   add(stage: Stage, ops: readonly Op[]): void {

@@ -5,10 +5,10 @@
 import { diffBackends } from "./backends.ts";
 import { diffFiles } from "./files.ts";
 import { changedProfiles, changedText } from "./text.ts";
-import { Ledger, type LoadedFiles } from "./diff-builder.ts";
+import { DiffBuilder, type LoadedFiles } from "./diff-builder.ts";
 import type { OpKind } from "../ops.ts";
 import { versionNumber } from "../servers/servers.ts";
-import { Makers } from "./change-sources.ts";
+import { ChangeSources } from "./change-sources.ts";
 import { OTHER_SCHEMA, type ReloadReason, UNKNOWN_BASELINE } from "../reasons/reasons.ts";
 import type { PlanDiff, RenderPlan } from "../types.ts";
 
@@ -39,27 +39,27 @@ export function diffPlans(next: RenderPlan, baseline: RenderPlan | undefined, op
   }
   if (baseline.id === next.id) return verdict("noop");
 
-  const ledger = createLedger(options);
-  const makers = new Makers(next, baseline);
-  changedText(next, baseline, makers, ledger);
-  changedProfiles(next, baseline, makers, ledger);
-  diffBackends(next, baseline, makers, ledger);
-  const { changed, removed } = diffFiles(next, baseline, makers, ledger);
+  const builder = createDiffBuilder(options);
+  const sources = new ChangeSources(next, baseline);
+  changedText(next, baseline, sources, builder);
+  changedProfiles(next, baseline, sources, builder);
+  diffBackends(next, baseline, sources, builder);
+  const { changed, removed } = diffFiles(next, baseline, sources, builder);
 
   const maxOps = options.maxOps ?? 8000;
-  if (ledger.count > maxOps) ledger.reload("many-operations", `${ledger.count} operations are more than ${maxOps}`);
+  if (builder.count > maxOps) builder.reload("many-operations", `${builder.count} operations are more than ${maxOps}`);
   const maxBackends = options.maxBackendChanges ?? 1000;
-  if (ledger.backendChanges > maxBackends)
-    ledger.reload("many-backends", `${ledger.backendChanges} backends come or go, more than ${maxBackends}`);
+  if (builder.backendChanges > maxBackends)
+    builder.reload("many-backends", `${builder.backendChanges} backends come or go, more than ${maxBackends}`);
 
-  const inPlaceOps = ledger.count > maxOps ? [] : ledger.inPlace();
-  if (ledger.reasons.length > 0) return { ...verdict("reload", ledger.reasons), inPlaceOps, changed, removed };
-  const ops = ledger.ops();
+  const inPlaceOps = builder.count > maxOps ? [] : builder.inPlace();
+  if (builder.reasons.length > 0) return { ...verdict("reload", builder.reasons), inPlaceOps, changed, removed };
+  const ops = builder.ops();
   return { ...verdict(ops.length > 0 ? "runtime" : "file_only"), ops, inPlaceOps, changed, removed };
 }
 
-export function createLedger(options: DiffOptions): Ledger {
-  return new Ledger({
+export function createDiffBuilder(options: DiffOptions): DiffBuilder {
+  return new DiffBuilder({
     version: versionNumber(options.haproxyVersion),
     supported: options.agentOps,
     loaded: options.loaded,

@@ -5,23 +5,28 @@ import { changedMap } from "./maps.ts";
 import { changedPatterns } from "./patterns.ts";
 import { isReferenced } from "../files/file-references.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
-import type { Ledger, LoadedFiles } from "./diff-builder.ts";
+import type { DiffBuilder, LoadedFiles } from "./diff-builder.ts";
 import { fileDigest } from "../plan.ts";
-import type { Makers } from "./change-sources.ts";
+import type { ChangeSources } from "./change-sources.ts";
 import { changeOf, type ReasonDetails } from "../reasons/reasons.ts";
 import { oversized } from "../files/payloads.ts";
 import { namedByServers } from "../servers/server-files.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 
 /** First version that takes the new content of a CA file at run time. */
-const AUTHORITIES = 3002;
+const CA_FILE_VERSION = 3002;
 
 export interface FileChanges {
   readonly changed: readonly PlanFile[];
   readonly removed: readonly string[];
 }
 
-export function diffFiles(next: RenderPlan, baseline: RenderPlan, makers: Makers, ledger: Ledger): FileChanges {
+export function diffFiles(
+  next: RenderPlan,
+  baseline: RenderPlan,
+  sources: ChangeSources,
+  builder: DiffBuilder,
+): FileChanges {
   const changed: PlanFile[] = [];
   const removed: string[] = [];
   const unloaded: PlanFile[] = [];
@@ -29,62 +34,62 @@ export function diffFiles(next: RenderPlan, baseline: RenderPlan, makers: Makers
     if (after === undefined) removed.push(key);
     else changed.push(after);
     if (before !== undefined && before.kind !== after?.kind) {
-      removedFile(before, makers, ledger);
+      removedFile(before, sources, builder);
       if (before.kind === "cert" || before.kind === "ca") unloaded.push(before);
     }
-    if (after !== undefined) diffFile(before, after, { next, baseline, makers, ledger });
+    if (after !== undefined) diffFile(before, after, { next, baseline, sources, builder });
   }
-  unload(unloaded, next, baseline, ledger);
+  unload(unloaded, next, baseline, builder);
   return { changed, removed };
 }
 
 /** One new or changed file. */
 export function diffFile(before: PlanFile | undefined, after: PlanFile, context: FileContext): void {
-  if (before === undefined || before.kind !== after.kind) newFile(after, context.makers, context.ledger);
+  if (before === undefined || before.kind !== after.kind) newFile(after, context.sources, context.builder);
   else if (before.digest !== after.digest) changedFile(before, after, context);
 }
 
 /** What is told of a file: its path, who registered it, and how its size changed; never content. */
 const fileReason =
-  (file: PlanFile, makers: Makers, field = "content", before?: PlanFile) =>
+  (file: PlanFile, sources: ChangeSources, field = "content", before?: PlanFile) =>
   (): ReasonDetails => ({
     section: file.path,
     field,
-    object: makers.of(`file ${file.path}`),
+    object: sources.of(`file ${file.path}`),
     change: before === undefined || before.size === file.size ? "" : changeOf(`${before.size} bytes`, `${file.size}`),
   });
 
-function removedFile(file: PlanFile, makers: Makers, ledger: Ledger): void {
+function removedFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): void {
   if (file.kind === "crtlist")
-    ledger.reload("crt-list-gone", `crt-list ${file.path} is gone`, fileReason(file, makers, ""));
+    builder.reload("crt-list-gone", `crt-list ${file.path} is gone`, fileReason(file, sources, ""));
   if (file.kind === "general" && file.reloadOnChange)
-    ledger.reload("file", `file ${file.path} is gone`, fileReason(file, makers, "reloadOnPush"));
+    builder.reload("file", `file ${file.path} is gone`, fileReason(file, sources, "reloadOnPush"));
 }
 
 /**
  * Certificates and CA files that are gone from the set go from the worker, too, where it has them and the agent can. HAProxy gives a
  * CA file up although a server uses it, so one that any server names stays until the next reload.
  */
-function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPlan, ledger: Ledger): void {
+function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPlan, builder: DiffBuilder): void {
   let named: ReadonlySet<string> | undefined;
   for (const { kind, path } of files) {
     const [op, list] = kind === "cert" ? (["cert_del", "certs"] as const) : (["ca_del", "caFiles"] as const);
-    if (!ledger.supports(op) || ledger.holds(list, path) !== true) continue;
+    if (!builder.supports(op) || builder.holds(list, path) !== true) continue;
     named ??= new Set([...namedByServers(baseline), ...namedByServers(next)]);
-    if (!named.has(path)) ledger.add("certDel", [{ kind: op, path }]);
+    if (!named.has(path)) builder.add("certDel", [{ kind: op, path }]);
   }
 }
 
-function newFile(file: PlanFile, makers: Makers, ledger: Ledger): void {
+function newFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): void {
   switch (file.kind) {
     case "cert":
     case "ca":
-      return tooLarge(file, makers, ledger) ? undefined : ledger.load(file.kind, file.path);
+      return tooLarge(file, sources, builder) ? undefined : builder.load(file.kind, file.path);
     case "crtlist":
-      return ledger.reload("crt-list-new", `crt-list ${file.path} is new`, fileReason(file, makers, ""));
+      return builder.reload("crt-list-new", `crt-list ${file.path} is new`, fileReason(file, sources, ""));
     case "general":
       return file.reloadOnChange
-        ? ledger.reload("file", `file ${file.path} is new`, fileReason(file, makers, "reloadOnPush"))
+        ? builder.reload("file", `file ${file.path} is new`, fileReason(file, sources, "reloadOnPush"))
         : undefined;
     // A new map is read when a section that names it is loaded; the configuration is judged by its structure.
     default:
@@ -93,19 +98,19 @@ function newFile(file: PlanFile, makers: Makers, ledger: Ledger): void {
 }
 
 /** HAProxy's commands cannot carry it. */
-function tooLarge(file: PlanFile, makers: Makers, ledger: Ledger): boolean {
+function tooLarge(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): boolean {
   const what = oversized(file);
   if (what === undefined) return false;
   const noun = file.kind === "ca" ? "CA file" : "certificate";
-  ledger.reload("certificate-size", `${noun} ${file.path}: ${what}`, fileReason(file, makers));
+  builder.reload("certificate-size", `${noun} ${file.path}: ${what}`, fileReason(file, sources));
   return true;
 }
 
 interface FileContext {
   readonly next: RenderPlan;
   readonly baseline: RenderPlan;
-  readonly makers: Makers;
-  readonly ledger: Ledger;
+  readonly sources: ChangeSources;
+  readonly builder: DiffBuilder;
 }
 
 /** The inventory lists whose files the operations for each kind can update. */
@@ -117,50 +122,50 @@ const MANAGED: Partial<Record<PlanFile["kind"], readonly (keyof LoadedFiles)[]>>
 const LISTS = ["maps", "acls", "certs", "caFiles", "crlFiles"] as const;
 
 /** Whether HAProxy has read the file in a way that no operation for its kind updates. */
-function hasUnmanagedUse({ kind, path }: PlanFile, { next, baseline, ledger }: FileContext): boolean {
+function hasUnmanagedUse({ kind, path }: PlanFile, { next, baseline, builder }: FileContext): boolean {
   const managed = MANAGED[kind];
   if (managed === undefined) return false;
-  const lists = LISTS.filter((list) => ledger.holds(list, path) === true);
+  const lists = LISTS.filter((list) => builder.holds(list, path) === true);
   if (lists.length > 0) return lists.some((list) => !managed.includes(list));
-  return ledger.holds(managed[0]!, path) === false && isReferenced(path, next) && isReferenced(path, baseline);
+  return builder.holds(managed[0]!, path) === false && isReferenced(path, next) && isReferenced(path, baseline);
 }
 
 function changedFile(before: PlanFile, after: PlanFile, context: FileContext): void {
-  const { next, makers, ledger } = context;
-  const details = fileReason(after, makers, "content", before);
+  const { next, sources, builder } = context;
+  const details = fileReason(after, sources, "content", before);
   if (hasUnmanagedUse(after, context))
-    return ledger.reload("file-unmanaged", `file ${after.path} changed, and only a reload reads it again`, details);
+    return builder.reload("file-unmanaged", `file ${after.path} changed, and only a reload reads it again`, details);
   switch (after.kind) {
     case "map":
-      if (ledger.holds("acls", after.path) === true) return changedPatterns(before, after, ledger, details);
-      if (ledger.holds("maps", after.path) === false) return;
-      return changedMap(before, after, next.maps.get(after.path)?.ordered ?? true, ledger, details);
+      if (builder.holds("acls", after.path) === true) return changedPatterns(before, after, builder, details);
+      if (builder.holds("maps", after.path) === false) return;
+      return changedMap(before, after, next.maps.get(after.path)?.ordered ?? true, builder, details);
     case "cert":
-      if (ledger.holds("certs", after.path) === false || tooLarge(after, makers, ledger)) return;
-      return ledger.add("certs", [{ kind: "cert_set", path: after.path }]);
+      if (builder.holds("certs", after.path) === false || tooLarge(after, sources, builder)) return;
+      return builder.add("certs", [{ kind: "cert_set", path: after.path }]);
     case "ca": {
-      if (ledger.holds("caFiles", after.path) === false) return;
+      if (builder.holds("caFiles", after.path) === false) return;
       // HAProxy 3.0 loses the certificates of a bind whose CA file changes: they serve on, but take no new content.
-      if (ledger.version < AUTHORITIES)
-        return ledger.reload(
+      if (builder.version < CA_FILE_VERSION)
+        return builder.reload(
           "ca-version",
           `CA file ${after.path} changed, which requires a reload before HAProxy 3.2`,
           details,
         );
       const deaf = deafTo(after.path, next);
       if (deaf !== undefined)
-        return ledger.reload(
+        return builder.reload(
           "ca-servers",
           `CA file ${after.path} changed, and its servers read it only at a reload`,
           details,
         );
-      if (tooLarge(after, makers, ledger)) return;
-      return ledger.add("certs", [{ kind: "ca_set", path: after.path }]);
+      if (tooLarge(after, sources, builder)) return;
+      return builder.add("certs", [{ kind: "ca_set", path: after.path }]);
     }
     case "crtlist":
-      return changedCrtList(before, after, { next, ledger, object: () => makers.of(`file ${after.path}`) });
+      return changedCrtList(before, after, { next, builder, object: () => sources.of(`file ${after.path}`) });
     case "general":
-      return after.reloadOnChange ? ledger.reload("file", `file ${after.path} changed`, details) : undefined;
+      return after.reloadOnChange ? builder.reload("file", `file ${after.path} changed`, details) : undefined;
     case "config":
       return undefined;
   }

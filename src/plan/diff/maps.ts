@@ -1,6 +1,6 @@
 /** The operations that bring a loaded map from one content to another. */
 import { splices } from "../tree/chunks.ts";
-import type { Ledger, Stage } from "./diff-builder.ts";
+import type { DiffBuilder, Stage } from "./diff-builder.ts";
 import {
   type BlockIndex,
   blockIndex,
@@ -59,13 +59,13 @@ export function changedMap(
   before: PlanFile,
   after: PlanFile,
   ordered: boolean,
-  ledger: Ledger,
+  builder: DiffBuilder,
   details: () => ReasonDetails,
 ): void {
   const stages = stagesOf(after.path);
-  const reload = (): void => ledger.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
+  const reload = (): void => builder.reload("entry-size", `map ${after.path} has an entry of 12 KiB or more`, details);
   const replace = (): void =>
-    hasLongLine(after) ? reload() : ledger.add(stages.add, [{ kind: "map_replace", path: after.path }]);
+    hasLongLine(after) ? reload() : builder.add(stages.add, [{ kind: "map_replace", path: after.path }]);
   const old = before.blocks;
   const now = after.blocks;
   if (old.some((block) => block.bytes.length !== block.size)) return replace();
@@ -99,7 +99,7 @@ export function changedMap(
     else return replace();
   }
   if (edits.length > ENTRY_OPS && edits.length * 3 > entryCount(after)) return replace();
-  for (const [stage, op] of edits) ledger.add(stage, [op]);
+  for (const [stage, op] of edits) builder.add(stage, [op]);
 }
 
 /** Keys that do not have the same values in both. */

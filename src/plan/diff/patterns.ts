@@ -1,6 +1,6 @@
 /** Map files that ACLs read with `-f`: each line is one pattern, and the order has no meaning. */
 import { splices } from "../tree/chunks.ts";
-import type { Ledger } from "./diff-builder.ts";
+import type { DiffBuilder } from "./diff-builder.ts";
 import { isPayloadSafe, textOf } from "../files/maps.ts";
 import { isTooLong } from "../files/payloads.ts";
 import type { ReasonDetails } from "../reasons/reasons.ts";
@@ -14,7 +14,12 @@ function patternsOf(blocks: readonly Block[]): Set<string> {
 }
 
 /** Adds patterns before the routes that they may guard, and deletes them after those routes. */
-export function changedPatterns(before: PlanFile, after: PlanFile, ledger: Ledger, details: () => ReasonDetails): void {
+export function changedPatterns(
+  before: PlanFile,
+  after: PlanFile,
+  builder: DiffBuilder,
+  details: () => ReasonDetails,
+): void {
   const { path } = after;
   const cuts = splices(before.blocks, after.blocks);
   const was = patternsOf(cuts.flatMap(({ index, remove }) => before.blocks.slice(index, index + remove)));
@@ -30,11 +35,11 @@ export function changedPatterns(before: PlanFile, after: PlanFile, ledger: Ledge
   const isSendable = (pattern: string): boolean =>
     isPayloadSafe(pattern) && !isTooLong(pattern + pattern) && !pattern.startsWith("#");
   if (![...added, ...deleted].every(isSendable))
-    return ledger.reload(
+    return builder.reload(
       "file-unmanaged",
       `pattern file ${path} has a line that the runtime API cannot carry`,
       details,
     );
-  for (const value of added) ledger.add("settings", [{ kind: "acl_add", path, value }]);
-  for (const value of deleted) ledger.add("settingsDel", [{ kind: "acl_del", path, value }]);
+  for (const value of added) builder.add("settings", [{ kind: "acl_add", path, value }]);
+  for (const value of deleted) builder.add("settingsDel", [{ kind: "acl_del", path, value }]);
 }

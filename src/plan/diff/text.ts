@@ -1,8 +1,8 @@
 /** What changed text of haproxy.cfg and changed profiles ask of a running HAProxy: a reload. */
 import { sha256 } from "../tree/digest.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
-import type { Ledger } from "./diff-builder.ts";
-import { fewObjects, type Makers } from "./change-sources.ts";
+import type { DiffBuilder } from "./diff-builder.ts";
+import { fewObjects, type ChangeSources } from "./change-sources.ts";
 import { backendDigest, profileDigest, structureDigest } from "../plan.ts";
 import type { ReasonDetails } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
@@ -23,7 +23,12 @@ import type { RenderPlan } from "../types.ts";
 const ROUTING = new Set(["frontend", "listen", "backend"]);
 
 /** Text of haproxy.cfg outside declared backends and profiles: a reason a section, with the objects that it was written for. */
-export function changedText(next: RenderPlan, baseline: RenderPlan, makers: Makers, ledger: Ledger): void {
+export function changedText(
+  next: RenderPlan,
+  baseline: RenderPlan,
+  sources: ChangeSources,
+  builder: DiffBuilder,
+): void {
   const sections = new Map<string, SectionChange>();
   for (const { key, before, after } of treeDifferences(baseline.structure, next.structure, structureDigest)) {
     if (isDeferredRemoval({ key, after })) continue;
@@ -40,7 +45,7 @@ export function changedText(next: RenderPlan, baseline: RenderPlan, makers: Make
     if (section === SECTION_ORDER && [...sections.keys()].some(isHeader)) continue;
     const rule = ruleOf(section, comes && !hasSection(section, baseline), goes && !hasSection(section, next));
     const what = rule === "section-new" ? "is new" : rule === "section-gone" ? "is gone" : "changed";
-    ledger.reload(rule, `${section} ${what}`, () => detailsOf(section, keys, { next, baseline, makers, rule }));
+    builder.reload(rule, `${section} ${what}`, () => detailsOf(section, keys, { next, baseline, sources, rule }));
   }
 }
 
@@ -66,16 +71,21 @@ const hasSection = (section: string, { structure }: RenderPlan): boolean =>
 function detailsOf(
   section: string,
   keys: readonly string[],
-  { next, baseline, makers, rule }: Readonly<{ next: RenderPlan; baseline: RenderPlan; makers: Makers; rule: string }>,
+  {
+    next,
+    baseline,
+    sources,
+    rule,
+  }: Readonly<{ next: RenderPlan; baseline: RenderPlan; sources: ChangeSources; rule: string }>,
 ): ReasonDetails {
-  const sources = keys.map((key) => ({ key, ...sourceOf(key) }));
-  const snippets = new Set(sources.flatMap(({ snippet }) => (snippet === undefined ? [] : [snippet])));
+  const pieces = keys.map((key) => ({ key, ...sourceOf(key) }));
+  const snippets = new Set(pieces.flatMap(({ snippet }) => (snippet === undefined ? [] : [snippet])));
   const lines = rule === "section" || rule === "section-fixed" ? changedLines(section, next, baseline) : undefined;
   const fields = [...snippets].map((snippet) => `templateSnippets.${snippet}`);
   const isRemoved = rule === "section-gone" || (lines !== undefined && lines.line === undefined);
   const place =
-    rule !== "post-processing" && sources.some(({ snippet }) => snippet === undefined)
-      ? makers.place(section, lines?.line ?? lines?.removed, isRemoved)
+    rule !== "post-processing" && pieces.some(({ snippet }) => snippet === undefined)
+      ? sources.place(section, lines?.line ?? lines?.removed, isRemoved)
       : undefined;
   if (rule === "post-processing") fields.push("haproxyConfig.postProcessing");
   else if (place !== undefined) fields.push(place.field);
@@ -84,24 +94,29 @@ function detailsOf(
     field: fields.join(", "),
     change: lines?.change ?? "",
     object: fewObjects(
-      sources.map(
-        ({ key, snippet, object }) => (snippet === undefined ? place?.editedIn : undefined) ?? makers.of(key, object),
+      pieces.map(
+        ({ key, snippet, object }) => (snippet === undefined ? place?.editedIn : undefined) ?? sources.of(key, object),
       ),
     ),
   };
 }
 
 /** Profiles that HAProxy has not loaded: it does so at a reload only. */
-export function changedProfiles(next: RenderPlan, baseline: RenderPlan, makers: Makers, ledger: Ledger): void {
+export function changedProfiles(
+  next: RenderPlan,
+  baseline: RenderPlan,
+  sources: ChangeSources,
+  builder: DiffBuilder,
+): void {
   for (const { key, before, after } of treeDifferences(baseline.profiles, next.profiles, profileDigest)) {
     // A profile that nothing uses any more may stay in the worker until its next reload.
     if (after === undefined) continue;
     const [rule, what] =
       before === undefined ? (["profile-new", "is new"] as const) : (["profile-text", "changed its text"] as const);
-    ledger.reload(rule, `profile ${key} ${what}`, () => ({
+    builder.reload(rule, `profile ${key} ${what}`, () => ({
       section: `defaults ${key}`,
       field: "planRegistry.Profile",
-      object: makers.of(`profile ${key}`, firstUser(key, next, baseline)),
+      object: sources.of(`profile ${key}`, firstUser(key, next, baseline)),
     }));
   }
 }

@@ -2,7 +2,7 @@
 import { BackendEditor } from "../diff/backends.ts";
 import { canonicalJson } from "../tree/digest.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
-import type { Ledger } from "../diff/diff-builder.ts";
+import type { DiffBuilder } from "../diff/diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
 import { Protections } from "./protections.ts";
@@ -16,10 +16,10 @@ export class InPlaceBackends {
   readonly #editor: BackendEditor;
 
   /** Adds the operations for all backends that `next` has. Removed ones stay, because a route may still need them. */
-  constructor(next: RenderPlan, view: WorkerView, ledger: Ledger) {
+  constructor(next: RenderPlan, view: WorkerView, builder: DiffBuilder) {
     const differences = [...treeDifferences(view.base.backends, next.backends, backendDigest)];
     this.#next = next;
-    this.#editor = new BackendEditor(next, view.running, differences, ledger);
+    this.#editor = new BackendEditor(next, view.running, differences, builder);
     this.protections = new Protections(view.running, next);
     for (const name of new Set([...view.backends.keys(), ...differences.map(({ key }) => key)])) {
       const [loaded, planned] = [backendOf(view, name), next.backends.get(name)?.record];

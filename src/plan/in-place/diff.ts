@@ -3,11 +3,11 @@
  * backend is not loaded keeps its previous one if that is safe, and is closed otherwise.
  */
 import { definitionsOf } from "../diff/definitions.ts";
-import { createLedger, type DiffOptions } from "../diff/diff.ts";
+import { createDiffBuilder, type DiffOptions } from "../diff/diff.ts";
 import { diffFile } from "../diff/files.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
-import type { Ledger } from "../diff/diff-builder.ts";
-import { Makers } from "../diff/change-sources.ts";
+import type { DiffBuilder } from "../diff/diff-builder.ts";
+import { ChangeSources } from "../diff/change-sources.ts";
 import type { Op } from "../ops.ts";
 import { fileDigest } from "../plan.ts";
 import { isSettingsMap } from "../settings.ts";
@@ -27,9 +27,9 @@ export interface InPlaceDiff {
 
 /** Costs what changed since `view.base`, plus the exceptions in the view. */
 export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions): InPlaceDiff {
-  const ledger = createLedger(options);
-  const { files, maps, hasPendingFile } = diffFilesInPlace(next, view, options, ledger);
-  const backends = new InPlaceBackends(next, view, ledger);
+  const builder = createDiffBuilder(options);
+  const { files, maps, hasPendingFile } = diffFilesInPlace(next, view, options, builder);
+  const backends = new InPlaceBackends(next, view, builder);
   const hasPendingRules = view.isAssumed || hasPendingFile || hasChangedRules(next, view.running);
   const routes = new InPlaceRoutes(next, view, backends, hasPendingRules);
 
@@ -37,14 +37,14 @@ export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOpt
   for (const map of maps.values()) map.countChanges(changes);
   const entries = new Map<string, ReadonlyMap<string, EntryOverride>>(view.entries);
   for (const [path, map] of maps) {
-    const overrides = map.apply((key, entry) => routes.valueFor(key, entry), changes, ledger);
+    const overrides = map.apply((key, entry) => routes.valueFor(key, entry), changes, builder);
     if (overrides === undefined) files.set(path, map.before);
     else if (overrides.size > 0) entries.set(path, overrides);
     else entries.delete(path);
   }
   routes.followSuccessors();
 
-  const ops = ledger.ops();
+  const ops = builder.ops();
   return {
     ops,
     definitions: definitionsOf(
@@ -57,8 +57,8 @@ export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOpt
 }
 
 /** Adds the operations for all files except loaded maps, which depend on the backends and are only prepared. */
-function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions, ledger: Ledger) {
-  const context = { next, baseline: view.running, makers: new Makers(next, view.base), ledger };
+function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions, builder: DiffBuilder) {
+  const context = { next, baseline: view.running, sources: new ChangeSources(next, view.base), builder };
   const changed = Array.from(treeDifferences(view.base.files, next.files, fileDigest), ({ key }) => key);
   const files = new Map<string, PlanFile | undefined>();
   const maps = new Map<string, InPlaceMap>();
@@ -73,12 +73,12 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
       if (before !== undefined) files.set(path, before);
     } else if (holdsMaps && after.kind === "map") {
       files.set(path, before);
-    } else if (before?.kind === "map" && after.kind === "map" && ledger.holds("maps", path) !== false) {
+    } else if (before?.kind === "map" && after.kind === "map" && builder.holds("maps", path) !== false) {
       const ordered = next.maps.get(path)?.ordered ?? true;
-      const map = new InPlaceMap(before, after, view.entries.get(path), ordered, createLedger(options));
+      const map = new InPlaceMap(before, after, view.entries.get(path), ordered, createDiffBuilder(options));
       maps.set(path, map);
       hasPendingFile ||= map.hasOversizedEntry || (view.files.has(path) && before.digest !== after.digest);
-    } else if (!ledger.attempt(() => diffFile(before, after, context))) {
+    } else if (!builder.attempt(() => diffFile(before, after, context))) {
       files.set(path, before);
       hasPendingFile = true;
     }

@@ -1,7 +1,7 @@
 /** Updates one loaded map of a worker that waits for a reload. Entries can get other values than the file has. */
 import { changedEntries, changedMap, stagesOf } from "../diff/maps.ts";
 import { compareKeys } from "../tree/keyed-tree.ts";
-import type { Ledger, Stage } from "../diff/diff-builder.ts";
+import type { DiffBuilder, Stage } from "../diff/diff-builder.ts";
 import { isLineSafe, isPayloadSafe } from "../files/maps.ts";
 import type { Op } from "../ops.ts";
 import { hasLongLine, isTooLong } from "../files/payloads.ts";
@@ -29,7 +29,7 @@ export class InPlaceMap {
     after: PlanFile,
     overrides: ReadonlyMap<string, EntryOverride> | undefined,
     ordered: boolean,
-    trial: Ledger,
+    trial: DiffBuilder,
   ) {
     this.before = before;
     this.#after = after;
@@ -64,7 +64,7 @@ export class InPlaceMap {
   apply(
     valueFor: (key: string, entry: EntryOverride) => string | undefined,
     changes: ReadonlyMap<string, number>,
-    ledger: Ledger,
+    builder: DiffBuilder,
   ): Map<string, EntryOverride> | undefined {
     const { path } = this.#after;
     const stages = stagesOf(path);
@@ -87,12 +87,12 @@ export class InPlaceMap {
       else edits.push([value === undefined ? stages.del : stages.add, op]);
     }
     if (!mustReplace) {
-      for (const [stage, op] of edits) ledger.add(stage, [op]);
+      for (const [stage, op] of edits) builder.add(stage, [op]);
       return overrides;
     }
     if (hasLongLine(this.#after) || hasLongLine(this.before)) return undefined;
     const entries = [...overrides].map(([key, { actual }]) => ({ key, value: actual ?? null }));
-    ledger.add(stages.add, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
+    builder.add(stages.add, [{ kind: "map_replace", path, ...(entries.length > 0 && { overrides: entries }) }]);
     return overrides;
   }
 }

@@ -34,20 +34,20 @@ export function moreReasons(count: number): ReloadReason {
 }
 
 /** What happened, and where it comes from. */
-export function tellCause({ text, change, field, object }: ReloadReason): string {
+export function describeCause({ text, change, field, object }: ReloadReason): string {
   const where = [object === "" ? "" : `from ${object}`, field].filter((part) => part !== "").join(", ");
   return `${text}${change === "" ? "" : `: ${change}`}${where === "" ? "" : ` (${where})`}`;
 }
 
 /** What would avoid it, or that nothing does; "" where there is nothing to say. */
-export function tellHint({ hint }: ReloadReason): string {
+export function describeHint({ hint }: ReloadReason): string {
   return hint === "" || /^(unavoidable|no action)/.test(hint) ? hint : `to avoid it: ${hint}`;
 }
 
 /** One line that holds all of it: for statuses, Events, logs, the live page. */
-export function tellReason(reason: ReloadReason): string {
-  const hint = tellHint(reason);
-  return hint === "" ? tellCause(reason) : `${tellCause(reason)}; ${hint}`;
+export function describeReason(reason: ReloadReason): string {
+  const hint = describeHint(reason);
+  return hint === "" ? describeCause(reason) : `${describeCause(reason)}; ${hint}`;
 }
 
 /** Reasons that are kept of one difference; the last says how many more there are. */

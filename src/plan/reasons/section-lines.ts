@@ -52,13 +52,13 @@ export function changedLines(section: string, next: RenderPlan, baseline: Render
       changes.set(name, known);
     }
   }
-  const told = [...changes].map(([name, lines]) => tell(name, lines.gone, lines.fresh));
-  const few = told.slice(0, MOST_CHANGES);
-  if (told.length > few.length) few.push(`and ${told.length - few.length} more directives`);
+  const descriptions = [...changes].map(([name, lines]) => describeChange(name, lines.gone, lines.fresh));
+  const few = descriptions.slice(0, MOST_CHANGES);
+  if (descriptions.length > few.length) few.push(`and ${descriptions.length - few.length} more directives`);
   return { change: few.join(", "), line: fresh[0], removed: gone[0] };
 }
 
-function tell(name: string, gone: readonly string[], fresh: readonly string[]): string {
+function describeChange(name: string, gone: readonly string[], fresh: readonly string[]): string {
   const [was, is] = [gone[0], fresh[0]];
   const isOpen = OPEN.has(name.replace(/ .*/, ""));
   const valueOf = (line: string | undefined): string | undefined => line?.slice(name.length).trim();

@@ -1,5 +1,5 @@
 /** Certificates and CA files that a new server names: a dynamic server takes only what the process has loaded already. */
-import type { Ledger } from "../diff/diff-builder.ts";
+import type { DiffBuilder } from "../diff/diff-builder.ts";
 import type { Op } from "../ops.ts";
 import type { Obstacle } from "./servers.ts";
 import type { RenderPlan } from "../types.ts";
@@ -10,15 +10,15 @@ type FileKeyword = keyof typeof KINDS;
 const isFileKeyword = (name: string): name is FileKeyword => Object.hasOwn(KINDS, name);
 
 /** Has files loaded that the worker lacks and the plan holds; an obstacle where nobody could load them. */
-export function loadServerFiles(ops: readonly Op[], next: RenderPlan, ledger: Ledger): Obstacle | undefined {
+export function loadServerFiles(ops: readonly Op[], next: RenderPlan, builder: DiffBuilder): Obstacle | undefined {
   for (const { name, args } of ops.flatMap((op) => op.keywords ?? [])) {
     const path = args[0];
     // A name with an @ is HAProxy's own, such as @system-ca.
     if (!isFileKeyword(name) || path === undefined || path.startsWith("@")) continue;
-    if (ledger.holds(KINDS[name], path) !== false) continue;
+    if (builder.holds(KINDS[name], path) !== false) continue;
     const file = next.files.get(path);
-    if (name === "crt" && file?.kind === "cert") ledger.load("cert", path);
-    else if (name === "ca-file" && file?.kind === "ca") ledger.load("ca", path);
+    if (name === "crt" && file?.kind === "cert") builder.load("cert", path);
+    else if (name === "ca-file" && file?.kind === "ca") builder.load("ca", path);
     else return { what: `it names ${name} ${path}, which HAProxy has not loaded`, rule: "server-file", key: "extra" };
   }
   return undefined;

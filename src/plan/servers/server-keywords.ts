@@ -9,15 +9,18 @@ const CLOSED = new Set(["agent-send", "cookie", "hash-key"]);
 export function changedKeywords(before: string | undefined, after: string | undefined): string {
   const [was, is] = [valuesByKeyword(before ?? ""), valuesByKeyword(after ?? "")];
   if (was === undefined || is === undefined) return "";
-  const told: string[] = [];
+  const descriptions: string[] = [];
   for (const [name, value] of is) {
     const old = was.get(name);
-    if (old === undefined) told.push(value === "" || CLOSED.has(name) ? `${name} is new` : `${name} ${value} is new`);
-    else if (old !== value) told.push(CLOSED.has(name) ? name : `${name} ${changeOf(old, value)}`);
+    if (old === undefined)
+      descriptions.push(value === "" || CLOSED.has(name) ? `${name} is new` : `${name} ${value} is new`);
+    else if (old !== value) descriptions.push(CLOSED.has(name) ? name : `${name} ${changeOf(old, value)}`);
   }
-  for (const name of was.keys()) if (!is.has(name)) told.push(`${name} is gone`);
-  if (told.length === 0) return "their order";
-  return told.length <= 3 ? told.join(", ") : `${told.slice(0, 3).join(", ")} and ${told.length - 3} more`;
+  for (const name of was.keys()) if (!is.has(name)) descriptions.push(`${name} is gone`);
+  if (descriptions.length === 0) return "their order";
+  return descriptions.length <= 3
+    ? descriptions.join(", ")
+    : `${descriptions.slice(0, 3).join(", ")} and ${descriptions.length - 3} more`;
 }
 
 function valuesByKeyword(text: string): ReadonlyMap<string, string> | undefined {

@@ -6,7 +6,7 @@
 import { sha256 } from "./digest.ts";
 import type { FileKind, PlanFile, RenderPlan, TreeChunk } from "../types.ts";
 
-export interface ProvenFile {
+export interface ChecksumFile {
   readonly path: string;
   readonly kind: FileKind;
   /** Root over the blocks. */
@@ -17,10 +17,10 @@ export interface ProvenFile {
 const MODULUS = 1n << 256n;
 
 /** Files are not changed once they are made: each is hashed once. */
-const leaves = new WeakMap<ProvenFile, bigint>();
+const leaves = new WeakMap<ChecksumFile, bigint>();
 
 /** What one file adds to the sum. */
-export function proofTerm(file: ProvenFile, reloadOnChange: boolean): bigint {
+export function checksumTerm(file: ChecksumFile, reloadOnChange: boolean): bigint {
   let leaf = leaves.get(file);
   if (leaf === undefined) {
     leaf = BigInt(`0x${sha256([file.path, file.kind, file.digest, file.size, reloadOnChange].join("\n"))}`);
@@ -35,12 +35,12 @@ export const formatProof = (sum: bigint): string => (sum % MODULUS).toString(16)
 const chunkSums = new WeakMap<TreeChunk<PlanFile>, bigint>();
 
 /** The proof of a plan's files. Only chunks that no earlier plan had are summed. */
-export function planProof(plan: RenderPlan): string {
+export function planChecksum(plan: RenderPlan): string {
   let total = 0n;
   for (const chunk of plan.files.chunks) {
     let sum = chunkSums.get(chunk);
     if (sum === undefined) {
-      sum = chunk.values.reduce((partial, file) => partial + proofTerm(file, file.reloadOnChange), 0n);
+      sum = chunk.values.reduce((partial, file) => partial + checksumTerm(file, file.reloadOnChange), 0n);
       chunkSums.set(chunk, sum);
     }
     total += sum;

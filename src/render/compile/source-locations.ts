@@ -3,7 +3,7 @@
  * render, so the controller can afford it for reload reasons.
  */
 import { canonicalJson, sectionKeyword, sha256 } from "../../plan/index.ts";
-import type { Digest, PlanConfiguration, TemplatePlace } from "../../plan/types.ts";
+import type { Digest, PlanConfiguration, TemplateLocation } from "../../plan/types.ts";
 import type { RenderSource } from "./spec.ts";
 
 const MAIN = "haproxy.cfg";
@@ -40,7 +40,7 @@ export class ConfigurationSource implements PlanConfiguration {
     return (this.#id ??= sha256(canonicalJson([this.#spec, this.#all.map(({ name, text }) => [name, text])])));
   }
 
-  place(section: string, line?: string, other?: PlanConfiguration): TemplatePlace | undefined {
+  place(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
     if (this.#main === undefined) return undefined;
     const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];
     const inEdited = findWriter(edited, line ?? section);
@@ -113,7 +113,7 @@ function findWriter(
   return winners.find((winner) => preferred.includes(winner)) ?? (isUnique ? winners[0] : undefined);
 }
 
-function placeOf({ name, origin }: RenderSource, line: number | undefined): TemplatePlace {
+function placeOf({ name, origin }: RenderSource, line: number | undefined): TemplateLocation {
   const fallback = name === MAIN ? "haproxyConfig.template" : `templateSnippets.${name}.template`;
   const field = origin?.field.replace(/^spec\./, "") ?? fallback;
   const position = origin?.file === undefined ? "" : ` at ${origin.file}:${(origin.line ?? 1) + (line ?? 1) - 1}`;

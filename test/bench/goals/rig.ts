@@ -21,7 +21,7 @@ import { join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { parse, stringify } from "yaml";
 import { nodeFlags, withMallocSettings } from "../../../bin/node-flags.mjs";
-import { askAgent } from "../../../src/agent/index.ts";
+import { requestAgent } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { ProcessSupervisor, type RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
 import type { ApiOrder, ApiReport, ApiSettings } from "./api-process.ts";
@@ -349,7 +349,7 @@ export class Rig {
   async trace(file: string, about: object): Promise<void> {
     await new Promise((wake) => setTimeout(wake, 30));
     const [life] = await this.variable<object[]>("renders");
-    const state = (await askAgent(join(this.#folder, "pod", ".haptic", "agent.sock"), "GET", "/state")) as {
+    const state = (await requestAgent(join(this.#folder, "pod", ".haptic", "agent.sock"), "GET", "/state")) as {
       last_apply?: { timing: object };
     };
     appendFileSync(file, `${JSON.stringify({ ...about, agent: state.last_apply?.timing, life })}\n`);

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { AgentState } from "../../../src/agent/api.ts";
-import { agentPaths, askAgent } from "../../../src/agent/index.ts";
+import { agentPaths, requestAgent } from "../../../src/agent/index.ts";
 import type { ApplyOutcome } from "../../../src/agent/client.ts";
 import type { Op } from "../../../src/plan/ops.ts";
 import { testHaproxy } from "../../support/parts.ts";
@@ -122,9 +122,9 @@ check(
         "the agent is back and has brought the worker to the claimed set",
         async () => {
           // Who looks at the files in the midst of a start changes nothing.
-          await askAgent(localSocket, "GET", "/state?verify=1").catch(() => undefined);
+          await requestAgent(localSocket, "GET", "/state?verify=1").catch(() => undefined);
           // It answers while it still brings the worker what it may lack; ready it is afterwards.
-          const health = (await askAgent(localSocket, "GET", "/health").catch(() => undefined)) as
+          const health = (await requestAgent(localSocket, "GET", "/health").catch(() => undefined)) as
             | { ready?: boolean }
             | undefined;
           if (health?.ready !== true) return false;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { type ClientTls, createAgentClient } from "../../../src/agent/client.ts";
-import { agentPaths, askAgent, prepareStart } from "../../../src/agent/index.ts";
+import { agentPaths, requestAgent, prepareStart } from "../../../src/agent/index.ts";
 import { createAuthority, writeIdentity } from "../../../src/devcluster/host/certificates.ts";
 import { AgentClientError } from "../../../src/common/errors.ts";
 import { testHaproxy } from "../../support/parts.ts";
@@ -488,8 +488,8 @@ check("state and health answer on the local socket, and a second agent cannot ta
   const { pod, controller } = await start();
   await controller.load(one);
   const { localSocket } = agentPaths({ baseDir: pod.baseDir });
-  assert.equal(await askAgent(localSocket, "GET", "/health"), { ok: true, ready: true });
-  const state = (await askAgent(localSocket, "GET", "/state?verify=1")) as { applied_plan_id: string };
+  assert.equal(await requestAgent(localSocket, "GET", "/health"), { ok: true, ready: true });
+  const state = (await requestAgent(localSocket, "GET", "/state?verify=1")) as { applied_plan_id: string };
   assert.is(state.applied_plan_id, controller.planId);
   await pod.startAgent().then(
     () => assert.unreachable("two agents on one tree"),

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import { askAgent } from "../../../src/agent/index.ts";
+import { requestAgent } from "../../../src/agent/index.ts";
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 import { generator } from "../../support/random.ts";
@@ -180,7 +180,7 @@ interface AgentView {
 }
 /** What an agent says after hashing its files. */
 const stateOf = async (pod: number): Promise<AgentView> =>
-  (await askAgent(join(baseDir(pod), ".haptic/agent.sock"), "GET", "/state?verify=1")) as AgentView;
+  (await requestAgent(join(baseDir(pod), ".haptic/agent.sock"), "GET", "/state?verify=1")) as AgentView;
 
 async function runtime(pod: number, line: string): Promise<string> {
   const socket = connect(join(baseDir(pod), "haproxy-worker.sock"));

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import type { AgentState } from "../../../src/agent/api.ts";
-import { askAgent } from "../../../src/agent/index.ts";
+import { requestAgent } from "../../../src/agent/index.ts";
 import { until } from "../harness/cluster.ts";
 import { served } from "../harness/hosts.ts";
 import { HOST, NAME, OTHER_HOST } from "../harness/site.ts";
@@ -35,7 +35,7 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
   const podSettled = (pod: number): Promise<unknown> =>
     until(`pod ${pod} has it all`, async () => {
       const socket = join(cluster.pods[pod]!.pod.baseDir, ".haptic/agent.sock");
-      const state = (await askAgent(socket, "GET", "/state")) as AgentState;
+      const state = (await requestAgent(socket, "GET", "/state")) as AgentState;
       const { applied_plan_id: applied, running_plan_id: running, lkg_plan_id: lastGood } = state;
       return applied !== "" && applied === running && applied === lastGood && state.reload_pending_at === undefined;
     });

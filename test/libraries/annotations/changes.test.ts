@@ -1,7 +1,7 @@
 /** Admission, options, and what a change of annotations costs. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { endpointSlice, ingress, Libraries, reasons, service } from "../harness/index.ts";
 import { allDialects, native, nginx, opaque, site } from "./fixtures.ts";
@@ -108,7 +108,7 @@ for (const version of ["3.0", "3.4"]) {
       const after = await live.put(object).render();
       const diff = diffPlans(after.result.plan, before.result.plan, {
         haproxyVersion: version,
-        agentOps: new Set(agentOpsBeside(version)),
+        agentOps: new Set(agentOpsForVersion(version)),
       });
       assert.equal([index, diff.verdict, diff.reasons], [index, "runtime", []]);
       assert.ok(after.result.stats.executed <= 8, `step ${index} ran ${after.result.stats.executed} templates`);

@@ -1,12 +1,12 @@
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 
 /** What a running HAProxy needs to get from one render to the next. */
 export const diff = (before, after) =>
   diffPlans(after.result.plan, before.result.plan, {
     haproxyVersion: after.version,
-    agentOps: new Set(agentOpsBeside(after.version)),
+    agentOps: new Set(agentOpsForVersion(after.version)),
   });
 
 /** Puts the objects of each step, and asserts that runtime operations apply it. */

@@ -1,7 +1,7 @@
 /** What a change costs and how it is applied. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { endpointSlice, ingress, issue, Libraries, reasons, secret, service } from "../harness/index.ts";
 
@@ -45,7 +45,7 @@ for (const version of ["3.0", "3.4"]) {
       const after = await step().render();
       const diff = diffPlans(after.result.plan, before.result.plan, {
         haproxyVersion: version,
-        agentOps: new Set(agentOpsBeside(version)),
+        agentOps: new Set(agentOpsForVersion(version)),
       });
       assert.is(diff.verdict, "runtime", `${name}: ${JSON.stringify(diff.reasons)}`);
       before = after;

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { endpointSlice, issue, secret, service } from "../harness/index.ts";
 import {
@@ -163,7 +163,7 @@ test("routes, matches, weights, backends, filters and certificates change withou
     const after = await renderWith(base, step);
     const diff = diffPlans(after.result.plan, before.result.plan, {
       haproxyVersion: "3.4",
-      agentOps: new Set(agentOpsBeside("3.4")),
+      agentOps: new Set(agentOpsForVersion("3.4")),
     });
     assert.is(diff.verdict, "runtime", diff.reasons.join("\n"));
     assert.not(diff.ops.some(({ kind, path }) => kind === "map_replace" && !path.includes("wildcards")));

@@ -2,7 +2,7 @@
 /** What a change of an HAProxyRoutePolicy costs. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { native } from "../annotations/fixtures.ts";
 import { routeProblems } from "../gateway/objects.ts";
@@ -57,7 +57,7 @@ for (const version of ["3.0", "3.4"]) {
   async function verdictOf(make) {
     const [before, after] = [await live.put(make(1)).render(), await live.put(make(2)).render()];
     assert.is(routeProblems(after, "app"), "");
-    const options = { haproxyVersion: version, agentOps: new Set(agentOpsBeside(version)) };
+    const options = { haproxyVersion: version, agentOps: new Set(agentOpsForVersion(version)) };
     return diffPlans(after.result.plan, before.result.plan, options).verdict;
   }
 

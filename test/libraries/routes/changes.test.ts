@@ -1,7 +1,7 @@
 /** One tenant's changes do not disturb another's requests or counters. */
 import { test as plain } from "uvu";
 import * as assert from "uvu/assert";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { native, repeat } from "../annotations/fixtures.ts";
 import { route, rule } from "../gateway/objects.ts";
@@ -109,7 +109,7 @@ plain("a route's lists are added before it and deleted after it", async () => {
   const planOf = async (annotations) => (await live.put(annotated(object, native(annotations))).render()).result.plan;
   const before = await planOf({ "denylist-source-range": "10.0.0.0/8" });
   const after = await planOf({ "allowlist-source-range": "10.0.0.0/8", "path-type": "regex" });
-  const { ops } = diffPlans(after, before, { haproxyVersion: "3.4", agentOps: new Set(agentOpsBeside("3.4")) });
+  const { ops } = diffPlans(after, before, { haproxyVersion: "3.4", agentOps: new Set(agentOpsForVersion("3.4")) });
   assert.equal(
     [...new Set(ops.map(({ kind, path }) => `${kind} ${path}`))],
     [

@@ -1,15 +1,17 @@
 // runner: tier ci
 import assert from "node:assert/strict";
 import { test } from "uvu";
-import { agentOpsBeside } from "../../../src/agent/capabilities.ts";
+import { agentOpsForVersion } from "../../../src/agent/capabilities.ts";
 import { diffPlans } from "../../../src/plan/index.ts";
 import { ingress, Libraries, service } from "../harness/index.ts";
 
 const build = (spoaHub) => new Libraries({ libraries: ["spoa-hub"], extraContext: { spoaHub } });
 const site = (annotations) => ingress("shop", { "shop.test/": "web" }, {}, annotations);
 const verdict = (before, after) =>
-  diffPlans(after.result.plan, before.result.plan, { haproxyVersion: "3.4", agentOps: new Set(agentOpsBeside("3.4")) })
-    .verdict;
+  diffPlans(after.result.plan, before.result.plan, {
+    haproxyVersion: "3.4",
+    agentOps: new Set(agentOpsForVersion("3.4")),
+  }).verdict;
 
 test("changing the agent's file or a route's policy needs no reload", async () => {
   const [old, live] = ["a", "b"].map((text) => build({ files: { "config.yaml": text } }).put(service("web"), site({})));

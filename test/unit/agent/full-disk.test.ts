@@ -9,7 +9,7 @@ import * as assert from "uvu/assert";
 import { bootstrapModel, ensureSet } from "../../../src/agent/lifecycle/bootstrap.ts";
 import { StateStore } from "../../../src/agent/state/state-store.ts";
 import { Journal, type JournalRecord } from "../../../src/agent/state/journal.ts";
-import { foldForStart } from "../../../src/agent/lifecycle/prepare-files.ts";
+import { checkpointForStart } from "../../../src/agent/lifecycle/prepare-files.ts";
 import { Tree } from "../../../src/agent/state/file-tree.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-full-"));
@@ -109,7 +109,7 @@ test("A fold that finds no room leaves nothing of its set behind, and the set in
     await withFileHandleWrite(
       () => () => Promise.reject(noSpace()),
       async () => {
-        await tree.fold({ ...changed, seq: 1 }).then(
+        await tree.checkpoint({ ...changed, seq: 1 }).then(
           () => assert.unreachable("the fold cannot succeed"),
           (error: Error) => assert.match(error.message, /ENOSPC/),
         );
@@ -118,7 +118,7 @@ test("A fold that finds no room leaves nothing of its set behind, and the set in
   }
   assert.is(readdirSync(join(base, ".haptic", "sets")).length, 1);
   assert.match(readFileSync(join(base, "current", "haproxy.cfg"), "utf8"), /listen\.sock/);
-  assert.is(model.files.size, tree.folded?.files.size);
+  assert.is(model.files.size, tree.lastCheckpoint?.files.size);
 });
 
 test("HAProxy starts from the set in force where there is no room to fold the journal", async () => {
@@ -131,15 +131,15 @@ test("HAProxy starts from the set in force where there is no room to fold the jo
     now: () => 0,
   };
   mkdirSync(base);
-  const holding = new StateStore(options);
-  holding.fold = () => Promise.reject(noSpace());
-  await foldForStart(holding).then(
+  const store = new StateStore(options);
+  store.checkpoint = () => Promise.reject(noSpace());
+  await checkpointForStart(store).then(
     () => assert.unreachable("without any set there is nothing to start from"),
     (error: Error) => assert.match(error.message, /ENOSPC/),
   );
-  await holding.recover();
-  await foldForStart(holding);
-  holding.close();
+  await store.recover();
+  await checkpointForStart(store);
+  store.close();
 });
 
 test.run();

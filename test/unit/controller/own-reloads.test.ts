@@ -87,7 +87,7 @@ test("it is a reload in the books, and no apply; an Event says why", () => {
   const record = { pod: "p", planId: "1", mode: "reload", reasons: ["why"], tookMs: 0, message: "", isOwn: true };
   book.noteApply({ ...record, ok: true });
   assert.equal([book.counters.reloads, book.counters.applies], [1, 0]);
-  assert.is(book.ledger.next()?.message, "HAProxy is reloaded: why");
+  assert.is(book.eventQueue.next()?.message, "HAProxy is reloaded: why");
 });
 
 test("why the agent reloads what was to go without: an operation, a limit, a failure, what it owed before", () => {

@@ -28,10 +28,10 @@ const apply = (more: Partial<ApplyRecord>): ApplyRecord => ({
 });
 const told = (book: FaultReporter): string[] => {
   const texts: string[] = [];
-  for (let write = book.ledger.next(); write !== undefined; write = book.ledger.next()) {
+  for (let write = book.eventQueue.next(); write !== undefined; write = book.eventQueue.next()) {
     texts.push(`${write.type} ${write.reason}: ${write.message}`);
     assert.equal(write.object, subject);
-    book.ledger.done(write);
+    book.eventQueue.done(write);
   }
   return texts;
 };

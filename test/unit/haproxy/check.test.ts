@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { createChecker, createSpawner, haproxyVersion, judge } from "../../../src/haproxy/index.ts";
+import { createChecker, createSpawner, haproxyVersion, parseCheckResult } from "../../../src/haproxy/index.ts";
 import { cutBlocks, planFile, type PlanFile } from "../../../src/plan/index.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
@@ -80,7 +80,7 @@ test("an alert is a refusal even where HAProxy ends with status 0", async () => 
   );
   assert.is(accepted, false);
   assert.match(message, "a/b");
-  assert.is(judge(0, "[ALERT]    (12) : config : odd\n", "haproxy").accepted, false);
+  assert.is(parseCheckResult(0, "[ALERT]    (12) : config : odd\n", "haproxy").accepted, false);
 });
 
 test("a name that does not resolve is no refusal", async () => {
@@ -170,13 +170,13 @@ test("a binary that does not exist is said to be missing", async () => {
 });
 
 test("passwords in a quoted line are not shown, and messages are bounded", () => {
-  const secret = judge(
+  const secret = parseCheckResult(
     1,
     '[ALERT]    (1) : parsing [f:1]: bad\n  user joe insecure-password hunter2 "\n  ^\n',
     "haproxy",
   ).message;
   assert.not.match(secret, "hunter2");
-  assert.ok(judge(1, `[ALERT] (1) : ${"x".repeat(100_000)}`, "haproxy").message.length < 5000);
+  assert.ok(parseCheckResult(1, `[ALERT] (1) : ${"x".repeat(100_000)}`, "haproxy").message.length < 5000);
 });
 
 test("a closed checker leaves no folder behind", async () => {

@@ -77,11 +77,11 @@ test("figures that are kept elsewhere are read when somebody asks", async () => 
 test("the agent's figures are read when somebody asks, and what it does is counted", async () => {
   const figures = agentMetrics();
   const result = { mode: "rejected", error: { stage: "reload", message: "" } };
-  figures.answered({ status: 200, body: { mode: "runtime" } });
-  figures.answered({ status: 200, body: result });
-  figures.answered({ status: 409, body: { missing: ["a"] } });
-  figures.answered({ status: 409, body: { reason: "stale_epoch" } });
-  for (const status of [400, 403, 413, 500, 503]) figures.answered({ status, body: {} });
+  figures.recordResponse({ status: 200, body: { mode: "runtime" } });
+  figures.recordResponse({ status: 200, body: result });
+  figures.recordResponse({ status: 409, body: { missing: ["a"] } });
+  figures.recordResponse({ status: 409, body: { reason: "stale_epoch" } });
+  for (const status of [400, 403, 413, 500, 503]) figures.recordResponse({ status, body: {} });
   figures.note({ what: "reload", result: "refused" });
   figures.note({ what: "rollback" });
   figures.note({ what: "operation refused", kind: "server_add" });

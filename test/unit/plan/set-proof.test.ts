@@ -1,8 +1,8 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { formatProof, proofTerm, type ProvenFile } from "../../../src/plan/index.ts";
+import { formatProof, checksumTerm, type ChecksumFile } from "../../../src/plan/index.ts";
 
-const file = (more: Partial<ProvenFile & { reloads: boolean }> = {}) => ({
+const file = (more: Partial<ChecksumFile & { reloads: boolean }> = {}) => ({
   path: "maps/a.map",
   kind: "map" as const,
   digest: "1".repeat(64),
@@ -11,7 +11,7 @@ const file = (more: Partial<ProvenFile & { reloads: boolean }> = {}) => ({
   ...more,
 });
 const proof = (...files: ReturnType<typeof file>[]): string =>
-  formatProof(files.reduce((sum, each) => sum + proofTerm(each, each.reloads), 0n));
+  formatProof(files.reduce((sum, each) => sum + checksumTerm(each, each.reloads), 0n));
 
 test("a proof is of the set, not of its order", () => {
   const [a, b] = [file(), file({ path: "maps/b.map" })];

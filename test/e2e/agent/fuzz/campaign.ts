@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { AgentState } from "../../../../src/agent/api.ts";
-import { agentPaths, askAgent } from "../../../../src/agent/index.ts";
+import { agentPaths, requestAgent } from "../../../../src/agent/index.ts";
 import { generator } from "../../../support/random.ts";
 import { TestController } from "../controller.ts";
 import {
@@ -78,11 +78,11 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
     const { localSocket } = agentPaths({ baseDir: pod.baseDir });
     // What is accepted is in the files then.
     const state = async (): Promise<AgentState> =>
-      (await askAgent(localSocket, "GET", "/state?verify=1")) as AgentState;
+      (await requestAgent(localSocket, "GET", "/state?verify=1")) as AgentState;
     await until(
       "the agent is ready",
       async () =>
-        ((await askAgent(localSocket, "GET", "/health").catch(() => undefined)) as { ready?: boolean } | undefined)
+        ((await requestAgent(localSocket, "GET", "/health").catch(() => undefined)) as { ready?: boolean } | undefined)
           ?.ready === true,
       30_000,
     );

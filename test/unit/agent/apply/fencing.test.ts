@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import type { Manifest } from "../../../../src/agent/api.ts";
 import { admit } from "../../../../src/agent/apply/fencing.ts";
 import { emptyModel, type Model } from "../../../../src/agent/state/model.ts";
-import { proofOfFiles } from "../../../../src/agent/state/file-index.ts";
+import { checksumOfFiles } from "../../../../src/agent/state/file-index.ts";
 
 function holding(changes: Partial<Model> = {}): Model {
   return {
@@ -113,8 +113,8 @@ test("a proof that is given has to be right; one that nobody knows is not asked 
     blocks: [],
   } as const;
   const model = holding({ files: new Map([["haproxy.cfg", held]]) });
-  const right = proofOfFiles(new Map([[held.path, held]]));
-  const other = proofOfFiles(new Map([[held.path, { ...held, size: 2 }]]));
+  const right = checksumOfFiles(new Map([[held.path, held]]));
+  const other = checksumOfFiles(new Map([[held.path, { ...held, size: 2 }]]));
   assert.is(ask(model, manifest({ expected_prev_plan_proof: right })), "file_only");
   assert.is(ask(model, manifest({ expected_prev_plan_proof: "" })), "file_only");
   assert.is(ask(model, manifest({ expected_prev_plan_proof: other })), "prev_mismatch");

@@ -64,7 +64,7 @@ class Campaign {
   readonly #judge = new Judge();
   readonly #folder = mkdtempSync(join(existsSync("/dev/shm") ? "/dev/shm" : tmpdir(), "haptic-cuts-"));
   #base = "";
-  #holding!: StateStore;
+  #store!: StateStore;
   #plans!: PlanStore;
   #worker = 1;
   #number = 0;
@@ -97,7 +97,7 @@ class Campaign {
 
   /** A new tree with a first set. */
   async newTree(): Promise<void> {
-    this.#holding?.close();
+    this.#store?.close();
     this.#trees += 1;
     this.#base = join(this.#folder, `tree-${this.#trees}`);
     mkdirSync(this.#base);
@@ -120,16 +120,16 @@ class Campaign {
 
   /** Another process: reads the tree, finds the worker. */
   async #boot(): Promise<{ intact: boolean }> {
-    this.#holding = new StateStore({
+    this.#store = new StateStore({
       baseDir: this.#base,
       config: "haproxy.cfg",
       masterSocket: join(this.#base, "master.sock"),
       workerSocket: join(this.#base, "worker.sock"),
       now: () => this.#clock(),
     });
-    this.#plans = new PlanStore(this.#holding.tree);
+    this.#plans = new PlanStore(this.#store.tree);
     await this.#plans.load();
-    return this.#holding.recover();
+    return this.#store.recover();
   }
 
   #clock(): number {
@@ -147,7 +147,7 @@ class Campaign {
       fullVersion: "3.4.7",
       stopping: false,
     };
-    this.#holding.session = {
+    this.#store.session = {
       info,
       closed: false,
       close: () => undefined,
@@ -187,11 +187,11 @@ class Campaign {
   #shipment(next: Known, reload: boolean): { manifest: Manifest; parts: Map<string, Part> } {
     const options = {
       planId: next.planId,
-      prev: this.#holding.model.planId,
+      prev: this.#store.model.planId,
       token: this.#token,
       ...(reload && { mode: "reload" as const }),
     };
-    const full = this.#holding.model.planId === "" || this.#random() < 0.1;
+    const full = this.#store.model.planId === "" || this.#random() < 0.1;
     const made: Shipment = full
       ? fullShipment(setOf(next.files), options)
       : deltaShipment(setOf(this.#now.files), setOf(next.files), options);
@@ -202,7 +202,7 @@ class Campaign {
       const bytes = Buffer.concat(blocks);
       if (!staged) parts.set(path, { size: bytes.length, bytes });
       else {
-        const place = this.#holding.tree.stagingPath();
+        const place = this.#store.tree.stagingPath();
         writeFileSync(place, bytes);
         parts.set(path, { size: bytes.length, path: place });
       }
@@ -212,40 +212,40 @@ class Campaign {
 
   /** One apply without a reload; resolves when it would be acknowledged. */
   async #apply(next: Known): Promise<void> {
-    const holding = this.#holding;
+    const store = this.#store;
     const { manifest, parts } = this.#shipment(next, false);
-    const outcome = await changes.stageApply(holding, manifest, parts);
+    const outcome = await changes.stageApply(store, manifest, parts);
     if (outcome.kind !== "change") throw new Error(`the apply was not taken: ${JSON.stringify(outcome)}`);
     const scheduled = outcome.way === "scheduled";
-    if (scheduled && holding.model.owed === null) await holding.fold();
-    const entry = changes.entryOf(holding, manifest, outcome.set, scheduled ? "scheduled" : "operate");
-    await changes.writeEntry(holding, entry, outcome.set);
+    if (scheduled && store.model.owed === null) await store.checkpoint();
+    const entry = changes.entryOf(store, manifest, outcome.set, scheduled ? "scheduled" : "operate");
+    await changes.writeEntry(store, entry, outcome.set);
     try {
-      await changes.operateEntry(holding, entry, outcome.set);
-      changes.commitEntry(holding, entry, outcome.set);
+      await changes.operateEntry(store, entry, outcome.set);
+      changes.commitEntry(store, entry, outcome.set);
     } catch {
       // As the chart does: the entry stands, so it goes forward, by a reload.
-      await changes.oweReload(holding, entry, outcome.set, "the operations cannot be noted as done");
+      await changes.requireReload(store, entry, outcome.set, "the operations cannot be noted as done");
     }
     if (this.#random() < 0.2) await this.#plans.store(next.planId, [Buffer.from(`plan ${next.planId}`)]);
   }
 
   /** `refused` = HAProxy does not take it, and the former set comes back. */
   async #reload(next: Known, refused: boolean, first = false): Promise<void> {
-    const holding = this.#holding;
+    const store = this.#store;
     if (first) this.#attach(true);
     const { manifest, parts } = this.#shipment(next, true);
-    const outcome = await changes.stageApply(holding, manifest, parts);
+    const outcome = await changes.stageApply(store, manifest, parts);
     if (outcome.kind !== "change") throw new Error(`the reload was not taken: ${JSON.stringify(outcome)}`);
-    await changes.takeForReload(holding, manifest, outcome.set);
-    await holding.fold();
+    await changes.takeForReload(store, manifest, outcome.set);
+    await store.checkpoint();
     if (refused) {
       // Sets that waited for their reload fall with it: what the worker runs comes back.
-      this.#former = holding.tree.readSet(holding.model.former!).model.planId;
-      await changes.rollBack(holding);
+      this.#former = store.tree.readSet(store.model.former!).model.planId;
+      await changes.rollBack(store);
     } else {
       this.#attach(true);
-      changes.noteLoaded(holding);
+      changes.noteLoaded(store);
     }
     if (first) this.#now = next;
   }
@@ -262,7 +262,7 @@ class Campaign {
     try {
       await run();
       acknowledged = true;
-      if (this.#random() < 0.7) await this.#holding.fold();
+      if (this.#random() < 0.7) await this.#store.checkpoint();
     } catch (error) {
       failure = textOf(error);
     }
@@ -294,7 +294,7 @@ class Campaign {
     } catch (error) {
       failure = textOf(error);
     }
-    for (let tries = 0; tries < 2; tries++) await this.#holding.fold().catch(() => undefined);
+    for (let tries = 0; tries < 2; tries++) await this.#store.checkpoint().catch(() => undefined);
     await settle();
     const { struck } = this.#disk;
     if (failure !== undefined && !struck) this.#violation(`${name} failed by itself: ${failure}`);
@@ -303,10 +303,10 @@ class Campaign {
     if (!ends) {
       // The disk is well again: what was owed to the files is caught up with.
       this.#disk.plan(undefined);
-      const claim = this.#holding.model.planId;
+      const claim = this.#store.model.planId;
       if (name === "apply" && failure === undefined && claim !== next.planId)
         return this.#violation(`${name}, ${code}: acknowledged ${next.planId}, claims ${claim}`);
-      await this.#holding.fold().catch((error: unknown) => this.#violation(`${name}, ${code}: ${String(error)}`));
+      await this.#store.checkpoint().catch((error: unknown) => this.#violation(`${name}, ${code}: ${String(error)}`));
       const found = await this.#judge.judge(this.#base);
       if (found.current !== claim) this.#violation(`${name}, ${code}: claims ${claim}, the files are ${found.current}`);
       // The same process goes on: the next change stands on what it claims.
@@ -330,14 +330,10 @@ class Campaign {
 
   #action(): { name: string; next: Known; run: () => Promise<void> } {
     const dice = this.#random();
-    if (
-      dice < 0.1 &&
-      this.#sets.has(this.#holding.tree.lkgPlanId) &&
-      this.#holding.tree.lkgPlanId !== this.#now.planId
-    ) {
-      const planId = this.#holding.tree.lkgPlanId;
+    if (dice < 0.1 && this.#sets.has(this.#store.tree.lkgPlanId) && this.#store.tree.lkgPlanId !== this.#now.planId) {
+      const planId = this.#store.tree.lkgPlanId;
       const next = { planId, files: this.#sets.get(planId)! };
-      return { name: "return to last good", next, run: () => returnToLastGood(this.#holding) };
+      return { name: "return to last good", next, run: () => returnToLastGood(this.#store) };
     }
     const next = this.#changed();
     if (dice < 0.2) return { name: "refused reload", next, run: () => this.#reload(next, true) };
@@ -350,7 +346,7 @@ class Campaign {
         if (this.#random() > 0.15) return;
         // A later apply that changes nothing says that the gate has passed the plan.
         const manifest = { ...this.#shipment(next, false).manifest, validated_plan_id: next.planId, changed: [] };
-        await changes.stageApply(this.#holding, manifest, new Map());
+        await changes.stageApply(this.#store, manifest, new Map());
       },
     };
   }
@@ -364,11 +360,11 @@ class Campaign {
       await this.#apply(next);
       this.#now = next;
     }
-    if (this.#random() < 0.4) await this.#holding.fold();
+    if (this.#random() < 0.4) await this.#store.checkpoint();
   }
 
   #close(): void {
-    this.#holding.close();
+    this.#store.close();
   }
 
   /** The judge looks, another agent starts, the judge looks again. */
@@ -380,27 +376,27 @@ class Campaign {
     if (!intact) this.#violation(`${what}: the agent trusts neither files nor journal`);
     this.#attach(false);
     if (this.#random() < 0.3) this.#attach(true);
-    await reconcile(this.#holding);
-    const claim = this.#holding.model.planId;
+    await reconcile(this.#store);
+    const claim = this.#store.model.planId;
     const wanted = [before.planId, next.planId, ...(what.startsWith("refused reload") ? [this.#former] : [])];
     if (!wanted.includes(claim))
       this.#violation(`${what}: claims ${claim}, neither ${before.planId} nor ${next.planId}`);
     else if (acknowledged && claim !== next.planId) this.#violation(`${what}: the acknowledged ${next.planId} is lost`);
     this.#claimed[claim === next.planId ? "new" : "old"] += 1;
-    await this.#holding.fold();
+    await this.#store.checkpoint();
     const folded = await this.#judge.judge(this.#base);
     if (folded.current !== claim) this.#violation(`${what}: claims ${claim}, the files are ${folded.current}`);
     for (const remark of folded.remarks) this.#violation(`${what}: ${remark}`);
-    if (!(await this.#holding.tree.verify())) this.#violation(`${what}: the agent's own check fails`);
+    if (!(await this.#store.tree.verify())) this.#violation(`${what}: the agent's own check fails`);
     const plan = await this.#plans.read(claim);
     if (plan !== undefined && plan.toString() !== `plan ${claim}`) this.#violation(`${what}: the plan is another one`);
     const files = this.#sets.get(claim);
     if (files === undefined) return this.newTree();
     this.#now = { planId: claim, files };
     // The owed reload runs, so that turns do not pile up on it.
-    if (this.#holding.model.owed !== null && this.#random() < 0.7) {
+    if (this.#store.model.owed !== null && this.#random() < 0.7) {
       this.#attach(true);
-      changes.noteLoaded(this.#holding);
+      changes.noteLoaded(this.#store);
     }
   }
 

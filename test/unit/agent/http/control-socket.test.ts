@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { askAgent, LocalLock } from "../../../../src/agent/http/control-socket.ts";
+import { requestAgent, LocalLock } from "../../../../src/agent/http/control-socket.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-local-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
@@ -41,7 +41,7 @@ test("Of ten that start in the same moment one holds the lock, and it can be ask
     const held = locks.filter((lock) => lock !== undefined);
     assert.is(held.length, 1);
     held[0]!.serve(async () => ({ status: 200, body: { round } }));
-    assert.equal(await askAgent(path, "GET", "/health"), { round });
+    assert.equal(await requestAgent(path, "GET", "/health"), { round });
     await held[0]!.release();
   }
 });

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { acceptedConnections, drain, serveDrain } from "../../../../src/agent/lifecycle/drain.ts";
-import { askAgent } from "../../../../src/agent/http/control-socket.ts";
+import { requestAgent } from "../../../../src/agent/http/control-socket.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "haptic-drain-"));
 test.after(() => rmSync(dir, { recursive: true, force: true }));
@@ -44,8 +44,8 @@ test("The socket answers GET /drain when it is over, and nothing else", async ()
   const server = await serveDrain(path, options, () => {
     letGo += 1;
   });
-  assert.equal(await askAgent(path, "GET", "/drain"), { end: "quiet", came: 0 });
-  await askAgent(path, "POST", "/drain").then(
+  assert.equal(await requestAgent(path, "GET", "/drain"), { end: "quiet", came: 0 });
+  await requestAgent(path, "POST", "/drain").then(
     () => assert.unreachable(),
     (error: Error) => assert.match(error.message, "404"),
   );

@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { RejectionCache, tellRefusal } from "../../../../src/agent/reload/rejection-cache.ts";
+import { RejectionCache, describeRejection } from "../../../../src/agent/reload/rejection-cache.ts";
 
 test("a refusal is kept for a minute, by the bytes of its set", () => {
   const known = new RejectionCache();
@@ -26,7 +26,7 @@ test("the oldest refusal goes when there are too many", () => {
 });
 
 test("a refusal says when it was, until when it counts, and HAProxy's words", () => {
-  const told = tellRefusal({ output: "[ALERT] no", at: 0, until: 60_000 });
+  const told = describeRejection({ output: "[ALERT] no", at: 0, until: 60_000 });
   assert.match(told, "rejected these files at 1970-01-01T00:00:00.000Z");
   assert.match(told, "not retried before 1970-01-01T00:01:00.000Z: [ALERT] no");
 });

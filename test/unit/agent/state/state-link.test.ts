@@ -77,8 +77,8 @@ test("it leads to the state of the set in force, fold after fold, and what was t
   const first = open(baseDir);
   await first.recover();
   // An agent without the link has kept its state in the set.
-  first.append({ type: "token", seq: first.number(), token: { leader_epoch: 7, render_seq: 1 } });
-  await first.fold();
+  first.append({ type: "token", seq: first.nextSeq(), token: { leader_epoch: 7, render_seq: 1 } });
+  await first.checkpoint();
   first.close();
   const stateFile = join(baseDir, ".haptic-agent.json");
   assert.not.ok(existsSync(stateFile));
@@ -88,8 +88,8 @@ test("it leads to the state of the set in force, fold after fold, and what was t
   const second = open(baseDir);
   assert.equal(await second.recover(), { intact: true });
   assert.is(second.model.maxEpoch, 7);
-  second.append({ type: "token", seq: second.number(), token: { leader_epoch: 8, render_seq: 1 } });
-  await second.fold();
+  second.append({ type: "token", seq: second.nextSeq(), token: { leader_epoch: 8, render_seq: 1 } });
+  await second.checkpoint();
   assert.is(epoch(), 8, "the link is as it was, the set is another one");
   second.close();
 });

@@ -46,8 +46,8 @@ async function twoSets(): Promise<string> {
   bases += 1;
   const base = join(dir, `base-${bases}`);
   mkdirSync(base);
-  const holding = holdingAt(base);
-  await holding.recover();
+  const store = holdingAt(base);
+  await store.recover();
   const model = bootstrapModel({ config: "haproxy.cfg", workerSocket: "w", listenSocket: "l" });
   for (const [planId, text] of [
     ["p1", "first\n"],
@@ -55,10 +55,10 @@ async function twoSets(): Promise<string> {
   ] as const) {
     model.files.set("maps/a.map", textFile("maps/a.map", "a\n"));
     model.files.set("maps/b.map", textFile("maps/b.map", text));
-    await holding.replace({ ...model, files: new Map(model.files), planId });
-    if (planId === "p1") holding.tree.promote();
+    await store.replace({ ...model, files: new Map(model.files), planId });
+    if (planId === "p1") store.tree.promote();
   }
-  holding.close();
+  store.close();
   return base;
 }
 
@@ -69,86 +69,86 @@ test("a file that was changed or lost beside the agent makes the plan unknown, a
   for (const harm of [spoil, (base: string) => rmSync(join(base, "current", "maps", "b.map"))]) {
     const base = await twoSets();
     harm(base);
-    const holding = holdingAt(base);
-    assert.equal(await holding.recover(), { intact: false });
-    assert.is(holding.model.planId, "");
-    assert.equal([...holding.model.files.keys()].toSorted(), ["haproxy.cfg", "maps/a.map"]);
+    const store = holdingAt(base);
+    assert.equal(await store.recover(), { intact: false });
+    assert.is(store.model.planId, "");
+    assert.equal([...store.model.files.keys()].toSorted(), ["haproxy.cfg", "maps/a.map"]);
     // The controller sends it again: what lies there now is not taken for it, although the digest is the same.
-    holding.model.files.set("maps/b.map", textFile("maps/b.map", "second\n"));
-    holding.model.planId = "p2";
-    holding.model.seq += 1;
-    await holding.fold();
+    store.model.files.set("maps/b.map", textFile("maps/b.map", "second\n"));
+    store.model.planId = "p2";
+    store.model.seq += 1;
+    await store.checkpoint();
     assert.is(readFileSync(join(base, "current", "maps", "b.map"), "utf8"), "second\n");
-    assert.ok(await holding.tree.verify());
-    holding.close();
+    assert.ok(await store.tree.verify());
+    store.close();
   }
 });
 
 test("who asks for a fold before the files were read, or while they are, changes none of them", async () => {
   const base = await twoSets();
   const before = readlinkSync(join(base, "current"));
-  const holding = holdingAt(base);
-  const asked = holding.fold();
-  const recovering = holding.recover();
-  await Promise.all([asked, holding.fold()]);
-  assert.equal(await holding.checkFiles(), []);
+  const store = holdingAt(base);
+  const asked = store.checkpoint();
+  const recovering = store.recover();
+  await Promise.all([asked, store.checkpoint()]);
+  assert.equal(await store.checkFiles(), []);
   assert.equal(await recovering, { intact: true });
-  assert.is(holding.model.planId, "p2");
+  assert.is(store.model.planId, "p2");
   assert.is(readlinkSync(join(base, "current")), before);
   assert.is(readFileSync(join(base, "current", "maps", "b.map"), "utf8"), "second\n");
-  holding.close();
+  store.close();
 });
 
 test("what HAProxy reads stays while it reads, though a fold comes meanwhile", async () => {
   const base = await twoSets();
-  const holding = holdingAt(base);
-  await holding.recover();
+  const store = holdingAt(base);
+  await store.recover();
   const read = realpathSync(join(base, "current"));
   const foldMore = async (): Promise<void> => {
-    holding.model.seq += 1;
-    await holding.fold();
+    store.model.seq += 1;
+    await store.checkpoint();
     // Folders that are not needed any more go beside.
     await sleep(50);
   };
-  holding.model.former = null;
-  await holding.tree.whileRead(async () => {
+  store.model.former = null;
+  await store.tree.whileRead(async () => {
     await foldMore();
     await foldMore();
     assert.is(readFileSync(join(read, "maps", "b.map"), "utf8"), "second\n");
   });
   assert.is.not(realpathSync(join(base, "current")), read);
-  holding.close();
+  store.close();
 });
 
 test("the same is noticed by a running agent, which settles it before the next apply", async () => {
   const base = await twoSets();
-  const holding = holdingAt(base);
-  await holding.recover();
-  assert.equal(await holding.checkFiles(), []);
+  const store = holdingAt(base);
+  await store.recover();
+  assert.equal(await store.checkFiles(), []);
   rmSync(join(base, "current", "maps", "b.map"));
   // A fold finds the file gone.
-  holding.model.seq += 1;
-  await holding.fold().then(
+  store.model.seq += 1;
+  await store.checkpoint().then(
     () => assert.unreachable("there is nothing to link"),
     (error: Error) => assert.match(error.message, /ENOENT/),
   );
-  assert.is(holding.suspect, true);
-  await holding.settleSuspicion();
-  assert.is(holding.suspect, false);
-  assert.is(holding.model.planId, "");
-  assert.not(holding.model.files.has("maps/b.map"));
-  holding.close();
+  assert.is(store.suspect, true);
+  await store.settleSuspicion();
+  assert.is(store.suspect, false);
+  assert.is(store.model.planId, "");
+  assert.not(store.model.files.has("maps/b.map"));
+  store.close();
 });
 
 test("where the set in force is gone the last good one takes its place, of an unknown plan", async () => {
   const base = await twoSets();
   const inForce = readlinkSync(join(base, "current"));
   rmSync(join(base, inForce), { recursive: true });
-  const holding = holdingAt(base);
-  assert.equal(await holding.recover(), { intact: false });
-  assert.is(holding.model.planId, "");
+  const store = holdingAt(base);
+  assert.equal(await store.recover(), { intact: false });
+  assert.is(store.model.planId, "");
   assert.is(readFileSync(join(base, "current", "maps", "b.map"), "utf8"), "first\n");
-  holding.close();
+  store.close();
 });
 
 test("an old copy of the tree is known by its folders: what the worker runs by now is not what it says", async () => {
@@ -157,20 +157,20 @@ test("an old copy of the tree is known by its folders: what the worker runs by n
   cpSync(base, copy, { recursive: true, verbatimSymlinks: true });
   rmSync(base, { recursive: true });
   renameSync(copy, base);
-  const holding = holdingAt(base);
-  assert.equal(await holding.recover(), { intact: false });
-  assert.is(holding.model.planId, "");
-  assert.equal([...holding.model.files.keys()].toSorted(), ["haproxy.cfg", "maps/a.map", "maps/b.map"]);
-  holding.close();
+  const store = holdingAt(base);
+  assert.equal(await store.recover(), { intact: false });
+  assert.is(store.model.planId, "");
+  assert.equal([...store.model.files.keys()].toSorted(), ["haproxy.cfg", "maps/a.map", "maps/b.map"]);
+  store.close();
 });
 
 test("what was remembered of an entry for the next worker is forgotten once it is in the files", async () => {
-  const holding = holdingAt(dir);
-  await holding.recover();
+  const store = holdingAt(dir);
+  await store.recover();
   const worker = { pid: 1, startMicros: 1 };
   const entry: EntryRecord = {
     type: "entry",
-    seq: holding.number(),
+    seq: store.nextSeq(),
     plan_id: "p1",
     prev_plan_id: "",
     token: { leader_epoch: 1, render_seq: 1 },
@@ -182,25 +182,25 @@ test("what was remembered of an entry for the next worker is forgotten once it i
     files: [],
     removed: [],
   };
-  holding.begin(entry, new Map(), []);
-  assert.is(holding.journalLingers, false, "what is under way has to be in the journal");
-  holding.append({ type: "done", seq: holding.number(), entry: entry.seq, worker });
-  holding.take(entry, new Map());
-  assert.equal(holding.doneBy(entry.seq), worker);
-  assert.is(holding.unfolded.length, 1);
-  const journal = readFileSync(holding.tree.journalPath);
-  await holding.fold();
-  assert.is(holding.doneBy(entry.seq), undefined);
-  assert.is(holding.unfolded.length, 0);
-  assert.is(holding.journalLingers, false);
-  holding.close();
+  store.begin(entry, new Map(), []);
+  assert.is(store.journalLingers, false, "what is under way has to be in the journal");
+  store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker });
+  store.take(entry, new Map());
+  assert.equal(store.doneBy(entry.seq), worker);
+  assert.is(store.pendingEntries.length, 1);
+  const journal = readFileSync(store.tree.journalPath);
+  await store.checkpoint();
+  assert.is(store.doneBy(entry.seq), undefined);
+  assert.is(store.pendingEntries.length, 0);
+  assert.is(store.journalLingers, false);
+  store.close();
   // A kill between the fold and the cut of the journal.
-  writeFileSync(holding.tree.journalPath, journal);
+  writeFileSync(store.tree.journalPath, journal);
   const next = holdingAt(dir);
   assert.equal(await next.recover(), { intact: true });
   assert.is(next.model.planId, "p1");
   assert.is(next.journalLingers, false);
-  assert.is(next.number(), entry.seq + 2, "numbers are not given twice");
+  assert.is(next.nextSeq(), entry.seq + 2, "numbers are not given twice");
   next.close();
 });
 
@@ -209,8 +209,8 @@ test("a file's content can be read at any moment of a fold", async () => {
     bases += 1;
     const base = join(dir, `base-${bases}`);
     mkdirSync(base);
-    const holding = holdingAt(base);
-    await holding.recover();
+    const store = holdingAt(base);
+    await store.recover();
     const path = "maps/a.map";
     const ofBlocks = (blocks: StoredFile["blocks"]): StoredFile => ({
       ...textFile(path, ""),
@@ -221,45 +221,45 @@ test("a file's content can be read at any moment of a fold", async () => {
     const [one, two, three] = ["one\n", "two\n", "three\n"].map((text) => blockOf(Buffer.from(text)));
     const model = bootstrapModel({ config: "haproxy.cfg", workerSocket: "w", listenSocket: "l" });
     model.files.set(path, ofBlocks([one!]));
-    await holding.replace({ ...model, planId: "p1" });
-    holding.model.files.set(path, ofBlocks([one!, two!]));
-    holding.model.seq += 1;
+    await store.replace({ ...model, planId: "p1" });
+    store.model.files.set(path, ofBlocks([one!, two!]));
+    store.model.seq += 1;
     // The next set, whose operations are under way while the former one is folded.
     const next = ofBlocks([one!, two!, three!]);
     let isFolded = false;
-    const folding = holding.fold().then(() => {
+    const folding = store.checkpoint().then(() => {
       isFolded = true;
     });
     const reads: Promise<Buffer>[] = [];
     while (!isFolded) {
-      reads.push(holding.tree.content(next));
+      reads.push(store.tree.content(next));
       await new Promise((resolve) => setImmediate(resolve));
     }
     await folding;
     assert.ok(reads.length > 1);
     for (const content of await Promise.all(reads)) assert.is(content.toString(), "one\ntwo\nthree\n");
-    holding.close();
+    store.close();
   }
 });
 
 test("a fold takes megabytes that stay from the former file, and refuses one that has become shorter", async () => {
   const base = await twoSets();
-  const holding = holdingAt(base);
-  await holding.recover();
+  const store = holdingAt(base);
+  await store.recover();
   const [path, file] = ["maps/b.map", join(base, "current", "maps", "b.map")];
   const pieces = [700_001, 300_000, 1_200_003].map((size) => randomBytes(size));
   const stay = pieces.map(blockOf);
   const foldWith = (text: string): Promise<void> => {
     const blocks = stay.toSpliced(2, 0, blockOf(Buffer.from(text)));
     const held = { ...textFile(path, text), blocks, digest: rootDigest(blocks), size: totalSize(blocks) };
-    return holding.replace({ ...holding.model, files: new Map(holding.model.files).set(path, held) });
+    return store.replace({ ...store.model, files: new Map(store.model.files).set(path, held) });
   };
   await foldWith("first");
   await foldWith("the second");
   assert.ok(readFileSync(file).equals(Buffer.concat(pieces.toSpliced(2, 0, Buffer.from("the second")))));
   truncateSync(file, 2_000_000);
   assert.match(await foldWith("third").then(() => "folded", String), "maps/b.map is shorter than it was");
-  holding.close();
+  store.close();
 });
 
 test.run();

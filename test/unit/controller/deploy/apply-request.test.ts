@@ -17,7 +17,7 @@ import {
   emptyTrees,
   fileDigest,
   planFile,
-  planProof,
+  planChecksum,
   rootDigest,
 } from "../../../../src/plan/index.ts";
 import type { RenderPlan } from "../../../../src/plan/types.ts";
@@ -160,12 +160,12 @@ test("operations go in batches of a thousand to agents that take several, in one
 
 test("a manifest proves the plan that it leads to, and names what the pod is believed to hold", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
-  const proofs = { applied: planProof(before), workerOps: planProof(before), lastGood: "" };
+  const proofs = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
   const { manifest } = deltaDelivery(after, before, podAt(before, { proofs }), token);
-  assert.is(manifest.plan_proof, planProof(after));
-  assert.is.not(planProof(after), planProof(before));
-  assert.equal([manifest.expected_prev_plan_proof, manifest.expected_prev_token], [planProof(before), token]);
-  assert.is(manifest.expected_worker_ops_plan_proof, planProof(before));
+  assert.is(manifest.plan_proof, planChecksum(after));
+  assert.is.not(planChecksum(after), planChecksum(before));
+  assert.equal([manifest.expected_prev_plan_proof, manifest.expected_prev_token], [planChecksum(before), token]);
+  assert.is(manifest.expected_worker_ops_plan_proof, planChecksum(before));
 });
 
 test("an agent without patches gets whole files", () => {

@@ -42,14 +42,14 @@ test("repeated apply failures give one Warning Event on the configuration, which
   });
   const fail = () => records.note({ type: "POD.FAILED", pod: "a", planId: "p", message: "cannot bind" });
   fail();
-  assert.is(records.ledger.hasWork, false);
+  assert.is(records.eventQueue.hasWork, false);
   for (let attempt = 0; attempt < 5; attempt++) fail();
-  const warning = records.ledger.next()!;
+  const warning = records.eventQueue.next()!;
   assert.equal([warning.type, warning.reason, warning.object.name], ["Warning", "ApplyFailed", "main"]);
   assert.match(warning.message, "cannot bind");
-  records.ledger.done(warning);
+  records.eventQueue.done(warning);
   records.note({ type: "POD.APPLIED", pod: "a", planId: "p", mode: "reload" });
-  assert.is(records.ledger.next()?.reason, "Resolved");
+  assert.is(records.eventQueue.next()?.reason, "Resolved");
 });
 
 test("a pod whose HAProxy is still starting is no fault, unless that lasts or it had started before", () => {
@@ -79,7 +79,7 @@ test("a pod whose HAProxy is still starting is no fault, unless that lasts or it
       .map(({ object }) => object)
       .sort();
   for (let attempt = 0; attempt < 6; attempt++) fail("slow");
-  assert.equal([faulty(), reporter.ledger.hasWork], [[], false]);
+  assert.equal([faulty(), reporter.eventQueue.hasWork], [[], false]);
   fail("slow");
   reporter.note({ type: "POD.APPLIED", pod: "crashed", planId: "p", mode: "reload" });
   fail("crashed");

@@ -10,7 +10,7 @@ import {
   encodePlan,
   RELOAD_RULES,
   type RenderPlan,
-  tellReason,
+  describeReason,
 } from "../../../../src/plan/index.ts";
 import type { RenderService } from "../../../../src/render/index.ts";
 import type { KubeObject } from "../../../../src/stores/index.ts";
@@ -31,7 +31,7 @@ const sourced = (templates: Readonly<Record<string, string>>): RenderService =>
   });
 
 const reasons = (next: RenderPlan, before: RenderPlan): string[] =>
-  diffPlans(next, before, { haproxyVersion: "3.4.7", agentOps: new Set(AGENT_OPS_34) }).reloads.map(tellReason);
+  diffPlans(next, before, { haproxyVersion: "3.4.7", agentOps: new Set(AGENT_OPS_34) }).reloads.map(describeReason);
 const object = (alias: string, namespace: string, name: string, spec: object): [string, KubeObject] => [
   alias,
   { apiVersion: "v1", kind: alias === "services" ? "Service" : "Endpoints", metadata: { namespace, name }, spec },
