@@ -3,7 +3,7 @@ import type { Symbol_ } from "./check/scope.ts";
 import type { UnitHost } from "./check/unit.ts";
 import type { Unit } from "./runtime/runtime.ts";
 import type { ParsedTemplate } from "./syntax/parser.ts";
-import type { Place } from "./syntax/problems.ts";
+import type { SourceLocation } from "./syntax/problems.ts";
 import type { TemplateSource } from "./types.ts";
 
 /** Where the parts of a unit's emitted text came from. */
@@ -11,7 +11,7 @@ export interface UnitMap {
   readonly key: string;
   readonly text: string;
   readonly offsets: readonly number[];
-  readonly places: readonly (Place | undefined)[];
+  readonly locations: readonly (SourceLocation | undefined)[];
 }
 
 export interface CheckedUnit {
@@ -62,7 +62,7 @@ export interface Compilation {
   /** By template text. */
   readonly parsed: ReadonlyMap<string, ParsedTemplate>;
   readonly maps: readonly UnitMap[];
-  readonly pieces: readonly Place[];
+  readonly pieces: readonly SourceLocation[];
 }
 
 const MAX_COMPILATIONS = 8;

@@ -23,7 +23,7 @@ import { TemplateFault } from "./runtime/faults.ts";
 import { globMatches } from "./runtime/glob.ts";
 import { compileInRealm } from "./runtime/realm.ts";
 import type { Unit } from "./runtime/runtime.ts";
-import { makeProblem, type Place } from "./syntax/problems.ts";
+import { makeProblem, type SourceLocation } from "./syntax/problems.ts";
 import { findJoinedLines } from "./syntax/joined-lines.ts";
 import { type ParsedTemplate, parseInSteps } from "./syntax/parser.ts";
 import type { Statement } from "./syntax/tree.ts";
@@ -34,14 +34,14 @@ interface Waiting {
   readonly key: string;
   readonly name: string;
   readonly kind: Kind;
-  readonly from: Place | undefined;
+  readonly from: SourceLocation | undefined;
 }
 
 /** A render from one unit to another, for finding cycles. */
 interface Edge {
   readonly from: string;
   readonly to: string;
-  readonly place: Place;
+  readonly location: SourceLocation;
 }
 
 /** Eta's own cache is a plain object, in which "constructor" would be found. */
@@ -84,7 +84,7 @@ export class Compiler extends Eta {
   /** Emitted units by number: `haptic-unit-N` is the file name that stacks show. */
   readonly maps: UnitMap[];
   /** Places of pieces of output, by the numbers that emitted code has for them. */
-  readonly pieces: Place[];
+  readonly pieces: SourceLocation[];
   readonly #sources = new Map<string, TemplateSource>();
   readonly #trees = new Map<string, readonly Statement[]>();
   readonly #checked = new Map<string, CheckedUnit>();
@@ -93,7 +93,7 @@ export class Compiler extends Eta {
   readonly #parsed = new Map<string, ParsedTemplate>();
   /** Units asked for whose turn has not come, last first; problems come in the order of the text. */
   readonly #waiting: Waiting[] = [];
-  readonly #asked = new Set<string>();
+  readonly #requested = new Set<string>();
   readonly #edges: Edge[] = [];
   /** Units that were only reached by a computed name and have problems: they fail when they are rendered. */
   readonly #broken = new Map<string, TemplateProblem>();
@@ -147,7 +147,7 @@ export class Compiler extends Eta {
     for (const entry of this.#options.entries) {
       const source = this.#sources.get(entry.template);
       if (source === undefined) throw new TypeError(`entry point ${entry.template} has no source`);
-      this.#ask(entry.template, entry.kind, undefined);
+      this.#request(entry.template, entry.kind, undefined);
       yield* this.#work();
     }
     this.#reportCycles();
@@ -227,9 +227,9 @@ export class Compiler extends Eta {
     const visit = (key: string): void => {
       done.add(key);
       path.push(key);
-      for (const { to, place } of edges.get(key) ?? []) {
+      for (const { to, location } of edges.get(key) ?? []) {
         const at = path.indexOf(to);
-        if (at !== -1) this.#reportCycle("render", [...path.slice(at), to], place);
+        if (at !== -1) this.#reportCycle("render", [...path.slice(at), to], location);
         else if (!done.has(to)) visit(to);
       }
       path.pop();
@@ -240,10 +240,10 @@ export class Compiler extends Eta {
     }
   }
 
-  #reportCycle(what: string, keys: readonly string[], place: Place): void {
+  #reportCycle(what: string, keys: readonly string[], location: SourceLocation): void {
     const names = keys.map((key) => key.slice(key.search(/[:+]/) + 1));
     this.#report(
-      place,
+      location,
       `${what} cycle: ${names.join(" → ")}`,
       "a template cannot render itself; use a macro for recursion",
     );
@@ -290,12 +290,12 @@ export class Compiler extends Eta {
     return into;
   }
 
-  #report(place: Place, message: string, hint?: string): void {
+  #report(location: SourceLocation, message: string, hint?: string): void {
     // A snippet may be compiled in several contexts; the same fault is told once.
-    const id = `${place.source.name}\0${place.offset}\0${message}`;
+    const id = `${location.source.name}\0${location.offset}\0${message}`;
     if (this.#seen.has(id)) return;
     this.#seen.add(id);
-    this.problems.push(makeProblem("HAPTIC_E_TEMPLATE_COMPILE", place, message, hint));
+    this.problems.push(makeProblem("HAPTIC_E_TEMPLATE_COMPILE", location, message, hint));
   }
 
   *#tree(source: TemplateSource): Steps<readonly Statement[]> {
@@ -353,53 +353,53 @@ export class Compiler extends Eta {
       requireAny: (from) => this.#requireAny(kind, from),
       requireUnit: (name, from) => this.#requireUnit(name, kind, from),
       requireImport: (name, from) => this.#requireImport(name, kind, from),
-      ...(this.#options.provenance === true && { piece: (place: Place) => this.pieces.push(place) - 1 }),
+      ...(this.#options.provenance === true && { piece: (location: SourceLocation) => this.pieces.push(location) - 1 }),
       coverage: this.coverage !== undefined,
-      report: (place, message, hint) => this.#report(place, message, hint),
-      warn: (place, message, hint) =>
+      report: (location, message, hint) => this.#report(location, message, hint),
+      warn: (location, message, hint) =>
         this.warnings.set(
-          `${place.source.name}:${place.offset}`,
-          makeProblem("HAPTIC_E_TEMPLATE_COMPILE", place, `warning: ${message}`, hint),
+          `${location.source.name}:${location.offset}`,
+          makeProblem("HAPTIC_E_TEMPLATE_COMPILE", location, `warning: ${message}`, hint),
         ),
     };
   }
 
   /** Puts a rendered file on the list of what is compiled, once. */
-  #ask(name: string, kind: Kind, from: Place | undefined): string {
+  #request(name: string, kind: Kind, from: SourceLocation | undefined): string {
     const key = `${kind}:${name}`;
-    if (!this.#asked.has(key)) {
-      this.#asked.add(key);
+    if (!this.#requested.has(key)) {
+      this.#requested.add(key);
       this.#waiting.push({ key, name, kind, from });
     }
     return key;
   }
 
-  #requireUnit(name: string, kind: Kind, from: Place): string {
-    const key = this.#ask(name, kind, from);
+  #requireUnit(name: string, kind: Kind, from: SourceLocation): string {
+    const key = this.#request(name, kind, from);
     // An imported file's macros render on behalf of whoever calls them; a circle through them ends at the depth limit.
-    if (this.#open.length === 0) this.#edges.push({ from: this.#current, to: key, place: from });
+    if (this.#open.length === 0) this.#edges.push({ from: this.#current, to: key, location: from });
     return key;
   }
 
   /** Compiles all snippets on trial: one with problems fails when it is rendered, for it may not be meant at all. */
-  #requireAny(kind: Kind, from: Place): string[] {
+  #requireAny(kind: Kind, from: SourceLocation): string[] {
     const names = this.#snippets.filter((name) => !this.#options.incremental(name));
     if (this.#trial) return names.map((name) => `${kind}:${name}`);
     this.#trial = true;
     const outer = [this.#current, [...this.#open], [...this.#waiting]] as const;
     for (const name of names) {
       const key = `${kind}:${name}`;
-      if (this.#asked.has(key)) continue;
-      const before = { problems: this.problems.length, asked: new Set(this.#asked), seen: new Set(this.#seen) };
+      if (this.#requested.has(key)) continue;
+      const before = { problems: this.problems.length, requested: new Set(this.#requested), seen: new Set(this.#seen) };
       this.#open.length = 0;
       this.#waiting.length = 0;
-      this.#ask(name, kind, from);
+      this.#request(name, kind, from);
       finish(this.#work());
       const [problem] = this.problems.splice(before.problems);
       if (problem === undefined) continue;
       this.#broken.set(key, problem);
       // Reached by its name elsewhere, it is compiled again and its problems count.
-      for (const asked of this.#asked) if (!before.asked.has(asked)) this.#forget(asked);
+      for (const requested of this.#requested) if (!before.requested.has(requested)) this.#forget(requested);
       for (const seen of this.#seen) if (!before.seen.has(seen)) this.#seen.delete(seen);
       this.#trees.clear();
     }
@@ -411,7 +411,7 @@ export class Compiler extends Eta {
   }
 
   #forget(key: string): void {
-    this.#asked.delete(key);
+    this.#requested.delete(key);
     this.#checked.delete(key);
     this.#printed.delete(key);
     this.#records.delete(key);
@@ -420,7 +420,7 @@ export class Compiler extends Eta {
   *#requireImport(
     name: string,
     kind: Kind,
-    from: Place,
+    from: SourceLocation,
   ): Steps<{ key: string; exports: ReadonlyMap<string, Symbol_> } | undefined> {
     // A file of values and types has nothing to call, so the import covers it.
     if (this.coverage !== undefined && !/\b(macro\s|func\s*\()/.test(this.#sources.get(name)?.text ?? ""))
@@ -431,7 +431,7 @@ export class Compiler extends Eta {
       this.#reportCycle("import", [...this.#open.slice(cycle), key], from);
       return undefined;
     }
-    this.#asked.add(key);
+    this.#requested.add(key);
     const known = this.#checked.get(key);
     if (known !== undefined) return { key, exports: known.exports };
     const source = this.#sources.get(name)!;

@@ -7,7 +7,7 @@ import { Compiler } from "./compiler.ts";
 import { natives } from "./functions/registry.ts";
 import { FailFault, LimitFault, TemplateFault } from "./runtime/faults.ts";
 import { Runtime } from "./runtime/runtime.ts";
-import { makeProblem, stepOf, type Place } from "./syntax/problems.ts";
+import { makeProblem, formatChainStep, type SourceLocation } from "./syntax/problems.ts";
 import type {
   CompiledSet,
   EntryKind,
@@ -111,7 +111,7 @@ class Engine implements CompiledSet {
     return [...this.#compiler.warnings.values()];
   }
 
-  get pieces(): readonly Place[] {
+  get pieces(): readonly SourceLocation[] {
     return this.#compiler.pieces;
   }
 
@@ -155,17 +155,17 @@ class Engine implements CompiledSet {
   #explain(error: unknown, key: string): unknown {
     if (error instanceof TemplateError) return error;
     const raised = error as Error;
-    const places: Place[] = [];
+    const locations: SourceLocation[] = [];
     for (const [, number, line, column] of String(raised?.stack).matchAll(/haptic-unit-(\d+):(\d+):(\d+)/g)) {
-      const place = this.#place(Number(number), Number(line), Number(column));
-      if (place !== undefined) places.push(place);
+      const location = this.#location(Number(number), Number(line), Number(column));
+      if (location !== undefined) locations.push(location);
     }
     const known = error instanceof TemplateFault || error instanceof LimitFault;
     // Errors of the realm are not instances of ours; these two are the template's doing.
     const tooDeep = raised?.name === "RangeError";
     if (!known && !tooDeep) return error;
     const name = key.slice(key.indexOf(":") + 1);
-    const [place, ...callers] = places;
+    const [location, ...callers] = locations;
     const message = tooDeep
       ? raised.message.includes("string length")
         ? "the template produces too much text"
@@ -174,16 +174,16 @@ class Engine implements CompiledSet {
     const limit = error instanceof LimitFault || tooDeep;
     const problem = makeProblem(
       limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN",
-      place ?? { source: { name, text: "" }, offset: 0 },
+      location ?? { source: { name, text: "" }, offset: 0 },
       message,
       // What fail() says is for whoever reads it as it is.
       error instanceof FailFault ? null : error instanceof TemplateFault ? error.hint : undefined,
-      chain(place, callers),
+      chain(location, callers),
     );
     return new TemplateError(limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN", problem, error);
   }
 
-  #place(number: number, line: number, column: number): Place | undefined {
+  #location(number: number, line: number, column: number): SourceLocation | undefined {
     const map = this.#compiler.maps[number];
     if (map === undefined) return undefined;
     let start = 0;
@@ -196,7 +196,7 @@ class Engine implements CompiledSet {
       if (map.offsets[middle]! <= offset) low = middle + 1;
       else high = middle;
     }
-    return map.places[low - 1];
+    return map.locations[low - 1];
   }
 }
 
@@ -204,13 +204,13 @@ class Engine implements CompiledSet {
  * The call chain: calls in whose place the innermost was compiled, the frames around it; where there are none, the contexts it
  * was compiled in.
  */
-function chain(place: Place | undefined, callers: readonly Place[]): string[] {
+function chain(location: SourceLocation | undefined, callers: readonly SourceLocation[]): string[] {
   const steps: string[] = [];
-  const add = (at: Place): void => {
-    const line = stepOf(at);
+  const add = (at: SourceLocation): void => {
+    const line = formatChainStep(at);
     if (steps.at(-1) !== line && steps.length < 16) steps.push(line);
   };
-  let within = place?.from;
+  let within = location?.from;
   for (; within?.called === true; within = within.from) add(within);
   for (const at of callers) add(at);
   if (callers.length === 0) for (; within !== undefined; within = within.from) add(within);

@@ -3,7 +3,7 @@
  * their output, which `linesOf` reads and removes. Text that a template handles as a value has no marks, so its origins are
  * remembered by content: as a whole, and line by line for text that is trimmed, joined or passed to a registry.
  */
-import { lineColumn, type Place } from "./syntax/problems.ts";
+import { lineColumn, type SourceLocation } from "./syntax/problems.ts";
 
 /** Where a line came from. */
 export interface LineOrigin {
@@ -70,12 +70,12 @@ export class Provenance {
   readonly #lines = new Map<string, number>();
   readonly #aliases = new WeakMap<object, string>();
   readonly #loops: unknown[] = [];
-  readonly #places: readonly Place[];
+  readonly #locations: readonly SourceLocation[];
   #subject: ObjectName | undefined;
 
   /** `places` = CompiledSet.pieces. */
-  constructor(places: readonly Place[]) {
-    this.#places = places;
+  constructor(locations: readonly SourceLocation[]) {
+    this.#locations = locations;
   }
 
   /** The object that the next runs are for; undefined: none. */
@@ -90,7 +90,7 @@ export class Provenance {
   made(piece: number, text: string): string {
     if (text === "") return text;
     const mark = this.#mark(piece);
-    const { source, offset } = this.#places[piece]!;
+    const { source, offset } = this.#locations[piece]!;
     if (source.text.startsWith(text.trimStart(), offset)) return mark + text;
     return mark + (this.#texts.get(text) ?? text.replace(/^.*\S.*$/gm, (line) => this.#knownMark(line, mark) + line));
   }
@@ -158,7 +158,7 @@ export class Provenance {
     const id = object === undefined ? `${piece}` : `${piece} ${object.alias} ${object.namespace} ${object.name}`;
     let mark = this.#ids.get(id);
     if (mark === undefined) {
-      const { source, offset } = this.#places[piece]!;
+      const { source, offset } = this.#locations[piece]!;
       const { line, column } = lineColumn(source.text, offset);
       const { origin } = source;
       mark = this.#marks.length;

@@ -2,7 +2,7 @@
 
 import type { Profile } from "./profile.ts";
 import type { Provenance } from "./provenance.ts";
-import type { Place } from "./syntax/problems.ts";
+import type { SourceLocation } from "./syntax/problems.ts";
 import type { TemplateProblem } from "../common/template-source.ts";
 
 export type { TemplateProblem, TemplateSource } from "../common/template-source.ts";
@@ -67,7 +67,7 @@ export interface CompiledSet {
   /** What was made of each unit: JavaScript, for people who want to see it. Keys name the kind and the template. */
   emitted(): readonly { readonly key: string; readonly text: string }[];
   /** Places of all pieces of output, where the set was compiled with `provenance`: what a Provenance is made of. */
-  readonly pieces: readonly Place[];
+  readonly pieces: readonly SourceLocation[];
   /** Names of incremental snippets that the entry point can mount, in order of first use. */
   mounts(template: string): readonly string[];
 }

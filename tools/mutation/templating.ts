@@ -60,7 +60,7 @@ const EQUIVALENT: readonly (readonly [file: string, piece: RegExp, why: string])
   [".", /stackTraceLimit|\bhint\b|throw new|kindOf|typeName|message|^\s*\*|^\s*\/\//, "only what a message says"],
   [
     ".",
-    /charge|newEntry|#entries|#grow|#room|#total|budget|MAX_|MOST_|LOOKS|heap|weight/i,
+    /charge|newEntry|#entries|#grow|#room|#total|budget|MAX_|LOOKS|heap|weight/i,
     "costs: test/oracle/bounds.ts and the unit tests hold them",
   ],
 ];

@@ -38,7 +38,7 @@ import { FileSet } from "./file-set.ts";
 import { Mounts } from "./mounts.ts";
 import { Profiles } from "./profiles.ts";
 import { ProvenanceIndex } from "./provenance.ts";
-import { type FragmentPlace, type MountPlace, type Place, resolveText } from "./segments.ts";
+import { type FragmentSlot, type MountSlot, type Slot, resolveText } from "./segments.ts";
 import { SettingsMaps } from "./settings-maps.ts";
 import type { MountTree } from "./snippet-output.ts";
 import { ConfigStructure, type StructureChanges } from "./structure.ts";
@@ -156,8 +156,8 @@ export class Assembly {
   }
 
   /** The text of a mounted part, keyed by instance or by the order of a publication. */
-  mountedText(place: MountPlace | FragmentPlace): MountTree {
-    return this.#mounts.finalTree(place);
+  mountedText(slot: MountSlot | FragmentSlot): MountTree {
+    return this.#mounts.finalTree(slot);
   }
 
   /** The instance behind a key of a snippet's mounted text. Its source has no kind. */
@@ -172,10 +172,10 @@ export class Assembly {
   }
 
   /** The text of a declaration; "" for a backend that lost. */
-  readonly placeText = (place: Place): string => {
-    if (place.kind === "section") return place.text;
-    return place.kind === "backend" && this.backends.first(place.backend.name)?.value === place.backend
-      ? place.backend.text
+  readonly slotText = (slot: Slot): string => {
+    if (slot.kind === "section") return slot.text;
+    return slot.kind === "backend" && this.backends.first(slot.backend.name)?.value === slot.backend
+      ? slot.backend.text
       : "";
   };
 
@@ -241,7 +241,7 @@ export class Assembly {
   #inheritBase(): void {
     const { segments } = outputOf(this.#graph.node(this.#main.id));
     const group = segments.findIndex((segment) => typeof segment === "object" && segment.kind === "profiles");
-    this.profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.placeText)));
+    this.profiles.inherit(findInheritance(resolveText(segments.slice(0, group + 1), this.slotText)));
   }
 
   #settleProfiles(): void {
@@ -261,7 +261,7 @@ export class Assembly {
       // Keys are part of a plan's identity. Only a snippet with bindings needs the alias to keep them unique.
       const prefix = this.#program.components.get(template)!.source === undefined ? `${source.alias} ` : "";
       const key = prefix + source.id.replace("/", "\0");
-      const text = resolveText(segments, this.placeText);
+      const text = resolveText(segments, this.slotText);
       if (!texts.has(template)) texts.set(template, new Map());
       // Empty text has no entry, so that such an instance does not move block boundaries.
       texts.get(template)!.set(key, text === "" ? undefined : text);
@@ -293,7 +293,7 @@ export class Assembly {
       this.files.documents.set(root.path, {
         owner: root.id,
         target: root,
-        parts: splitParts(segments, this.placeText),
+        parts: splitParts(segments, this.slotText),
         ...(backends.length > 0 && { backends: new Set(backends) }),
       });
       changed = true;

@@ -10,19 +10,15 @@ import { endsLine, wholeLines } from "./line-blocks.ts";
 import type { Mounts } from "./mounts.ts";
 import type { Profiles } from "./profiles.ts";
 import {
-  type FragmentPlace,
-  type MountPlace,
-  type Place,
-  type ProfileGroupPlace,
+  type FragmentSlot,
+  type MountSlot,
+  type Slot,
+  type ProfileGroupSlot,
   resolveText,
   type Segment,
 } from "./segments.ts";
 
-type Part =
-  | { readonly kind: "text"; readonly blocks: readonly Block[] }
-  | MountPlace
-  | FragmentPlace
-  | ProfileGroupPlace;
+type Part = { readonly kind: "text"; readonly blocks: readonly Block[] } | MountSlot | FragmentSlot | ProfileGroupSlot;
 
 export interface Document {
   readonly owner: NodeId;
@@ -35,7 +31,7 @@ export interface Document {
   readonly built?: readonly unknown[];
 }
 
-export function splitParts(segments: readonly Segment[], textOf: (place: Place) => string): Part[] {
+export function splitParts(segments: readonly Segment[], textOf: (slot: Slot) => string): Part[] {
   const parts: Part[] = [];
   let run: Segment[] = [];
   const flush = (): void => {

@@ -182,7 +182,7 @@ function sameOutput(a: OutputFile, b: OutputFile): boolean {
       ? file
       : {
           ...file,
-          content: resolveText(file.segments, (place) => (place.kind === "fragment" ? `\0${place.key}\0` : "")),
+          content: resolveText(file.segments, (slot) => (slot.kind === "fragment" ? `\0${slot.key}\0` : "")),
         };
   return sameFile(comparable(a), comparable(b));
 }

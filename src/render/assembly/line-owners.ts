@@ -5,7 +5,7 @@ import type { Graph } from "../state/graph.ts";
 import type { NodeId } from "../state/nodes.ts";
 import type { Assembly } from "./assembler.ts";
 import type { Document } from "./documents.ts";
-import type { FragmentPlace, MountPlace } from "./segments.ts";
+import type { FragmentSlot, MountSlot } from "./segments.ts";
 
 export interface Line {
   text: string;
@@ -61,7 +61,7 @@ export function readLines(
   return { lines, skipped };
 }
 
-function findWritersByKey(graph: Graph, assembly: Assembly, part: MountPlace | FragmentPlace): (key: string) => NodeId {
+function findWritersByKey(graph: Graph, assembly: Assembly, part: MountSlot | FragmentSlot): (key: string) => NodeId {
   if (part.kind === "mount") return (key) => graph.node(assembly.instanceAt(part.snippet, key))!.id;
   const owners = graph.publications.ownersByOrder(part.cell);
   return (key) => owners.get(key)!;

@@ -4,7 +4,7 @@ import type { Slices } from "../graph/time-slicer.ts";
 import type { Publication } from "../state/nodes.ts";
 import type { Publications } from "../state/publications.ts";
 import { updateInSlices } from "./batch-update.ts";
-import type { FragmentPlace, MountPlace } from "./segments.ts";
+import type { FragmentSlot, MountSlot } from "./segments.ts";
 import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./snippet-output.ts";
 
 interface Mount {
@@ -25,7 +25,7 @@ export class Mounts {
   /** By snippet name or fragment key. */
   readonly #mounts: Map<string, Mount>;
   /** The fragments in use, by key. Other cells have no text tree. */
-  #fragments: ReadonlyMap<string, FragmentPlace>;
+  #fragments: ReadonlyMap<string, FragmentSlot>;
 
   constructor(from?: Mounts) {
     this.#mounts = new Map(from && from.#mounts);
@@ -56,8 +56,8 @@ export class Mounts {
   }
 
   /** Builds the fragments that are new and drops those that are no longer listed. */
-  async useFragments(places: readonly FragmentPlace[], publications: Publications, slices: Slices): Promise<void> {
-    const used = new Map(places.map((place) => [place.key, place]));
+  async useFragments(slots: readonly FragmentSlot[], publications: Publications, slices: Slices): Promise<void> {
+    const used = new Map(slots.map((slot) => [slot.key, slot]));
     for (const key of this.#fragments.keys()) if (!used.has(key)) this.#mounts.delete(key);
     for (const { key, cell, separator } of used.values()) {
       if (this.#fragments.has(key)) continue;
@@ -70,29 +70,29 @@ export class Mounts {
   }
 
   /** The same tree while the text is unchanged. */
-  tree(place: MountPlace | FragmentPlace): MountTree {
-    return (this.#mounts.get(nameOf(place)) ?? EMPTY).tree;
+  tree(slot: MountSlot | FragmentSlot): MountTree {
+    return (this.#mounts.get(nameOf(slot)) ?? EMPTY).tree;
   }
 
   /** The text as it is written, without a separator at its end. */
-  finalTree(place: MountPlace | FragmentPlace): MountTree {
-    return withoutLastSeparator(this.tree(place), place.kind === "mount" ? "" : place.separator);
+  finalTree(slot: MountSlot | FragmentSlot): MountTree {
+    return withoutLastSeparator(this.tree(slot), slot.kind === "mount" ? "" : slot.separator);
   }
 
-  text(place: FragmentPlace): string {
-    return [...this.finalTree(place).values()].join("");
+  text(slot: FragmentSlot): string {
+    return [...this.finalTree(slot).values()].join("");
   }
 
-  async blocks(place: MountPlace | FragmentPlace, slices: Slices): Promise<MountBlocks> {
-    const { tree, blocks: known, stale } = this.#mounts.get(nameOf(place)) ?? EMPTY;
+  async blocks(slot: MountSlot | FragmentSlot, slices: Slices): Promise<MountBlocks> {
+    const { tree, blocks: known, stale } = this.#mounts.get(nameOf(slot)) ?? EMPTY;
     if (!stale) return known!;
-    const blocks = await mountBlocks(this.finalTree(place), known, slices);
-    this.#mounts.set(nameOf(place), { tree, blocks, stale: false });
+    const blocks = await mountBlocks(this.finalTree(slot), known, slices);
+    this.#mounts.set(nameOf(slot), { tree, blocks, stale: false });
     return blocks;
   }
 }
 
-const nameOf = (place: MountPlace | FragmentPlace): string => (place.kind === "mount" ? place.snippet : place.key);
+const nameOf = (slot: MountSlot | FragmentSlot): string => (slot.kind === "mount" ? slot.snippet : slot.key);
 
 function withoutLastSeparator(tree: MountTree, separator: string): MountTree {
   const last = tree.chunks.at(-1);

@@ -2,7 +2,7 @@
 import type { PlanConfiguration, PlanOrigins } from "../../plan/types.ts";
 
 /** The oldest are forgotten first. */
-const MOST = 1000;
+const MAX_OBJECTS = 1000;
 
 export class ProvenanceIndex {
   #origins: PlanOrigins;
@@ -40,7 +40,7 @@ export class ProvenanceIndex {
         if (by !== "") objects.set(part, by);
       }
       for (const part of objects.keys()) {
-        if (objects.size <= MOST) break;
+        if (objects.size <= MAX_OBJECTS) break;
         objects.delete(part);
       }
       this.#changes = new Map();

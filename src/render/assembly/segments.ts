@@ -6,29 +6,29 @@ import { TemplateFault } from "../../templating/index.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 
 /** Where the named defaults sections of all profiles go. */
-export interface ProfileGroupPlace {
+export interface ProfileGroupSlot {
   readonly kind: "profiles";
 }
 
 /** Where the text of a declared backend goes, if that declaration wins. */
-export interface BackendPlace {
+export interface BackendSlot {
   readonly kind: "backend";
   readonly backend: BackendDeclaration;
 }
 
 /** Text of a declared section of another kind, at the place of its token. */
-export interface SectionPlace {
+export interface SectionSlot {
   readonly kind: "section";
   readonly text: string;
 }
 
-export interface MountPlace {
+export interface MountSlot {
   readonly kind: "mount";
   readonly snippet: string;
 }
 
 /** The winning strings of a cell, in rank order. */
-export interface FragmentPlace {
+export interface FragmentSlot {
   readonly kind: "fragment";
   /** Identifies the cell and the separator. */
   readonly key: string;
@@ -36,27 +36,27 @@ export interface FragmentPlace {
   readonly separator: string;
 }
 
-export type Place = FragmentPlace | ProfileGroupPlace | BackendPlace | SectionPlace | MountPlace;
-export type Segment = string | Place;
+export type Slot = FragmentSlot | ProfileGroupSlot | BackendSlot | SectionSlot | MountSlot;
+export type Segment = string | Slot;
 
 const MARK = "\u0001";
 
 /** Makes and resolves tokens. The nonce keeps text of watched objects from imitating one. */
 export class Tokens {
   readonly #head: string;
-  readonly #places: Place[] = [];
+  readonly #slots: Slot[] = [];
 
   constructor(nonce: string) {
     this.#head = `${MARK}haptic:${nonce}:`;
   }
 
-  make(place: Place): string {
-    return `${this.#head}${this.#places.push(place) - 1}${MARK}`;
+  make(slot: Slot): string {
+    return `${this.#head}${this.#slots.push(slot) - 1}${MARK}`;
   }
 
   /** Throws when `text` contains a token, which would never be resolved there. */
   forbid(text: string, where: string): void {
-    if (this.#places.length > 0 && text.includes(this.#head))
+    if (this.#slots.length > 0 && text.includes(this.#head))
       throw new TemplateFault(
         `${where} contains a placeholder`,
         "print the results of planRegistry and incremental_ranked_text_fragment directly",
@@ -71,9 +71,9 @@ export class Tokens {
       const at = text.indexOf(this.#head, from);
       const end = at < 0 ? -1 : text.indexOf(MARK, at + this.#head.length);
       if (end < 0) break;
-      const place = this.#places[Number(text.slice(at + this.#head.length, end))];
+      const slot = this.#slots[Number(text.slice(at + this.#head.length, end))];
       if (at > from) segments.push(text.slice(from, at));
-      if (place !== undefined) segments.push(place);
+      if (slot !== undefined) segments.push(slot);
       from = end + 1;
     }
     if (from < text.length) segments.push(from === 0 ? text : text.slice(from));
@@ -121,7 +121,7 @@ export class OutputSink {
  * Text with declarations in their places. A place that gives nothing takes its line with it, and a text that ends its own
  * line does not leave an empty one behind.
  */
-export function resolveText(segments: readonly Segment[], textOf: (place: Place) => string): string {
+export function resolveText(segments: readonly Segment[], textOf: (slot: Slot) => string): string {
   let out = "";
   let skipNewline = false;
   for (const segment of segments) {

@@ -13,7 +13,7 @@ import {
 } from "../../plan/index.ts";
 import type { Digest } from "../../plan/types.ts";
 import { OrderedTree } from "../../stores/index.ts";
-import { type Place, resolveText, type Segment } from "./segments.ts";
+import { type Slot, resolveText, type Segment } from "./segments.ts";
 
 /** Where haproxy.cfg mounts a snippet. */
 interface Mount {
@@ -81,7 +81,7 @@ function readMain(segments: readonly Segment[]): { own: Map<string, Digest>; mou
   const counts = new Map<string, number>();
   const headers: string[] = [];
   let header = PREAMBLE;
-  let run: (string | Place)[] = [];
+  let run: (string | Slot)[] = [];
   const flush = (): void => {
     const cut = structurePieces(
       resolveText(run, () => ""),

@@ -47,7 +47,7 @@ function compileProcessors(
   sources: readonly RenderSource[],
 ): PostProcessing | undefined {
   if (postProcessing.length === 0) return undefined;
-  const { origin, processors: places } = sources.find((source) => source.name === template) ?? {};
+  const { origin, processors: locations } = sources.find((source) => source.name === template) ?? {};
   return new PostProcessing(postProcessing, template === MAIN, (index, parameter) => ({
     name: `${template} postProcessing[${index}]`,
     text: "",
@@ -55,7 +55,7 @@ function compileProcessors(
       origin: {
         object: origin.object,
         field: `${origin.field.replace(/\.template$/, "")}.postProcessing[${index}]${parameter === undefined ? "" : `.params.${parameter}`}`,
-        ...places?.[index]?.[parameter ?? ""],
+        ...locations?.[index]?.[parameter ?? ""],
       },
     }),
   }));

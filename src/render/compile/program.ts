@@ -39,11 +39,11 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const reportTo =
     (list: TemplateProblem[]): Reject =>
     (snippet, field, message, hint) => {
-      const place = fieldOrigin(sources, snippet, field);
-      const where = place && `${place.origin.object}: ${place.origin.field}`;
+      const location = fieldOrigin(sources, snippet, field);
+      const where = location && `${location.origin.object}: ${location.origin.field}`;
       const code = "HAPTIC_E_TEMPLATE_COMPILE";
       const problem = templateProblem(where ?? `${snippet}: incremental.${field}`, message, hint, code);
-      list.push({ ...problem, template: snippet, ...place });
+      list.push({ ...problem, template: snippet, ...location });
     };
   const reject = reportTo(problems);
   const paths = new PathResolver(options.dataplane);

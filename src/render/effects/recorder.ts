@@ -68,9 +68,8 @@ export class Recorder {
   /** Declares a backend that counts only while this node wins one of these publication keys. */
   conditionalBackend(record: unknown, text: string, keys: readonly string[]): string {
     const token = this.plan.backend(record, text);
-    const [place] = this.tokens.split(token);
-    if (typeof place === "object" && place.kind === "backend")
-      (this.#conditions ??= new Map()).set(place.backend, keys);
+    const [slot] = this.tokens.split(token);
+    if (typeof slot === "object" && slot.kind === "backend") (this.#conditions ??= new Map()).set(slot.backend, keys);
     return token;
   }
 

@@ -21,7 +21,7 @@ export class StarvedError extends Error {}
 /** Part of the watchdog's time that work must have had before it counts as work that does not come back. */
 const OWN_PART = 0.5;
 /** Watchdog's time of the next attempt, as a multiple. */
-const PATIENCE = 4;
+const TIMEOUT_MULTIPLIER = 4;
 
 // oxlint-disable-next-line haptic/no-ambient-time -- only the default of `now`; what is rendered does not depend on it
 export const systemMilliseconds = (): number => performance.now();
@@ -33,7 +33,7 @@ const systemProcessor = (): number => {
 
 export class Slices {
   longestMs = 0;
-  #patience = 1;
+  #timeoutFactor = 1;
   readonly #options: SliceOptions;
   readonly #signal: AbortSignal;
   #started: number;
@@ -54,7 +54,7 @@ export class Slices {
     if (watchdogMs === undefined) return work();
     const before = processorMs();
     try {
-      return watched(watchdogMs * this.#patience, work);
+      return watched(watchdogMs * this.#timeoutFactor, work);
     } catch (error) {
       if (isWatchdogTimeout(error) && processorMs() - before < watchdogMs * OWN_PART)
         throw new StarvedError("the render is starved of CPU; check the CPU limit and the node's load", {
@@ -66,7 +66,7 @@ export class Slices {
 
   /** The watchdog waits longer from now on. */
   waitLonger(): void {
-    this.#patience *= PATIENCE;
+    this.#timeoutFactor *= TIMEOUT_MULTIPLIER;
   }
 
   /** True once the present slice is used up. */

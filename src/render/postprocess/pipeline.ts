@@ -30,7 +30,7 @@ type Step =
     };
 
 /** A place that a problem of processor `index` of a root belongs to. */
-export type ProcessorPlace = (index: number, parameter?: string) => TemplateSource;
+export type ProcessorLocator = (index: number, parameter?: string) => TemplateSource;
 
 export class PostProcessing {
   readonly problems: TemplateProblem[] = [];
@@ -41,7 +41,7 @@ export class PostProcessing {
   readonly #steps: Step[] = [];
   readonly #set: CompiledSet | undefined;
 
-  constructor(processors: readonly ProcessorSpec[], hasSections: boolean, place: ProcessorPlace) {
+  constructor(processors: readonly ProcessorSpec[], hasSections: boolean, locate: ProcessorLocator) {
     this.identity =
       processors.length === 0 ? "" : sha256(JSON.stringify(processors.map(({ type, params }) => [type, params])));
     const sources: TemplateSource[] = [];
@@ -49,7 +49,7 @@ export class PostProcessing {
     processors.forEach(({ type, params }, index) => {
       const wanted = (parameter: string): string | undefined => {
         const value = Object.hasOwn(params, parameter) ? params[parameter] : undefined;
-        if (value === undefined) this.#refuse(place(index), `${type} has no ${parameter}`, `set params.${parameter}`);
+        if (value === undefined) this.#reject(locate(index), `${type} has no ${parameter}`, `set params.${parameter}`);
         return value;
       };
       if (type === "regex_replace") {
@@ -63,8 +63,8 @@ export class PostProcessing {
           if (last?.kind === "lines") last.rules.push(rule);
           else this.#steps.push({ kind: "lines", rules: [rule], done: new Map() });
         } catch (error) {
-          this.#refuse(
-            place(index, "pattern"),
+          this.#reject(
+            locate(index, "pattern"),
             `invalid regular expression ${JSON.stringify(pattern)}: ${error instanceof Error ? error.message : String(error)}`,
             "patterns are RE2: no look-around, no back-references",
           );
@@ -74,14 +74,14 @@ export class PostProcessing {
         if (text === undefined) return;
         const { scope = "section" } = params;
         if (scope !== "section" && scope !== "file")
-          this.#refuse(place(index, "scope"), `unknown scope ${JSON.stringify(scope)}`, "use section or file");
+          this.#reject(locate(index, "scope"), `unknown scope ${JSON.stringify(scope)}`, "use section or file");
         const bySection = hasSections && scope === "section";
         neutral = false;
-        const source = { ...place(index, "source"), text };
+        const source = { ...locate(index, "source"), text };
         sources.push(source);
         this.#steps.push({ kind: "template", template: source.name, bySection, sections: new Map(), done: new Map() });
       } else {
-        this.#refuse(place(index), `unknown post-processor ${JSON.stringify(type)}`, "use regex_replace or template");
+        this.#reject(locate(index), `unknown post-processor ${JSON.stringify(type)}`, "use regex_replace or template");
       }
     });
     this.neutral = neutral;
@@ -97,7 +97,7 @@ export class PostProcessing {
     }
   }
 
-  #refuse({ name, origin }: TemplateSource, message: string, hint: string): void {
+  #reject({ name, origin }: TemplateSource, message: string, hint: string): void {
     this.problems.push(processingProblem(name, origin, message, hint));
   }
 

@@ -46,7 +46,7 @@ export function backendRecord(value: unknown): BackendRecord {
   const record = plainObject(value, "planRegistry.Backend");
   const name = required(record, "name", "a backend");
   const where = `backend ${name}`;
-  refuseUnknown(record, BACKEND_KEYS, where);
+  rejectUnknownKeys(record, BACKEND_KEYS, where);
   const shape = text(record, "shape", where) ?? "structural";
   if (shape !== "dynamic" && shape !== "structural")
     throw new TemplateFault(`${where}: shape is ${JSON.stringify(shape)}`, "use dynamic or structural");
@@ -72,7 +72,7 @@ function serverRecord(value: unknown, backend: string): ServerRecord | [] {
   const record = plainObject(value, `${backend}: a server`);
   const name = required(record, "name", `a server of ${backend}`);
   const where = `${backend}, server ${name}`;
-  refuseUnknown(record, SERVER_KEYS, where);
+  rejectUnknownKeys(record, SERVER_KEYS, where);
   const disabled = record["disabled"];
   if (disabled !== undefined && disabled !== null && typeof disabled !== "boolean")
     throw new TemplateFault(`${where}: disabled is not true or false`);
@@ -91,7 +91,7 @@ function serverRecord(value: unknown, backend: string): ServerRecord | [] {
 
 export function profileRecord(value: unknown): ProfileRecord {
   const record = plainObject(value, "planRegistry.Profile");
-  refuseUnknown(record, PROFILE_KEYS, "a profile");
+  rejectUnknownKeys(record, PROFILE_KEYS, "a profile");
   const body = ["profile", "body"]
     .flatMap((key) => text(record, key, "a profile") ?? [])
     .join("\n")
@@ -114,7 +114,7 @@ function list(value: unknown, what: string): readonly unknown[] {
   return value;
 }
 
-function refuseUnknown(record: Plain, known: ReadonlySet<string>, where: string): void {
+function rejectUnknownKeys(record: Plain, known: ReadonlySet<string>, where: string): void {
   for (const key of Object.keys(record)) {
     if (!known.has(key))
       throw new TemplateFault(
@@ -177,7 +177,7 @@ const KEYWORD_KEYS = new Set(["name", "args"]);
 /** Formats a server keyword given as `{name, args}`. */
 function keywordText(item: unknown, what: string): string {
   const keyword = plainObject(item, what);
-  refuseUnknown(keyword, KEYWORD_KEYS, what);
+  rejectUnknownKeys(keyword, KEYWORD_KEYS, what);
   const args = list(keyword["args"], `${what}: args`).map((arg) => scalar(arg, what));
   if (args.some((arg) => /[\r\n]/.test(arg))) throw new TemplateFault(`${what}: an argument contains a line break`);
   return [required(keyword, "name", what), ...args].join(" ");

@@ -37,7 +37,7 @@ interface Reader {
 
 const NOTHING: SettledSettings = { rules: [], text: [], values: new Map() };
 /** Bound of what is kept; a configuration has a handful. */
-const MOST_KNOWN = 1024;
+const MAX_KNOWN = 1024;
 
 interface Rule {
   readonly text: string;
@@ -110,7 +110,7 @@ function readerOf(name: string, own: string | undefined, context: SettingsContex
     const value = own === undefined ? RULES[name]!.value : mapValue;
     reader = { key, lines: [read, ...ruleLines(rule, variable)], value };
   }
-  if (known.size >= MOST_KNOWN) known.clear();
+  if (known.size >= MAX_KNOWN) known.clear();
   known.set(identity, reader);
   return reader;
 }

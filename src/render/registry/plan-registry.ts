@@ -4,7 +4,7 @@ import type { BackendRecord, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Tokens } from "../assembly/segments.ts";
 import { BackendDeclaration } from "./backend-declaration.ts";
-import { refuseDeadlyLines } from "./unsafe-directives.ts";
+import { rejectUnsafeDirectives } from "./unsafe-directives.ts";
 import { backendRecord, type ProfileRecord, profileRecord } from "./arguments.ts";
 import { type KnownSettings, type SettledSettings, settleSettings } from "./backend-settings.ts";
 
@@ -95,7 +95,7 @@ export class ProfileCache {
 }
 
 function profileOf(record: ProfileRecord, { rules, text }: SettledSettings): PlanProfile {
-  refuseDeadlyLines("a profile's body", record.body);
+  rejectUnsafeDirectives("a profile's body", record.body);
   const lines = [`    mode ${record.mode}`];
   if (record.balance !== undefined) lines.push(`    balance ${record.balance}`);
   if (record.hashType !== undefined) lines.push(`    hash-type ${record.hashType}`);
@@ -103,7 +103,7 @@ function profileOf(record: ProfileRecord, { rules, text }: SettledSettings): Pla
   for (const line of [...rules, ...record.body.split("\n"), ...text])
     if (line.trim() !== "") lines.push(`    ${line.trim()}`);
   const body = `${lines.join("\n")}\n`;
-  refuseDeadlyLines("a profile", body);
+  rejectUnsafeDirectives("a profile", body);
   const name = `haptic-be-${sha256(body).slice(0, 16)}`;
   return planProfile(name, `defaults ${name}\n${body}`);
 }
@@ -198,7 +198,7 @@ export class PlanRecorder {
       const record = { name, servers: [], shape: "structural" as const, shapeReason: "declared as a section" };
       token = this.#declare(new BackendDeclaration(record, text, NO_SETTINGS));
     } else {
-      refuseDeadlyLines(`profile ${name}`, text);
+      rejectUnsafeDirectives(`profile ${name}`, text);
       this.#profiles.set(name, planProfile(name, text));
       (this.#placed ??= new Set()).add(name);
       token = this.#tokens.make({ kind: "section", text });

@@ -5,13 +5,17 @@
  */
 import { TemplateFault } from "../../templating/index.ts";
 
-const DEADLY: readonly { readonly words: readonly string[]; readonly when: string; readonly hint: string }[] = [
+const UNSAFE_DIRECTIVES: readonly {
+  readonly words: readonly string[];
+  readonly when: string;
+  readonly hint: string;
+}[] = [
   { words: ["errorfiles"], when: "when a backend is added from it", hint: "use errorfile or http-error lines" },
   { words: ["http-request", "cache-use"], when: "at the first request", hint: "put the cache into the frontend" },
 ];
 
 /** @throws TemplateFault that names the line. */
-export function refuseDeadlyLines(what: string, text: string): void {
+export function rejectUnsafeDirectives(what: string, text: string): void {
   let line = "";
   text.split("\n").forEach((raw, index) => {
     line += raw;
@@ -19,7 +23,7 @@ export function refuseDeadlyLines(what: string, text: string): void {
     if (/(^|[^\\])(\\\\)*\\$/.test(raw)) return void (line = `${line.slice(0, -1)} `);
     const words = wordsOf(line);
     line = "";
-    const found = DEADLY.find((directive) => directive.words.every((word, at) => words[at] === word));
+    const found = UNSAFE_DIRECTIVES.find((directive) => directive.words.every((word, at) => words[at] === word));
     if (found === undefined) return;
     throw new TemplateFault(
       `${what} contains ${found.words.join(" ")} in line ${index + 1}, which crashes HAProxy ${found.when}`,

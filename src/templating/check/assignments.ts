@@ -12,7 +12,7 @@ export abstract class Assignments extends Calls {
   private warnIfInherited(symbol: Symbol_, at: number): void {
     if (this.inheritedCopies.has(symbol))
       this.host.warn(
-        this.place(at),
+        this.location(at),
         `assignment to ${symbol.name} does not reach the caller`,
         "inherit_context passes copies; store the value in a map that the caller declared",
       );
@@ -192,7 +192,7 @@ export abstract class Assignments extends Calls {
         `const ${from} = `,
         code,
         ";\n",
-        left.map((place, i) => this.store(place, { code: `${from}[${i}]`, type: results[i]! }, n.at)),
+        left.map((destination, i) => this.store(destination, { code: `${from}[${i}]`, type: results[i]! }, n.at)),
         "}\n",
       ];
     }
@@ -206,10 +206,10 @@ export abstract class Assignments extends Calls {
     return [
       "{\n",
       values.map((value, i): Code => [`const ${temporaries[i]!} = `, value.code, ";\n"]),
-      left.map((place, i) => {
+      left.map((destination, i) => {
         const { type, constant } = values[i]!;
         const value: Value = { code: temporaries[i]!, type, ...(constant === undefined ? {} : { constant }) };
-        return this.store(place, value, n.at);
+        return this.store(destination, value, n.at);
       }),
       "}\n",
     ];
@@ -219,17 +219,20 @@ export abstract class Assignments extends Calls {
    * Places of an assignment whose parts are evaluated once and before anything is assigned: `l[f()] += 1`, and in
    * `i, l[i] = 1, 2` the index is the old i.
    */
-  protected evaluatedOnce(places: readonly Expression[], work: (places: readonly Expression[]) => Code): Code {
+  protected evaluatedOnce(
+    destinations: readonly Expression[],
+    work: (destinations: readonly Expression[]) => Code,
+  ): Code {
     const fixed = (x: Expression): boolean =>
-      x.kind === "string" || x.kind === "int" || x.kind === "rune" || (places.length === 1 && steady(x));
+      x.kind === "string" || x.kind === "int" || x.kind === "rune" || (destinations.length === 1 && steady(x));
     const needed = (x: Expression): boolean =>
       (x.kind === "index" && !(fixed(x.index) && steady(x.x))) || (x.kind === "selector" && !steady(x.x));
-    const bare = places.map((x) => {
+    const bare = destinations.map((x) => {
       let inner = x;
       while (inner.kind === "paren") inner = inner.x;
       return inner;
     });
-    if (!bare.some(needed)) return work(places);
+    if (!bare.some(needed)) return work(destinations);
     return this.inScope(() => {
       const before: Code[] = [];
       const held = (x: Expression): Expression => {

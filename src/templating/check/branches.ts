@@ -13,7 +13,11 @@ export abstract class Branches extends Output {
   /** A condition whose own problem does not hide those of the block. */
   protected guarded(x: Expression): Code {
     if (x.kind === "default")
-      this.host.warn(this.place(x.at), "default is not valid in a condition", "assign the value to a variable first");
+      this.host.warn(
+        this.location(x.at),
+        "default is not valid in a condition",
+        "assign the value to a variable first",
+      );
     try {
       return this.condition(this.borrowed(x), x.at);
     } catch (fault) {

@@ -4,8 +4,8 @@ import { byteLength } from "../runtime/text.ts";
 import { namedType } from "../syntax/expressions.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
-import type { InPlace } from "./in-place.ts";
-import { withTexts } from "./in-place.ts";
+import type { InlineMacro } from "./inline-macros.ts";
+import { substituteLiterals } from "./inline-macros.ts";
 import { Scope, type MacroInfo, type Value } from "./scope.ts";
 import {
   ANY,
@@ -116,11 +116,11 @@ export abstract class Calls extends NativeCalls {
     const named: Code = [object.code, `, ${literal(hostName)}, ${literal(fn.name)}`];
     const target: Code = [named, ", [", commas(args), "]"];
     const plain = this.methodOf(object, fn.name, named, args, x.at);
-    const answer: Code = method.suspends ? { node: "delegate", code: plain } : plain;
+    const invocation: Code = method.suspends ? { node: "delegate", code: plain } : plain;
     // A store is a member of a global object; its name is the alias of what it gives.
     const alias = this.host.piece === undefined ? undefined : /\.(\w+)$/.exec(object.path ?? "")?.[1];
-    const told: Code = alias === undefined ? answer : [`$.noted(${literal(alias)}, `, answer, ")"];
-    const code: Code = ["(", told, " ?? null)"];
+    const traced: Code = alias === undefined ? invocation : [`$.noted(${literal(alias)}, `, invocation, ")"];
+    const code: Code = ["(", traced, " ?? null)"];
     const pair: Code = withError
       ? [this.site(x.at), "$.attemptMethod(", target, ", ", this.zero(type.results[0]!), ")"]
       : code;
@@ -146,11 +146,11 @@ export abstract class Calls extends NativeCalls {
     const variadic = macro.params.at(-1)?.variadic ?? false;
     const type: FunctionType = { kind: "func", params: macro.params.map((p) => p.type), variadic, results: [STRING] };
     const args = this.args(name, type, x);
-    const placed =
-      x.args.length !== macro.params.length || x.spread || macro.inPlace === undefined
+    const inlined =
+      x.args.length !== macro.params.length || x.spread || macro.inline === undefined
         ? undefined
-        : this.placed(macro, macro.inPlace, x);
-    if (placed !== undefined) return { code: placed, type: STRING };
+        : this.inlineCall(macro, macro.inline, x);
+    if (inlined !== undefined) return { code: inlined, type: STRING };
     return {
       code: { node: "call", fn: macro.node, target: [this.site(x.at), macro.target], args: commas(args) },
       type: STRING,
@@ -158,7 +158,7 @@ export abstract class Calls extends NativeCalls {
   }
 
   /** A small macro in the place of its call, where all arguments are variables or texts: nothing is evaluated twice. */
-  private placed(macro: MacroInfo, { source, parts }: InPlace, x: Call): Code | undefined {
+  private inlineCall(macro: MacroInfo, { source, parts }: InlineMacro, x: Call): Code | undefined {
     const texts = new Map<string, string>();
     const scope = new Scope(undefined);
     for (const [i, { name, type }] of macro.params.entries()) {
@@ -173,12 +173,12 @@ export abstract class Calls extends NativeCalls {
       scope.names.set(name, { ...symbol, name, type });
     }
     const outer = [this.scope, this.source, this.from] as const;
-    this.from = { ...this.place(x.at), called: true };
+    this.from = { ...this.location(x.at), called: true };
     this.source = source;
     this.scope = scope;
     try {
       const codes = parts.map((part) =>
-        typeof part === "string" ? literal(part) : this.shownText(withTexts(part, texts)),
+        typeof part === "string" ? literal(part) : this.shownText(substituteLiterals(part, texts)),
       );
       return ['R_charged($, "" + ', codes.flatMap((code, i) => (i === 0 ? [code] : [" + ", code])), ")"];
     } catch (fault) {

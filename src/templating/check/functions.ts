@@ -2,7 +2,7 @@
 import { commas, type Code, type FunctionNode } from "../emit/code.ts";
 import type { MacroStatement, Named, Statement } from "../syntax/tree.ts";
 import { Branches } from "./branches.ts";
-import { inPlace } from "./in-place.ts";
+import { parseInlineMacro } from "./inline-macros.ts";
 import type { MacroInfo, Symbol_ } from "./scope.ts";
 import { finish, type Steps } from "./unit.ts";
 import { ANY, VOID, type FunctionType, type Type } from "./types.ts";
@@ -35,13 +35,13 @@ export abstract class Functions extends Branches {
         "show the text; use a function literal for other values",
       );
     if (this.inlineEnd !== undefined) return `break ${this.inlineEnd};\n`;
-    if (kind === "capture") return `{ ${this.told}return $.charged(o); }\n`;
+    if (kind === "capture") return `{ ${this.recordOrigins}return $.charged(o); }\n`;
     const { macro } = this.frame;
     if (kind === "macro")
       return () =>
         macro?.leaf === true && this.host.piece === undefined
           ? LEAF_END
-          : `{ ${macro?.leaf === true ? "" : "$.depth--; "}${this.told}return $.charged(o); }\n`;
+          : `{ ${macro?.leaf === true ? "" : "$.depth--; "}${this.recordOrigins}return $.charged(o); }\n`;
     return "{ $.flush(o); return; }\n";
   }
 
@@ -123,13 +123,13 @@ export abstract class Functions extends Branches {
         this.covered,
         flags,
         yield* this.list(n.body),
-        this.told,
+        this.recordOrigins,
         () => (info.node.leaf ? LEAF_END : `$.depth--;\n${LEAF_END}`),
       ];
       const { declarations, natives } = this.host;
       const native = (name: string): boolean =>
         this.scope.lookup(name) === undefined && !declarations.globals[this.kind].has(name) && natives.has(name);
-      if (this.host.piece === undefined && !this.host.coverage) info.inPlace = inPlace(n, this.source, native);
+      if (this.host.piece === undefined && !this.host.coverage) info.inline = parseInlineMacro(n, this.source, native);
     } finally {
       [this.frame, this.jumps, this.inlineEnd, this.scope] = outer;
     }

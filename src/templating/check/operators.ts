@@ -491,7 +491,7 @@ export abstract class Operators extends UnitContext {
     }
     if (assignable(item.type, element) === "no" && !(isNumber(item.type) && isNumber(element)))
       this.host.warn(
-        this.place(at),
+        this.location(at),
         `mismatched types ${typeName(element)} and ${typeName(item.type)} for operator contains`,
         "convert the right operand",
       );

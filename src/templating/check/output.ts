@@ -21,7 +21,7 @@ export abstract class Output extends Assignments {
   protected abstract block(statements: readonly Statement[]): Steps<Code[]>;
 
   /** Records the origins of the text that a macro or a capture returns. */
-  protected get told(): string {
+  protected get recordOrigins(): string {
     return this.host.piece === undefined ? "" : "$.told(o, q); ";
   }
 
@@ -29,7 +29,7 @@ export abstract class Output extends Assignments {
   protected piece(code: Code, at: number): Code {
     const { kind } = this.frame;
     const number =
-      kind === "main" || kind === "macro" || kind === "capture" ? this.host.piece?.(this.place(at)) : undefined;
+      kind === "main" || kind === "macro" || kind === "capture" ? this.host.piece?.(this.location(at)) : undefined;
     if (number === undefined) return ["o += ", code, ";\n"];
     if (kind === "main") return [`o += $.made(${number}, `, code, ");\n"];
     return ["o += $m = ", code, `;\nq += $.made(${number}, $m);\n`];
@@ -122,13 +122,13 @@ export abstract class Output extends Assignments {
 
   private showSnippet(name: string, x: RenderExpression): Code {
     if (this.host.isIncremental(name)) {
-      this.refuseMountInComponent(x);
+      this.rejectMountInComponent(x);
       this.mounts.add(name);
       const { kind } = this.frame;
       if (kind === "main") return ["o = $.flush(o);\n", this.site(x.at), `$.mount(${literal(name)});\n`];
       return this.piece([this.site(x.at), `$.incremental(${literal(name)})`], x.at);
     }
-    const key = this.host.requireUnit(name, this.place(x.at));
+    const key = this.host.requireUnit(name, this.location(x.at));
     if (key === undefined) return "";
     this.includes.add(key);
     if (this.frame.kind === "main")
@@ -143,7 +143,7 @@ export abstract class Output extends Assignments {
     if (this.host.isIncremental(name))
       this.fail(x.pathAt, `incremental snippet ${JSON.stringify(name)} cannot inherit a context`);
     const outer = [this.source, this.from, this.inlineEnd, this.jumps, this.enterScope()] as const;
-    const from = this.place(x.at);
+    const from = this.location(x.at);
     const end = this.fresh("end");
     this.inlining.push(name);
     try {
@@ -180,7 +180,7 @@ export abstract class Output extends Assignments {
     this.inlineEnd = undefined;
     try {
       const marked = this.host.piece === undefined ? "" : 'let q = "", $m;\n';
-      const body = ['let o = "", o$n = 16384;\n', marked, yield* steps, this.told, "return $.charged(o);\n"];
+      const body = ['let o = "", o$n = 16384;\n', marked, yield* steps, this.recordOrigins, "return $.charged(o);\n"];
       return { node: "capture", body };
     } finally {
       [this.frame, this.jumps, this.inlineEnd] = outer;

@@ -34,7 +34,7 @@ export abstract class Rendering extends Expressions {
     // Under inherit_context, the variable may exist for only some callers.
     if (left.kind === "name" && local?.kind === "var" && local.imported !== true && this.inlineEnd === undefined)
       this.host.warn(
-        this.place(left.at),
+        this.location(left.at),
         `${name.name} is declared here, so default never applies`,
         "use fallback() for a value that may be nil",
       );
@@ -111,7 +111,7 @@ export abstract class Rendering extends Expressions {
 
   /** Arguments of the runtime's helpers for a name that is only known while running. */
   protected named(x: RenderExpression, path: Value): Code {
-    for (const key of this.host.requireAny(this.place(x.at))) this.includes.add(key);
+    for (const key of this.host.requireAny(this.location(x.at))) this.includes.add(key);
     if (this.kind === "root") for (const name of this.host.incrementalNames()) this.mounts.add(name);
     return [path.code, `, ${literal(this.directory)}, ${literal(this.kind)}, ${x.glob}`];
   }
@@ -148,11 +148,11 @@ export abstract class Rendering extends Expressions {
     return names.map((name): Code => {
       if (this.inheritsContext(name, x)) return this.inlineText(name, x);
       if (this.host.isIncremental(name)) {
-        this.refuseMountInComponent(x);
+        this.rejectMountInComponent(x);
         this.mounts.add(name);
         return [this.site(x.at), `$.incremental(${literal(name)})`];
       }
-      const key = this.host.requireUnit(name, this.place(x.at));
+      const key = this.host.requireUnit(name, this.location(x.at));
       if (key === undefined) return '""';
       this.includes.add(key);
       return { node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] };
@@ -164,7 +164,7 @@ export abstract class Rendering extends Expressions {
     return x.inheritContext && !(this.kind === "root" && this.host.isIncremental(name));
   }
 
-  protected refuseMountInComponent(x: RenderExpression): void {
+  protected rejectMountInComponent(x: RenderExpression): void {
     if (this.kind === "component")
       this.fail(
         x.at,

@@ -1,7 +1,7 @@
 /** Names of a template and what is known of them. Tables are Maps: `constructor` is a name like any other. */
 import type { Code, FunctionNode } from "../emit/code.ts";
 import type { Constant } from "./constants.ts";
-import type { InPlace } from "./in-place.ts";
+import type { InlineMacro } from "./inline-macros.ts";
 import type { Type } from "./types.ts";
 
 export interface MacroParam {
@@ -16,7 +16,7 @@ export interface MacroInfo {
   /** How the emitted code names it: `M_3` or, imported, `i_1.M_3`. */
   readonly target: Code;
   /** Set once its body was checked, where calls of it may be compiled in place. */
-  inPlace?: InPlace | undefined;
+  inline?: InlineMacro | undefined;
 }
 
 export interface Symbol_ {

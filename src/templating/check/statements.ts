@@ -177,7 +177,7 @@ export class Statements extends Functions {
       used ||= node.kind === "name" && node.name === "itea";
     });
     if (!used)
-      this.host.warn(this.place(n.at), "itea is not used", "use itea in the statement, or remove the using block");
+      this.host.warn(this.location(n.at), "itea is not used", "use itea in the statement, or remove the using block");
     let before: Code;
     if (n.params === undefined) {
       const text = yield* this.captured(this.block(n.body));
@@ -247,7 +247,7 @@ export class Statements extends Functions {
 
   private *importStatement(n: Statement & { kind: "import" }): Steps<Code> {
     const path = this.resolvePath(n.path) ?? this.missingTemplate("import", n.path, n.pathAt);
-    const imported = yield* this.host.requireImport(path, this.place(n.at));
+    const imported = yield* this.host.requireImport(path, this.location(n.at));
     if (imported === undefined) {
       for (const name of n.names) this.addName(name.name, ANY, name.at);
       return "";
@@ -282,7 +282,7 @@ export class Statements extends Functions {
       const symbol = imported.exports.get(name);
       if (symbol === undefined) {
         this.host.report(
-          this.place(at),
+          this.location(at),
           `undefined: ${name}`,
           this.missingMacroHint(path, name, imported.exports.keys()),
         );
@@ -359,7 +359,7 @@ export class Statements extends Functions {
     for (const [exported, symbol] of all) given.names.set(exported, symbol);
     this.inherited = all;
     this.scope = new Scope(given);
-    this.from = this.place(n.at);
+    this.from = this.location(n.at);
     this.source = this.host.source(name)!;
     yield* this.file(yield* this.host.tree(this.source), code);
   }

@@ -2,7 +2,7 @@
 import type { Code, FunctionNode } from "../emit/code.ts";
 import { literal, site } from "../emit/code.ts";
 import { nearestName } from "../../common/spelling.ts";
-import { type Place } from "../syntax/problems.ts";
+import { type SourceLocation } from "../syntax/problems.ts";
 import type { TemplateSource } from "../types.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import type { TemplateFunction } from "../functions/define.ts";
@@ -26,18 +26,18 @@ export interface UnitHost {
   isIncremental(name: string): boolean;
   incrementalNames(): readonly string[];
   /** Makes sure the file is compiled as a unit of its own; gives its key. Undefined: it closes a cycle. */
-  requireUnit(name: string, from: Place): string | undefined;
+  requireUnit(name: string, from: SourceLocation): string | undefined;
   /** For a name that is only known while running: keys of all snippets. Those with problems fail when they are rendered. */
-  requireAny(from: Place): readonly string[];
+  requireAny(from: SourceLocation): readonly string[];
   /** Checks an imported file; gives its key and what it exports. Undefined: it closes a cycle. */
   requireImport(
     name: string,
-    from: Place,
+    from: SourceLocation,
   ): Steps<{ readonly key: string; readonly exports: ReadonlyMap<string, Symbol_> } | undefined>;
-  report(place: Place, message: string, hint?: string): void;
-  warn(place: Place, message: string, hint: string): void;
+  report(location: SourceLocation, message: string, hint?: string): void;
+  warn(location: SourceLocation, message: string, hint: string): void;
   /** Numbers the place of a piece of output, where the code is to tell of them. */
-  readonly piece?: (place: Place) => number;
+  readonly piece?: (location: SourceLocation) => number;
   readonly coverage: boolean;
 }
 
@@ -79,7 +79,7 @@ export abstract class UnitContext {
   readonly kind: Kind;
   /** The text being read: changes while a snippet is compiled in its caller's context. */
   protected source: TemplateSource;
-  protected from: Place | undefined;
+  protected from: SourceLocation | undefined;
   /** JavaScript label that `return` leaves, while a snippet is compiled in its caller's context. */
   protected inlineEnd: string | undefined;
   protected scope = new Scope(undefined);
@@ -98,7 +98,13 @@ export abstract class UnitContext {
   /** Keys of units this one includes. */
   readonly includes = new Set<string>();
 
-  constructor(host: UnitHost, kind: Kind, source: TemplateSource, frame: FunctionFrame, from: Place | undefined) {
+  constructor(
+    host: UnitHost,
+    kind: Kind,
+    source: TemplateSource,
+    frame: FunctionFrame,
+    from: SourceLocation | undefined,
+  ) {
     this.host = host;
     this.kind = kind;
     this.source = source;
@@ -106,16 +112,16 @@ export abstract class UnitContext {
     this.from = from;
   }
 
-  protected place(offset: number): Place {
+  protected location(offset: number): SourceLocation {
     return { source: this.source, offset, from: this.from };
   }
 
   protected site(offset: number): Code {
-    return site(this.place(offset));
+    return site(this.location(offset));
   }
 
   protected report(fault: CheckFault): void {
-    this.host.report(this.place(fault.offset), fault.message, fault.detail);
+    this.host.report(this.location(fault.offset), fault.message, fault.detail);
   }
 
   protected fail(offset: number, message: string, hint?: string): never {
@@ -154,7 +160,7 @@ export abstract class UnitContext {
     const symbol: Symbol_ = { name, kind: "var", js, type, appended: false, ...options };
     if (name === "_") return symbol;
     if (this.scope.names.has(name))
-      this.host.report(this.place(at), `${name} redeclared in this block`, "assign with = or choose another name");
+      this.host.report(this.location(at), `${name} redeclared in this block`, "assign with = or choose another name");
     this.scope.names.set(name, symbol);
     return symbol;
   }
@@ -220,10 +226,10 @@ export abstract class UnitContext {
       host: this.host.declarations.isHostType,
       declared: (name) => this.declaredType(name),
       resource: this.host.declarations.resource,
-      unknown: (name, at) => this.host.report(this.place(at), `undefined: ${name}`, "this is not a type"),
+      unknown: (name, at) => this.host.report(this.location(at), `undefined: ${name}`, "this is not a type"),
       invalidKey: (key, at) =>
         this.host.report(
-          this.place(at),
+          this.location(at),
           `invalid map key type ${typeName(key)}`,
           "use strings, numbers, bools, or structs and arrays of them",
         ),

@@ -2,7 +2,7 @@
  * What the checker hands to the emitter: JavaScript text with nodes where the emitter decides about suspension and
  * records positions. Thunks are resolved when printing, once everything about a variable is known.
  */
-import type { Place } from "../syntax/problems.ts";
+import type { SourceLocation } from "../syntax/problems.ts";
 
 export type Code = string | CodeNode | readonly Code[] | (() => Code);
 
@@ -20,7 +20,7 @@ export interface FunctionNode {
 
 export type CodeNode =
   /** What follows belongs to this place of a template; or to none. */
-  | { readonly node: "site"; readonly place: Place | undefined }
+  | { readonly node: "site"; readonly location: SourceLocation | undefined }
   /**
    * Loop turn: charges fuel for what the body is long, may end the slice. `output`: what becomes of long text; "none" where
    * nothing is written.
@@ -37,7 +37,7 @@ export type CodeNode =
   | { readonly node: "capture"; readonly body: Code }
   | { readonly node: "reference"; readonly fn: FunctionNode; readonly target: Code };
 
-export const site = (place: Place): CodeNode => ({ node: "site", place });
+export const site = (location: SourceLocation): CodeNode => ({ node: "site", location });
 
 /** A string literal that is safe in JavaScript source. */
 export function literal(text: string): string {

@@ -2,7 +2,7 @@
  * Selective generators: a function suspends when it loops, calls a function value or delegates, or calls a
  * function that does. Everything else stays a plain function, which V8 inlines.
  */
-import type { Place } from "../syntax/problems.ts";
+import type { SourceLocation } from "../syntax/problems.ts";
 import type { Code, CodeNode, FunctionNode } from "./code.ts";
 import { LONGEST_LEAF, sizeOf, weightOf } from "./weight.ts";
 
@@ -123,12 +123,12 @@ function suspends(code: Code): boolean {
 export interface Printed {
   readonly text: string;
   readonly offsets: readonly number[];
-  readonly places: readonly (Place | undefined)[];
+  readonly locations: readonly (SourceLocation | undefined)[];
 }
 
 export function* print(code: Code): Generator<void, Printed, void> {
   const offsets: number[] = [];
-  const places: (Place | undefined)[] = [];
+  const locations: (SourceLocation | undefined)[] = [];
   const parts: string[] = [];
   let length = 0;
   let turns = 0;
@@ -146,11 +146,11 @@ export function* print(code: Code): Generator<void, Printed, void> {
       const node = piece as CodeNode;
       if (node.node === "site") {
         offsets.push(length);
-        places.push(node.place);
+        locations.push(node.location);
       } else open.push(written(node));
     }
   }
-  return { text: parts.join(""), offsets, places };
+  return { text: parts.join(""), offsets, locations };
 }
 
 /** Takes a turn's fuel, and looks at the clock where it is used up. */
@@ -190,7 +190,7 @@ function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
     case "function":
       return [
         // What is charged when it begins is of the place that calls it, not of what stands before the declaration.
-        { node: "site", place: undefined },
+        { node: "site", location: undefined },
         `function${node.fn.suspends ? "*" : ""} ${node.fn.js}(${node.fn.params}) {\nlet $r;\n`,
         node.fn.leaf ? "" : entry(node.fn.body),
         node.fn.recursive ? look(0) : "",

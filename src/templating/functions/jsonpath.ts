@@ -69,7 +69,7 @@ export function replaceAt(
 ): unknown {
   const [step, ...rest] = steps;
   if (steps.length === 0) return to;
-  const refuse = (wanted: string): never => {
+  const reject = (wanted: string): never => {
     throw new TemplateFault(`${fn}: expected ${wanted} on the path, got ${kindOf(value)}`);
   };
   if (step === undefined || typeof step === "number") {
@@ -81,7 +81,7 @@ export function replaceAt(
       }
       return out;
     }
-    if (!Array.isArray(value)) return value === null && step === undefined ? null : refuse("a list");
+    if (!Array.isArray(value)) return value === null && step === undefined ? null : reject("a list");
     runtime.charge(value.length);
     if (step === undefined) return value.map((item: unknown) => replaceAt(runtime, item, rest, to, fn));
     if (step > value.length)
@@ -90,7 +90,7 @@ export function replaceAt(
     out[step] = replaceAt(runtime, out[step] ?? null, rest, to, fn);
     return out;
   }
-  if (value !== null && !isMap(value)) refuse("a map");
+  if (value !== null && !isMap(value)) reject("a map");
   const out: Record<string, unknown> = {};
   if (value !== null) {
     const names = sortedKeys(value as object);

@@ -1,12 +1,12 @@
 /** Stops work that does not come back: what fuel does not see, because it happens inside one native. */
 import vm from "node:vm";
 
-interface Bench {
+interface Sandbox {
   readonly context: { work?: () => unknown };
   readonly script: vm.Script;
 }
 
-let bench: Bench | undefined;
+let sandbox: Sandbox | undefined;
 
 /** Whether an error is the watchdog's. */
 export function isWatchdogTimeout(error: unknown): boolean {
@@ -18,11 +18,11 @@ export function isWatchdogTimeout(error: unknown): boolean {
  * running" for ever: drop it. Costs about 0.15 ms a call, so it belongs around a slice, not around each component.
  */
 export function watched<T>(ms: number, work: () => T): T {
-  bench ??= {
+  sandbox ??= {
     context: vm.createContext(Object.create(null) as object, { codeGeneration: { strings: false, wasm: false } }),
     script: new vm.Script("work()", { filename: "haptic-watchdog" }),
   };
-  const { context, script } = bench;
+  const { context, script } = sandbox;
   const outer = context.work;
   context.work = work;
   try {

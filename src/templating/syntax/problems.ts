@@ -3,10 +3,10 @@ import { hintFor } from "./hints.ts";
 import type { TemplateProblem, TemplateSource } from "../../common/template-source.ts";
 
 /** A place in a template: its source and a UTF-16 offset. `from` is the include or macro call that led here. */
-export interface Place {
+export interface SourceLocation {
   readonly source: TemplateSource;
   readonly offset: number;
-  readonly from?: Place | undefined;
+  readonly from?: SourceLocation | undefined;
   /** It is the call of a macro that was compiled in place. */
   readonly called?: true;
 }
@@ -41,21 +41,21 @@ export class SyntaxFault extends Error {
 }
 
 /** `from NAME:line:column`, and the file's line where the template came from a file. */
-export function stepOf(place: Place): string {
-  const { line, column } = lineColumn(place.source.text, place.offset);
-  const file = filePlace(place.source.origin, line);
-  return `from ${place.source.name}:${line}:${column}${file === undefined ? "" : ` (${file.file}:${file.line})`}`;
+export function formatChainStep(location: SourceLocation): string {
+  const { line, column } = lineColumn(location.source.text, location.offset);
+  const file = fileLocation(location.source.origin, line);
+  return `from ${location.source.name}:${line}:${column}${file === undefined ? "" : ` (${file.file}:${file.line})`}`;
 }
 
 /** Where a line of a template stands in the file it came from. */
-function filePlace(origin: TemplateSource["origin"], line: number): TemplateProblem["file"] {
+function fileLocation(origin: TemplateSource["origin"], line: number): TemplateProblem["file"] {
   return origin?.file === undefined ? undefined : { file: origin.file, line: (origin.line ?? 1) + line - 1 };
 }
 
 /** Include and macro calls that lead to a place, innermost first. */
-export function chainOf(place: Place): string[] {
+export function formatCallChain(location: SourceLocation): string[] {
   const chain: string[] = [];
-  for (let at = place.from; at !== undefined && chain.length < 16; at = at.from) chain.push(stepOf(at));
+  for (let at = location.from; at !== undefined && chain.length < 16; at = at.from) chain.push(formatChainStep(at));
   return chain;
 }
 
@@ -70,26 +70,26 @@ export function chainOf(place: Place): string[] {
  */
 export function makeProblem(
   code: string,
-  place: Place,
+  location: SourceLocation,
   message: string,
   given?: string | null,
-  chain: readonly string[] = chainOf(place),
+  chain: readonly string[] = formatCallChain(location),
 ): TemplateProblem {
   // null = the message says it all.
   const hint = given === null ? undefined : (given ?? hintFor(message));
-  const { source } = place;
-  const { line, column, lineStart } = lineColumn(source.text, place.offset);
+  const { source } = location;
+  const { line, column, lineStart } = lineColumn(source.text, location.offset);
   const lineEnd = source.text.indexOf("\n", lineStart);
   const raw = maskCredentials(source.text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, ""));
   // A very long line is shown around the caret only.
-  const cut = Math.max(0, place.offset - lineStart - 100);
+  const cut = Math.max(0, location.offset - lineStart - 100);
   const shown = (cut > 0 ? "…" : "") + raw.slice(cut, cut + 200);
-  const before = (cut > 0 ? "…" : "") + raw.slice(cut, place.offset - lineStart);
+  const before = (cut > 0 ? "…" : "") + raw.slice(cut, location.offset - lineStart);
   const indent = [...before].map((c) => (c === "\t" ? "\t" : " ")).join("");
   const lines = [`${source.name}:${line}:${column}: ${message}`, `  ${shown}`, `  ${indent}^`];
   for (const step of chain) lines.push(`  ${step}`);
   const { origin } = source;
-  const file = filePlace(origin, line);
+  const file = fileLocation(origin, line);
   if (origin !== undefined) {
     const where = [origin.object, origin.field, file === undefined ? "" : `(${file.file}:${file.line})`];
     lines.push(`  in ${where.filter((word) => word !== "").join(" ")}`);

@@ -6,23 +6,25 @@ import { setMember } from "../../runtime/guards.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
 
-const MOST_ENTRIES = 4096;
-const MOST_FILE = 8 * 1024 * 1024;
-const MOST_TOTAL = 32 * 1024 * 1024;
-const MOST_STREAM = 64 * 1024 * 1024;
+const MAX_ENTRIES = 4096;
+const MAX_FILE_BYTES = 8 * 1024 * 1024;
+const MAX_TOTAL_BYTES = 32 * 1024 * 1024;
+const MAX_STREAM_BYTES = 64 * 1024 * 1024;
 const BLOCK = 512;
 
-const refuse = (why: string): never => {
+const reject = (why: string): never => {
   throw new TemplateFault(`untar_gz: ${why}`);
 };
 
 function inflated(packed: Buffer): Buffer {
   try {
-    return gunzipSync(packed, { maxOutputLength: MOST_STREAM });
+    return gunzipSync(packed, { maxOutputLength: MAX_STREAM_BYTES });
   } catch (error) {
     const { code } = error as { readonly code?: string };
-    return refuse(
-      code === "ERR_BUFFER_TOO_LARGE" ? `the unpacked stream is larger than ${MOST_STREAM} bytes` : "invalid gzip data",
+    return reject(
+      code === "ERR_BUFFER_TOO_LARGE"
+        ? `the unpacked stream is larger than ${MAX_STREAM_BYTES} bytes`
+        : "invalid gzip data",
     );
   }
 }
@@ -36,11 +38,11 @@ function field(header: Buffer, from: number, length: number): string {
 
 function octal(header: Buffer, from: number, length: number): number {
   const text = field(header, from, length).trim();
-  return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : refuse("invalid tar header");
+  return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : reject("invalid tar header");
 }
 
 /** Whether the header's checksum is right: the sum of its bytes, its own field counted as blanks. */
-function sound(header: Buffer): boolean {
+function hasValidChecksum(header: Buffer): boolean {
   let sum = 0;
   for (let i = 0; i < BLOCK; i++) sum += i >= 148 && i < 156 ? 32 : header[i]!;
   return sum === octal(header, 148, 8);
@@ -53,7 +55,7 @@ function paxRecords(body: Buffer): { readonly path?: string; readonly size?: num
   while (at < body.length && body[at] !== 0) {
     const blank = body.indexOf(32, at);
     const length = Number(body.toString("latin1", at, blank));
-    if (blank === -1 || !(length > blank - at + 1) || at + length > body.length) refuse("invalid pax header");
+    if (blank === -1 || !(length > blank - at + 1) || at + length > body.length) reject("invalid pax header");
     const record = textOfBytes(body.subarray(blank + 1, at + length - 1));
     const equals = record.indexOf("=");
     if (record.slice(0, equals) === "path") found.path = record.slice(equals + 1);
@@ -66,7 +68,7 @@ function paxRecords(body: Buffer): { readonly path?: string; readonly size?: num
 function safePath(name: string): string {
   const parts = name.split("/").filter((part) => part !== "." && part !== "");
   if (name.startsWith("/") || parts.includes("..") || parts.length === 0 || name.includes("\\"))
-    refuse(`the entry ${JSON.stringify(name)} has an unsafe path`);
+    reject(`the entry ${JSON.stringify(name)} has an unsafe path`);
   return parts.join("/");
 }
 
@@ -77,16 +79,16 @@ function untar(stream: Buffer): Map<string, string> {
   let next: { path?: string | undefined; size?: number | undefined } = {};
   let at = 0;
   for (;;) {
-    if (at + BLOCK > stream.length) refuse("the archive is truncated");
+    if (at + BLOCK > stream.length) reject("the archive is truncated");
     const header = stream.subarray(at, at + BLOCK);
     if (header.every((byte) => byte === 0)) return files;
-    if (!sound(header)) refuse("invalid tar archive");
-    if (++entries > MOST_ENTRIES) refuse(`the archive has more than ${MOST_ENTRIES} entries`);
+    if (!hasValidChecksum(header)) reject("invalid tar archive");
+    if (++entries > MAX_ENTRIES) reject(`the archive has more than ${MAX_ENTRIES} entries`);
     const type = String.fromCharCode(header[156]!);
     const own = octal(header, 124, 12);
     const size = "xgLK".includes(type) ? own : (next.size ?? own);
     const body = stream.subarray(at + BLOCK, at + BLOCK + size);
-    if (body.length < size) refuse("the archive is truncated");
+    if (body.length < size) reject("the archive is truncated");
     at += BLOCK + Math.ceil(size / BLOCK) * BLOCK;
     if (type === "x") {
       Object.assign(next, paxRecords(body));
@@ -101,9 +103,9 @@ function untar(stream: Buffer): Map<string, string> {
     const name = next.path ?? (prefix === "" ? field(header, 0, 100) : `${prefix}/${field(header, 0, 100)}`);
     next = {};
     if (type === "5" || ((type === "0" || type === "\0") && name.endsWith("/"))) continue;
-    if (type !== "0" && type !== "\0") refuse(`the entry ${JSON.stringify(name)} is neither a file nor a directory`);
-    if (size > MOST_FILE) refuse(`the file ${JSON.stringify(name)} is larger than ${MOST_FILE} bytes`);
-    if ((total += size) > MOST_TOTAL) refuse(`the files are larger than ${MOST_TOTAL} bytes in total`);
+    if (type !== "0" && type !== "\0") reject(`the entry ${JSON.stringify(name)} is neither a file nor a directory`);
+    if (size > MAX_FILE_BYTES) reject(`the file ${JSON.stringify(name)} is larger than ${MAX_FILE_BYTES} bytes`);
+    if ((total += size) > MAX_TOTAL_BYTES) reject(`the files are larger than ${MAX_TOTAL_BYTES} bytes in total`);
     files.set(safePath(name), textOfBytes(body));
   }
 }

@@ -27,8 +27,8 @@ interface CertificateInfo {
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 /** OpenSSL's security level 2, which distributions set: smaller keys make HAProxy refuse its whole configuration. */
-const LEAST_RSA_BITS = 2048;
-const LEAST_EC_BITS = 224;
+const MIN_RSA_BITS = 2048;
+const MIN_EC_BITS = 224;
 const CURVE_BITS: Readonly<Record<string, number>> = {
   prime192v1: 192,
   secp192r1: 192,
@@ -77,15 +77,15 @@ const isoText = (at: Date | undefined): string => at?.toISOString().replace(".00
 function weakness(key: KeyObject): string {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   const type = key.asymmetricKeyType ?? "";
-  if (type.startsWith("rsa") && modulusLength !== undefined && modulusLength < LEAST_RSA_BITS)
-    return `the RSA key has ${modulusLength} bits, fewer than ${LEAST_RSA_BITS}`;
+  if (type.startsWith("rsa") && modulusLength !== undefined && modulusLength < MIN_RSA_BITS)
+    return `the RSA key has ${modulusLength} bits, fewer than ${MIN_RSA_BITS}`;
   const curveBits = namedCurve === undefined ? undefined : CURVE_BITS[namedCurve];
-  if (curveBits !== undefined && curveBits < LEAST_EC_BITS) return `the EC curve ${namedCurve} is too small`;
+  if (curveBits !== undefined && curveBits < MIN_EC_BITS) return `the EC curve ${namedCurve} is too small`;
   return "";
 }
 
 /** A judgement without regard to the time. */
-interface Judgement {
+interface PairValidation {
   readonly info: CertificateInfo;
   readonly from: Date | undefined;
   readonly to: Date | undefined;
@@ -93,24 +93,24 @@ interface Judgement {
 
 /** Judgements kept, by digest of both texts: a root that lists certificates judges all of them at each change of one. */
 const KEPT = 8192;
-const judgements = new Map<string, Judgement>();
+const validations = new Map<string, PairValidation>();
 
 /** Judges a certificate (chain) and its key, both PEM texts. `now` in milliseconds; without it nothing is expired. */
 export function certificateInfo(certificate: string, keyText: string, now: number | undefined): CertificateInfo {
   const digest = hash("sha256", `${certificate.length}:${certificate}${keyText}`, "base64");
-  let judgement = judgements.get(digest);
-  if (judgement === undefined) {
-    if (judgements.size >= KEPT) judgements.clear();
-    judgement = judge(certificate, keyText);
-    judgements.set(digest, judgement);
+  let validation = validations.get(digest);
+  if (validation === undefined) {
+    if (validations.size >= KEPT) validations.clear();
+    validation = validatePair(certificate, keyText);
+    validations.set(digest, validation);
   }
-  const { info, from, to } = judgement;
+  const { info, from, to } = validation;
   const expired =
     now !== undefined && ((from !== undefined && now < from.getTime()) || (to !== undefined && now > to.getTime()));
   return { ...info, dnsNames: [...info.dnsNames], expired };
 }
 
-function judge(certificate: string, keyText: string): Judgement {
+function validatePair(certificate: string, keyText: string): PairValidation {
   let from: Date | undefined;
   let to: Date | undefined;
   const info: CertificateInfo = {
@@ -125,13 +125,13 @@ function judge(certificate: string, keyText: string): Judgement {
     selfSigned: false,
     keyAlgorithm: "",
   };
-  const refuse = (reason: string): Judgement => ({ info: { ...info, reason }, from, to });
+  const reject = (reason: string): PairValidation => ({ info: { ...info, reason }, from, to });
   const chain = blocks(
     certificate,
     (name) => name === "CERTIFICATE" || name === "X509 CERTIFICATE" || name === "TRUSTED CERTIFICATE",
   );
   if (chain.length === 0)
-    return refuse(
+    return reject(
       certificate.trim() === "" ? "the certificate is empty" : "the certificate text contains no PEM certificate",
     );
   const parsed = chain.map((pem) => attempt(() => new X509Certificate(pem)));
@@ -147,22 +147,22 @@ function judge(certificate: string, keyText: string): Judgement {
     );
     info.selfSigned = leaf.subject === leaf.issuer && attempt(() => leaf.checkIssued(leaf)) === true;
   }
-  if (broken !== -1) return refuse(`certificate ${broken + 1} of ${chain.length} cannot be read`);
+  if (broken !== -1) return reject(`certificate ${broken + 1} of ${chain.length} cannot be read`);
   const stray =
     strayBlock("certificate", certificate, /^((X509|TRUSTED) )?CERTIFICATE$/) ||
     strayBlock("key", keyText, /PRIVATE KEY$|^EC PARAMETERS$/);
-  if (stray !== "") return refuse(stray);
+  if (stray !== "") return reject(stray);
   const keys = blocks(keyText, (name) => name.endsWith("PRIVATE KEY"));
   if (keys.length === 0)
-    return refuse(keyText.trim() === "" ? "the private key is empty" : "the key text contains no PEM private key");
-  if (keys.length > 1) return refuse("the key text contains several private keys");
-  if (/ENCRYPTED/.test(keys[0]!.slice(0, 200))) return refuse("the private key is encrypted");
+    return reject(keyText.trim() === "" ? "the private key is empty" : "the key text contains no PEM private key");
+  if (keys.length > 1) return reject("the key text contains several private keys");
+  if (/ENCRYPTED/.test(keys[0]!.slice(0, 200))) return reject("the private key is encrypted");
   const key = attempt(() => createPrivateKey(keys[0]!));
-  if (key === undefined) return refuse("the private key cannot be read");
+  if (key === undefined) return reject("the private key cannot be read");
   info.matches = attempt(() => leaf!.checkPrivateKey(key)) === true;
-  if (!info.matches) return refuse("the private key does not belong to the certificate");
+  if (!info.matches) return reject("the private key does not belong to the certificate");
   const weak = attempt(() => weakness(leaf!.publicKey)) ?? "the certificate's public key is of an unknown kind";
-  if (weak !== "") return refuse(weak);
+  if (weak !== "") return reject(weak);
   const type = key.asymmetricKeyType ?? "";
   return { info: { ...info, valid: true, keyAlgorithm: ALGORITHMS[type]?.[0] ?? type }, from, to };
 }
@@ -182,17 +182,17 @@ const ALGORITHMS: Readonly<Record<string, readonly [name: string, bits: number]>
 };
 
 function publicKeyInfo(pem: string): Record<string, unknown> {
-  const refuse = (why: string): never => {
+  const reject = (why: string): never => {
     throw new TemplateFault(`public_key_info: ${why}`);
   };
   const found = [...pem.matchAll(BLOCK)];
-  if (found.some((block) => block[1]!.endsWith("PRIVATE KEY"))) refuse("the text contains a private key");
-  if (found.length === 0) refuse("the text contains no PEM block");
-  if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") refuse("the text contains more than one PEM block");
+  if (found.some((block) => block[1]!.endsWith("PRIVATE KEY"))) reject("the text contains a private key");
+  if (found.length === 0) reject("the text contains no PEM block");
+  if (found.length > 1 || pem.replace(BLOCK, "").trim() !== "") reject("the text contains more than one PEM block");
   const [block] = found;
   if (block![1] !== "PUBLIC KEY" && block![1] !== "RSA PUBLIC KEY")
-    refuse(`the text contains a PEM block of type ${block![1]}, not PUBLIC KEY`);
-  const key = attempt(() => createPublicKey(block![0])) ?? refuse("the public key cannot be read");
+    reject(`the text contains a PEM block of type ${block![1]}, not PUBLIC KEY`);
+  const key = attempt(() => createPublicKey(block![0])) ?? reject("the public key cannot be read");
   const type = key.asymmetricKeyType ?? "";
   const [algorithm, bits] = Object.hasOwn(ALGORITHMS, type) ? ALGORITHMS[type]! : [type, 0];
   const { modulusLength, namedCurve = "" } = key.asymmetricKeyDetails ?? {};

@@ -31,12 +31,12 @@ const keyed = (name: string) => (runtime: Runtime, message: string, key: string)
   return createHmac(name, bytesOfText(key)).update(bytesOfText(message)).digest("base64");
 };
 
-const MOST_RANDOM = 65_536;
+const MAX_RANDOM = 65_536;
 
 const randomString =
   (fn: string) =>
   (runtime: Runtime, n: number): string => {
-    if (n < 0 || n > MOST_RANDOM) throw new TemplateFault(`${fn}: ${n} bytes are ${n < 0 ? "too few" : "too many"}`);
+    if (n < 0 || n > MAX_RANDOM) throw new TemplateFault(`${fn}: ${n} bytes are ${n < 0 ? "too few" : "too many"}`);
     runtime.charge(n);
     return textOfBytes(runtime.random(n));
   };

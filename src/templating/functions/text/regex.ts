@@ -75,7 +75,7 @@ function remembering(test: Test): RememberedTest {
         for (const each of cache.values()) each.age();
         young = 0;
       }
-      now.set(ofItsOwn(text), answer);
+      now.set(copyString(text), answer);
       young += 1;
       return answer;
     },
@@ -92,7 +92,7 @@ function remembering(test: Test): RememberedTest {
 }
 
 /** The same text that keeps no other one alive: V8 has parts of a text look into the whole of it. */
-function ofItsOwn(text: string): string {
+function copyString(text: string): string {
   return text.length < 13 ? text : (JSON.parse(JSON.stringify(text)) as string);
 }
 

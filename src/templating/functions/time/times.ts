@@ -8,7 +8,7 @@ import { type Civil, formatLayout, MONTHS, DAYS, parseLayout } from "./layouts.t
 
 const SECOND = 1_000_000_000n;
 /** Instants that JavaScript's dates reach, in nanoseconds. */
-const FARTHEST = 8_640_000_000_000_000n * 1_000_000n;
+const MAX_NANOSECONDS = 8_640_000_000_000_000n * 1_000_000n;
 /** Go's zero time, January 1st of year 1, in nanoseconds since 1970. */
 const ZERO = -62_135_596_800n * SECOND;
 
@@ -105,7 +105,7 @@ function timeOf(time: unknown): TimeValue {
 }
 
 function makeTime(ns: bigint, zone: Zone): HostObject {
-  if (ns > FARTHEST || ns < -FARTHEST) throw new TemplateFault("the time is out of range");
+  if (ns > MAX_NANOSECONDS || ns < -MAX_NANOSECONDS) throw new TemplateFault("the time is out of range");
   const parts = (): Civil => civil(ns, zone);
   const step = (unit: unknown): bigint => nanosecondsOf(unit);
   /** Rounding counts from the zero time, as in Go. */
@@ -172,7 +172,7 @@ function clockOf(runtime: Runtime, name: string): number {
   return now;
 }
 
-type Seven = [number, number, number, number, number, number, number];
+type DateParts = [number, number, number, number, number, number, number];
 
 export const timeFunctions: readonly TemplateFunction[] = [
   define({
@@ -207,7 +207,7 @@ export const timeFunctions: readonly TemplateFunction[] = [
     ],
     run: (_: Runtime, y: number, mo: number, d: number, h: number, mi: number, s: number, ns: number, at: string) => {
       const zone = zoneOf(at);
-      const [year, month, day, hour, minute, second, nanosecond] = [y, mo, d, h, mi, s, ns].map(Number) as Seven;
+      const [year, month, day, hour, minute, second, nanosecond] = [y, mo, d, h, mi, s, ns].map(Number) as DateParts;
       return makeTime(instant([year, month, day, hour, minute, second], nanosecond, zone), zone);
     },
   }),

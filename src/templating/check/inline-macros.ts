@@ -6,27 +6,27 @@ import type { Expression, MacroStatement } from "../syntax/tree.ts";
 import type { TemplateSource } from "../types.ts";
 
 /** What such a macro writes, in order: text as it stands, or a value of its parameters. */
-export interface InPlace {
+export interface InlineMacro {
   readonly source: TemplateSource;
   readonly parts: readonly (string | Expression)[];
 }
 
-const MOST_VALUES = 4;
-const MOST_NODES = 24;
+const MAX_VALUES = 4;
+const MAX_NODES = 24;
 /** Others may hold bytes that become a character where they meet. */
 const PLAIN = /^[\x20-\x7e]*$/;
 
 /** The parts of a macro; undefined where it is more than those. `native` = the name is that of a function, and hidden by nothing. */
-export function inPlace(
+export function parseInlineMacro(
   n: MacroStatement,
   source: TemplateSource,
   native: (name: string) => boolean,
-): InPlace | undefined {
+): InlineMacro | undefined {
   const params = new Set(n.params.map((p) => p.name));
   if (n.params.some((p) => p.variadic || p.name === "_")) return undefined;
   let nodes = 0;
   const simple = (x: Expression): boolean => {
-    if (++nodes > MOST_NODES) return false;
+    if (++nodes > MAX_NODES) return false;
     switch (x.kind) {
       case "string":
       case "int":
@@ -53,11 +53,11 @@ export function inPlace(
       parts.push(...statement.values);
     } else return undefined;
   }
-  return values > 0 && values <= MOST_VALUES ? { source, parts } : undefined;
+  return values > 0 && values <= MAX_VALUES ? { source, parts } : undefined;
 }
 
 /** The expression with texts in the place of parameters; texts that are put together become one. */
-export function withTexts(x: Expression, texts: ReadonlyMap<string, string>): Expression {
+export function substituteLiterals(x: Expression, texts: ReadonlyMap<string, string>): Expression {
   switch (x.kind) {
     case "name": {
       const text = texts.get(x.name);
@@ -65,16 +65,16 @@ export function withTexts(x: Expression, texts: ReadonlyMap<string, string>): Ex
     }
     case "paren":
     case "selector":
-      return { ...x, x: withTexts(x.x, texts) };
+      return { ...x, x: substituteLiterals(x.x, texts) };
     case "binary": {
-      const left = withTexts(x.left, texts);
-      const right = withTexts(x.right, texts);
+      const left = substituteLiterals(x.left, texts);
+      const right = substituteLiterals(x.right, texts);
       if (left.kind === "string" && right.kind === "string" && PLAIN.test(left.text) && PLAIN.test(right.text))
         return { kind: "string", text: left.text + right.text, at: x.at };
       return { ...x, left, right };
     }
     case "call":
-      return { ...x, args: x.args.map((arg) => withTexts(arg, texts)) };
+      return { ...x, args: x.args.map((arg) => substituteLiterals(arg, texts)) };
     default:
       return x;
   }
