@@ -15,7 +15,7 @@ COPY package.json package-lock.json .npmrc ./
 RUN --mount=type=cache,target=/var/cache/npm npm ci --ignore-scripts --no-progress --cache /var/cache/npm
 
 FROM packages AS build
-COPY tools/bundle.ts tools/
+COPY tools/bundle.ts tools/bundle-playground.ts tools/
 COPY bin/haptic.mjs bin/node-flags.mjs bin/entrypoint.sh bin/
 COPY machines machines
 COPY src src
@@ -31,7 +31,7 @@ RUN npm run -s build \
  && chmod -R a+rX /image
 
 FROM ${HAPROXY_IMAGE}
-ARG VERSION=0.1.0
+ARG VERSION=0.2.0
 ARG REVISION=unknown
 ARG CREATED=
 LABEL org.opencontainers.image.title="haptic" \
