@@ -1,9 +1,12 @@
-/** npm run conformance -- [TEST...] [--runs N] [--values FILE] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER] */
+/**
+ * npm run conformance -- [TEST...] [--runs N] [--values FILE] [--set KEY=VALUE] [--flag=-SUITE-FLAG] [--output FOLDER]
+ *   [--organization NAME] [--project NAME] [--url URL] [--contact CONTACT,...]
+ */
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { runSuite } from "./run-suite.ts";
+import { DEFAULT_IDENTITY, runSuite } from "./run-suite.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -13,6 +16,10 @@ const { values, positionals } = parseArgs({
     flag: { type: "string", multiple: true, default: [] },
     runs: { type: "string", default: "1" },
     output: { type: "string" },
+    organization: { type: "string", default: DEFAULT_IDENTITY.organization },
+    project: { type: "string", default: DEFAULT_IDENTITY.project },
+    url: { type: "string", default: DEFAULT_IDENTITY.url },
+    contact: { type: "string", default: DEFAULT_IDENTITY.contact },
   },
 });
 const runs = Number(values.runs);
@@ -21,6 +28,16 @@ const output = resolve(values.output ?? mkdtempSync(join(tmpdir(), "haptic-confo
 mkdirSync(output, { recursive: true });
 process.stdout.write(`Writing logs and the report to ${output}\n`);
 const valueFiles = values.values.map((file) => resolve(file));
-const passed = await runSuite({ output, runs, tests: positionals, valueFiles, values: values.set, flags: values.flag });
+const { organization, project, url, contact } = values;
+const identity = { organization, project, url, contact };
+const passed = await runSuite({
+  identity,
+  output,
+  runs,
+  tests: positionals,
+  valueFiles,
+  values: values.set,
+  flags: values.flag,
+});
 process.stdout.write(passed ? "Passed\n" : "Failed, or no test matched. See suite.log and haptic.log.\n");
 process.exitCode = passed ? 0 : 1;

@@ -4,10 +4,10 @@ gatewayAPIChannel: experimental
 gatewayAPIVersion: v1.6.3
 implementation:
   contact:
-  - CONTRIBUTING.md
-  organization: haptic
+  - REPLACE-WITH-CONTACT
+  organization: REPLACE-WITH-ORGANIZATION
   project: haptic
-  url: https://haproxy-haptic.org
+  url: https://replace-with-project-url.invalid
   version: 0.1.0
 kind: ConformanceReport
 mode: default

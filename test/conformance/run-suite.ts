@@ -8,7 +8,16 @@ import manifest from "../../package.json" with { type: "json" };
 import type { RealNode } from "../parts/real-node.ts";
 import { install, provideSuite, startNode } from "./cluster.ts";
 
+/** Who submits the report. The defaults are placeholders: replace them before submitting one. */
+export const DEFAULT_IDENTITY = {
+  organization: "REPLACE-WITH-ORGANIZATION",
+  project: "haptic",
+  url: "https://replace-with-project-url.invalid",
+  contact: "REPLACE-WITH-CONTACT",
+};
+
 interface Options {
+  readonly identity?: typeof DEFAULT_IDENTITY;
   /** Receives report.yaml and the logs. */
   readonly output: string;
   /** How often the suite runs against the same installation. The first failure ends the series. */
@@ -34,10 +43,6 @@ const FLAGS = [
   // Inside and outside the range of test/parts/node/lb.sh.
   "-usable-address=10.251.0.5",
   "-unusable-address=192.0.2.1",
-  "-organization=haptic",
-  "-project=haptic",
-  "-url=https://haproxy-haptic.org",
-  "-contact=CONTRIBUTING.md",
   `-version=${manifest.version}`,
 ];
 
@@ -67,6 +72,7 @@ async function runOnce(node: RealNode, command: readonly string[], log: string):
 /** Resolves with whether tests ran and all of them passed, in every run. */
 export async function runSuite(options: Options): Promise<boolean> {
   const { output, runs = 1, tests = [], values = [], valueFiles = [], flags = [] } = options;
+  const identity = Object.entries(options.identity ?? DEFAULT_IDENTITY).map(([key, value]) => `-${key}=${value}`);
   const seconds = (): number => Math.round(process.uptime());
   const suite = await provideSuite();
   const images = mkdtempSync(join(tmpdir(), "haptic-images-"));
@@ -85,7 +91,7 @@ export async function runSuite(options: Options): Promise<boolean> {
     for (let run = 1; run <= runs; run++) {
       const started = seconds();
       const log = join(output, run === 1 ? "suite.log" : `suite-${run}.log`);
-      const passed = await runOnce(node, [suite, ...FLAGS, ...selection, ...flags], log);
+      const passed = await runOnce(node, [suite, ...FLAGS, ...identity, ...selection, ...flags], log);
       process.stdout.write(`Run ${run} of ${runs} ${passed ? "passed" : "failed"} in ${seconds() - started} s\n`);
       if (!passed) return false;
     }
