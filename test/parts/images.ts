@@ -1,7 +1,7 @@
 /** Container images for the real node, built without a daemon or a registry. */
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readFile, realpath, rename } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, realpath, rename, writeFile } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { promisify } from "node:util";
 import { cacheFolder } from "./index.ts";
@@ -27,8 +27,8 @@ async function buildah(...args: readonly string[]): Promise<string> {
   return (await run("buildah", [...storage, ...args], { maxBuffer: 1 << 26 })).stdout.trim();
 }
 
-/** Builds the Dockerfile of `source` on base images made from Debian packages. */
-async function buildDockerfile(source: string, name: string): Promise<void> {
+/** Flags for `buildah bud` that select base images made from Debian packages. */
+export async function localBuildFlags(): Promise<string[]> {
   const { stdout } = await run(
     join(here, "image/bases.sh"),
     [cacheFolder("haproxy", "3.4"), resolve(process.execPath, "../..")],
@@ -38,7 +38,19 @@ async function buildDockerfile(source: string, name: string): Promise<void> {
     .trim()
     .split("\n")
     .map((base) => `--build-arg=${base}`);
-  const build = ["bud", "--isolation=chroot", "--layers", "--pull-never", "--timestamp=0", ...bases];
+  return ["--isolation=chroot", "--layers", "--pull-never", "--timestamp=0", ...bases];
+}
+
+/** Environment variables that make a plain `buildah` use the private store. Writes a file to `folder`. */
+export async function storeEnvironment(folder: string): Promise<Record<string, string>> {
+  const driver = await buildah("info", "--format={{.store.GraphDriverName}}");
+  const file = join(folder, "storage.conf");
+  await writeFile(file, `[storage]\ndriver = "${driver}"\ngraphroot = "${store}/root"\nrunroot = "${store}/run"\n`);
+  return { CONTAINERS_STORAGE_CONF: file };
+}
+
+async function buildDockerfile(source: string, name: string): Promise<void> {
+  const build = ["bud", ...(await localBuildFlags())];
   // The tag protects the slow `npm ci` layer from pruning.
   await buildah(...build, "--tag=localhost/haptic-packages", "--target=packages", source);
   await buildah(...build, `--tag=${name}`, source);

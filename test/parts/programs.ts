@@ -1,5 +1,5 @@
 /**
- * Provides Kubernetes, etcd, helm and oauth2-proxy: from conda-forge through micromamba, else from PATH, else built with Go.
+ * Provides Kubernetes, etcd, helm and other programs: from conda-forge through micromamba, else from PATH, else built with Go.
  * Whatever the source, the programs are linked into `kubernetesFolder()`.
  */
 import { execFile } from "node:child_process";
@@ -18,6 +18,7 @@ const GO_MINOR = 26;
 
 /** All other programs are in kubernetes-server. */
 const CONDA_PACKAGES: Readonly<Record<string, string>> = {
+  actionlint: "actionlint=1",
   etcd: "etcd=3",
   "valkey-server": "valkey-server",
   "valkey-cli": "valkey-server",

@@ -30,7 +30,12 @@ export class Release {
 
   async start(archives = []) {
     const image = await (process.env.HAPTIC_QUICK_IMAGE ? rebuildImage : buildImage)(this.#folder);
-    this.node = await realNode([image.archive, ...archives], { loadBalancer: true });
+    await this.startWith([image.archive, ...archives]);
+  }
+
+  /** Starts the node with these image archives and builds none. */
+  async startWith(archives) {
+    this.node = await realNode(archives, { loadBalancer: true });
     await this.node.kubectl("apply", "-f", join(import.meta.dirname, "web.yaml"));
     await this.node.kubectl("create", "namespace", NAMESPACE);
     await this.node.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/enforce=restricted");

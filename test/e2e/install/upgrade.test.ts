@@ -1,4 +1,4 @@
-/** Upgrades from the chart and image of the last release, on a real node and under load. */
+/** Upgrades from the chart and image of release 0.1.0, on a real node and under load. */
 // runner: limit 1800 s
 import assert from "node:assert/strict";
 import { test as base } from "uvu";
@@ -7,13 +7,13 @@ import { provideNode } from "../../parts/real-node.ts";
 import { needing } from "../../support/skip.ts";
 import { chart, Release, until } from "./release.ts";
 
-const LAST_RELEASE = "cb5d51f";
+const PREVIOUS = "cb5d51f";
 const test = needing(base, (await provideNode())?.reason);
 const release = new Release();
 const { kubectl, get, helm, upgrade, curl, withoutLoss, untilAllPodsRun } = release;
 let previous;
 
-const installPrevious = (values) => upgrade(values, previous.chart, `--set=image.tag=${LAST_RELEASE}`);
+const installPrevious = (values) => upgrade(values, previous.chart, `--set=image.tag=${PREVIOUS}`);
 const identity = async () => [
   await get("service/haptic", "{.metadata.uid} {.spec.clusterIP} {.spec.ports} {.status}"),
   await get("secret/haptic-agent-tls", "{.data}"),
@@ -21,7 +21,7 @@ const identity = async () => [
 ];
 
 test.before(async () => {
-  previous = await buildRelease(LAST_RELEASE);
+  previous = await buildRelease(PREVIOUS);
   await release.start([previous.archive]);
   await installPrevious();
   await until("the Ingress is served", async () => (await curl()).includes("hello"));
@@ -69,7 +69,7 @@ test("the upgraded controllers accept a configuration change", async () => {
   await until("the header changes", async () => /^server: mine/im.test(await curl()));
 });
 
-test("helm rollback to the last release loses no request", () =>
+test("helm rollback to 0.1.0 loses no request", () =>
   withoutLoss(async () => {
     await helm("rollback", "1");
     await untilAllPodsRun(previous.name);

@@ -20,6 +20,7 @@ export const PARTS = [
   "varnish",
   "nginx",
   "oauth2-proxy",
+  "actionlint",
 ] as const;
 export type Part = (typeof PARTS)[number];
 

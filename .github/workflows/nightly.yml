@@ -1,0 +1,41 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    # The tests on a real node need cgroup v1 and are skipped without it. FULL_TIER_RUNNER names a runner that has it.
+    runs-on: ${{ vars.FULL_TIER_RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: 360
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+      # containerd cannot keep its overlay mounts on the container's own overlay file system.
+      volumes: [/tmp]
+    steps:
+      # The upgrade tests build earlier commits.
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - uses: actions/setup-go@v5
+        with:
+          go-version: "1.26"
+          cache: false
+      - name: Install system packages
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends chromium lua-check iproute2 wrk nghttp2-client containerd runc \
+            containernetworking-plugins nftables iptables conntrack socat buildah debootstrap patchelf python3-venv python3-pip
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci
+      - run: npm run test:full

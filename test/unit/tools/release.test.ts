@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { test } from "uvu";
+import { parse } from "yaml";
+import manifest from "../../../package.json" with { type: "json" };
+import { setVersion, VERSION_PATTERNS } from "../../../tools/release/version.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const files = Object.keys(VERSION_PATTERNS);
+let copy;
+const read = (file, folder = copy) => readFileSync(join(folder, file), "utf8");
+
+test.before.each(() => {
+  copy = mkdtempSync(join(tmpdir(), "haptic-version-"));
+  for (const file of files) cpSync(join(root, file), join(copy, file));
+});
+test.after.each(() => rmSync(copy, { recursive: true }));
+
+test("every file states the package's version", () => assert.deepEqual(setVersion(copy, manifest.version), []));
+
+test("a new version reaches every file and changes nothing else", () => {
+  const version = "98.7.6-rc.1";
+  assert.deepEqual(setVersion(copy, version), files);
+  const [chart, lock] = [parse(read("charts/haptic/Chart.yaml")), JSON.parse(read("package-lock.json"))];
+  for (const stated of [chart.version, chart.appVersion, lock.version, lock.packages[""].version])
+    assert.equal(stated, version);
+  for (const file of files) assert.equal(read(file).replaceAll(version, manifest.version), read(file, root), file);
+  assert.equal(read("package-lock.json").split(version).length, 3);
+});
+
+test("an invalid version is rejected", () => {
+  for (const version of ["", "v1.2.3", "1.2", "01.2.3", "1.2.3+build", "1.2.3-", "1.2.3-01", "1.2.3\n", "$&"])
+    assert.throws(() => setVersion(copy, version), /is not a version/, version);
+});
+
+test("a file without a version is named, and no file changes", () => {
+  writeFileSync(join(copy, "Dockerfile"), "FROM scratch\n");
+  assert.throws(() => setVersion(copy, "98.7.6"), /Dockerfile states no version/);
+  assert.equal(read("package.json"), read("package.json", root));
+});
+
+test("the image build gets every tool that the bundler runs", () => {
+  const tools = ["tools/bundle.ts", ...read("tools/bundle.ts", root).match(/tools\/[\w/-]+\.ts/g)];
+  const copied = read("Dockerfile")
+    .match(/^COPY .*/gm)
+    .join(" ")
+    .split(" ");
+  for (const tool of tools) {
+    assert.ok(copied.includes(tool), `Dockerfile lacks ${tool}`);
+    assert.ok(read(".dockerignore", root).includes(`!${tool}\n`), `.dockerignore lacks ${tool}`);
+  }
+});
+
+test.run();

@@ -1,0 +1,28 @@
+// runner: tier ci
+// runner: needs actionlint
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { globSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { test } from "uvu";
+import manifest from "../../../package.json" with { type: "json" };
+import { missingPrograms, programPath } from "../../parts/programs.ts";
+import { needing } from "../../support/skip.ts";
+
+const root = resolve(import.meta.dirname, "../../..");
+const workflows = globSync(".github/workflows/*.yml", { cwd: root }).map((file) => resolve(root, file));
+
+needing(test, missingPrograms("actionlint"))("actionlint accepts the workflows", () => {
+  assert.ok(workflows.length > 0);
+  const { status, stdout, stderr } = spawnSync(programPath("actionlint"), workflows, { cwd: root, encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+});
+
+test("the workflows, .ci/run and the scripts call only scripts that exist", () => {
+  const texts = [...workflows, resolve(root, ".ci/run")].map((file) => readFileSync(file, "utf8"));
+  const calls = [...[...texts, ...Object.values(manifest.scripts)].join("\n").matchAll(/npm run (?:-s )?([\w:-]+)/g)];
+  assert.ok(calls.length > 0);
+  for (const [, script] of calls) assert.ok(script in manifest.scripts, script);
+});
+
+test.run();

@@ -1,0 +1,99 @@
+/** Builds the files of a release. */
+import { execFileSync } from "node:child_process";
+import { createHash, randomUUID } from "node:crypto";
+import {
+  cpSync,
+  createReadStream,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+export interface ReleaseOptions {
+  readonly version: string;
+  /** Absolute path of an empty folder. */
+  readonly output: string;
+  /** Such as `linux/amd64,linux/arm64`; the host's platform by default. */
+  readonly platforms: string | undefined;
+  /** Further flags for `buildah bud`. */
+  readonly buildFlags: readonly string[];
+}
+
+function capture(cwd: string, program: string, ...args: string[]): string {
+  return execFileSync(program, args, {
+    cwd,
+    encoding: "utf8",
+    stdio: ["ignore", "pipe", 2],
+    maxBuffer: 1 << 26,
+  }).trim();
+}
+
+/** Progress goes to stderr, so that stdout holds only the checksums. */
+function run(cwd: string, program: string, ...args: string[]): void {
+  execFileSync(program, args, { cwd, stdio: ["ignore", 2, 2] });
+}
+
+/** Untracked files, such as a local values file with passwords, must not end up in a release. */
+function copyTrackedFiles(root: string, source: string): void {
+  for (const file of capture(root, "git", "ls-files", "-z").split("\0")) {
+    if (file !== "" && existsSync(join(root, file)))
+      cpSync(join(root, file), join(source, file), { verbatimSymlinks: true });
+  }
+}
+
+function buildImage(root: string, source: string, { version, output, platforms, buildFlags }: ReleaseOptions): void {
+  const isDirty = capture(root, "git", "status", "--porcelain", "--untracked-files=no") !== "";
+  const revision = capture(root, "git", "rev-parse", "HEAD") + (isDirty ? "-dirty" : "");
+  const created = capture(root, "git", "log", "-1", "--format=%cI");
+  const labels = [`VERSION=${version}`, `REVISION=${revision}`, `CREATED=${created}`];
+  // buildah appends to an existing manifest list, so each build gets its own.
+  const list = `localhost/haptic-release:${randomUUID()}`;
+  const flags = [...labels.map((label) => `--build-arg=${label}`), ...buildFlags];
+  if (platforms !== undefined) flags.push(`--platform=${platforms}`);
+  run(source, "buildah", "manifest", "create", list);
+  try {
+    run(source, "buildah", "bud", `--manifest=${list}`, ...flags, ".");
+    const archive = `oci-archive:${join(output, `haptic-image-${version}.tar`)}:localhost/haptic:${version}`;
+    run(source, "buildah", "manifest", "push", "--quiet", "--all", list, archive);
+  } finally {
+    run(source, "buildah", "manifest", "rm", list);
+  }
+}
+
+/** Writes SHA256SUMS in the format of `sha256sum`, and returns its text. */
+async function writeChecksums(output: string): Promise<string> {
+  let text = "";
+  for (const name of readdirSync(output).sort()) {
+    const hash = createHash("sha256");
+    for await (const chunk of createReadStream(join(output, name))) hash.update(chunk as Buffer);
+    text += `${hash.digest("hex")}  ${name}\n`;
+  }
+  writeFileSync(join(output, "SHA256SUMS"), text);
+  return text;
+}
+
+/** Builds from a copy of `root` with freshly installed dependencies. Returns the checksums. */
+export async function buildArtifacts(root: string, options: ReleaseOptions): Promise<string> {
+  const { version, output } = options;
+  const scratch = mkdtempSync(join(tmpdir(), "haptic-release-"));
+  const source = join(scratch, "haptic");
+  try {
+    copyTrackedFiles(root, source);
+    // Helm and npm give their archives the same name.
+    run(source, "helm", "package", "charts/haptic", `--destination=${output}`);
+    renameSync(join(output, `haptic-${version}.tgz`), join(output, `haptic-chart-${version}.tgz`));
+    // Development dependencies are listed too, because the playground's page bundles some.
+    const sbom = capture(source, "npm", "sbom", "--sbom-format=cyclonedx", "--package-lock-only");
+    writeFileSync(join(output, `haptic-${version}.cdx.json`), `${sbom}\n`);
+    run(source, "npm", "pack", "--silent", `--pack-destination=${output}`);
+    buildImage(root, source, options);
+    return await writeChecksums(output);
+  } finally {
+    rmSync(scratch, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,48 @@
+/** `npm run release`: sets the version and builds the package, chart, image, SBOM and checksums. Publishes nothing. */
+import { spawnSync } from "node:child_process";
+import { mkdirSync, readdirSync } from "node:fs";
+import { resolve } from "node:path";
+import { Command } from "commander";
+import { buildArtifacts } from "./artifacts.ts";
+import { setVersion } from "./version.ts";
+
+interface Flags {
+  readonly output?: string;
+  readonly platform?: string;
+  readonly buildFlag?: readonly string[];
+  readonly versionOnly?: boolean;
+}
+
+const root = resolve(import.meta.dirname, "../..");
+
+function updateVersion(version: string): void {
+  for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
+}
+
+async function release(version: string, flags: Flags): Promise<void> {
+  if (flags.versionOnly) return updateVersion(version);
+  const missing = ["git", "helm", "buildah"].filter((program) => spawnSync(program, ["version"]).error !== undefined);
+  if (missing.length > 0) throw new Error(`Not found on PATH: ${missing.join(", ")}. Install and try again`);
+  const output = resolve(flags.output ?? resolve(root, "release"));
+  mkdirSync(output, { recursive: true });
+  if (readdirSync(output).length > 0) throw new Error(`${output} is not empty. Remove it, or choose another --output`);
+  updateVersion(version);
+  const options = { version, output, platforms: flags.platform, buildFlags: flags.buildFlag ?? [] };
+  process.stdout.write(await buildArtifacts(root, options));
+}
+
+await new Command("npm run release --")
+  .argument("<version>", "such as 1.2.3 or 1.2.3-rc.1")
+  .option("--version-only", "set the version and build nothing")
+  .option("--output <folder>", "an empty or new folder for the files (default: release/)")
+  .option("--platform <list>", "image platforms, such as linux/amd64,linux/arm64 (default: this host's)")
+  .option("--build-flag <flag>", "a flag for `buildah bud`; repeatable", (flag: string, all: string[] = []) => [
+    ...all,
+    flag,
+  ])
+  .action(release)
+  .parseAsync()
+  .catch((error: Error) => {
+    process.stderr.write(`${error.message}\n`);
+    process.exitCode = 1;
+  });
