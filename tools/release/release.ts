@@ -9,11 +9,13 @@ import { setVersion } from "./version.ts";
 interface Flags {
   readonly output?: string;
   readonly platform?: string;
-  readonly buildFlag?: readonly string[];
+  readonly buildFlag: readonly string[];
   readonly versionOnly?: boolean;
 }
 
 const root = resolve(import.meta.dirname, "../..");
+
+const collect = (value: string, previous: string[]): string[] => [...previous, value];
 
 function updateVersion(version: string): void {
   for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
@@ -27,7 +29,7 @@ async function release(version: string, flags: Flags): Promise<void> {
   mkdirSync(output, { recursive: true });
   if (readdirSync(output).length > 0) throw new Error(`${output} is not empty. Remove it, or choose another --output`);
   updateVersion(version);
-  const options = { version, output, platforms: flags.platform, buildFlags: flags.buildFlag ?? [] };
+  const options = { version, output, platforms: flags.platform, buildFlags: flags.buildFlag };
   process.stdout.write(await buildArtifacts(root, options));
 }
 
@@ -36,10 +38,7 @@ await new Command("npm run release --")
   .option("--version-only", "set the version and build nothing")
   .option("--output <folder>", "an empty or new folder for the files (default: release/)")
   .option("--platform <list>", "image platforms, such as linux/amd64,linux/arm64 (default: this host's)")
-  .option("--build-flag <flag>", "a flag for `buildah bud`; repeatable", (flag: string, all: string[] = []) => [
-    ...all,
-    flag,
-  ])
+  .option("--build-flag <flag>", "a flag for `buildah bud`; repeatable", collect, [])
   .action(release)
   .parseAsync()
   .catch((error: Error) => {
