@@ -28,7 +28,7 @@ const test = needing(
       ? "needs Chromium: apt-get install chromium"
       : undefined,
 );
-/** Where pictures go (`npm run pictures`: those of the docs); unset = none are taken. */
+/** Where pictures go (`npm run screenshots`: those of the docs); unset = none are taken. */
 const pictures = process.env["HAPTIC_PICTURES"];
 const SECRET = "planted-5ecret-value";
 

@@ -1,4 +1,4 @@
-/** `npm run kills -- [--count 2000] [--seed N]`: kills.test.ts with as many kills as asked for. */
+/** `npm run test:kills -- [--count 2000] [--seed N]`: kills.test.ts with as many kills as asked for. */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";

@@ -1,4 +1,4 @@
-/** How much of the faults a run does: a part in CI, all of them, and for as long as it takes, with HAPTIC_FAULTS=full (`npm run faults`). */
+/** How much of the faults a run does: a part in CI, all of them, and for as long as it takes, with HAPTIC_FAULTS=full (`npm run test:faults`). */
 import { clusterVersion } from "../../support/tier.ts";
 
 export const FULL = process.env["HAPTIC_FAULTS"] === "full";

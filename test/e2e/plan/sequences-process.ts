@@ -1,4 +1,4 @@
-/** `npm run sequences -- [--changes 1000] [--version 3.4] [--seed N]`: sequences.test.ts with as many changes as asked for. */
+/** `npm run test:sequences -- [--changes 1000] [--version 3.4] [--seed N]`: sequences.test.ts with as many changes as asked for. */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

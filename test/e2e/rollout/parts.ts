@@ -1,4 +1,4 @@
-/** The proofs of this folder, whole (`npm run rollout`) and bounded (for CI, which has no two minutes for each). */
+/** The proofs of this folder, whole (`npm run test:rollout`) and bounded (for CI, which has no two minutes for each). */
 import { differentBaselines } from "./baselines.ts";
 import { forcedReloads } from "./forced.ts";
 import { rollingUpdate } from "./rolling.ts";

@@ -1,5 +1,5 @@
 /**
- * `npm run rollout -- [--parts rolling,forced,…] [--bounded]`: the proofs of this folder in their whole extent. Prints what was
+ * `npm run test:rollout -- [--parts rolling,forced,…] [--bounded]`: the proofs of this folder in their whole extent. Prints what was
  * measured; ends with 1 when something does not hold.
  */
 import { parseArgs } from "node:util";

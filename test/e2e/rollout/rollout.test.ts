@@ -1,5 +1,5 @@
 // runner: limit 600 s
-/** A bounded part of `npm run rollout`: fewer pods, requests, reloads and backends, for CI. */
+/** A bounded part of `npm run test:rollout`: fewer pods, requests, reloads and backends, for CI. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingAioquic } from "../../parts/aioquic.ts";

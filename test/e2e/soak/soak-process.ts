@@ -1,5 +1,5 @@
 /**
- * `npm run soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]`: the whole product in processes of its own
+ * `npm run test:soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]`: the whole product in processes of its own
  * under churn and traffic, and what it costs in the long run: memory after garbage collection, the longest turns of the event
  * loops, reloads, failed requests, complaints in the logs. Ends with 1 when a goal of docs/reference/performance.md is missed.
  */

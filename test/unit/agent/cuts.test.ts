@@ -1,4 +1,4 @@
-/** The agent's write layer, cut and failing at random points; `npm run cuts` does it ten thousand times. */
+/** The agent's write layer, cut and failing at random points; `npm run test:disk-faults` does it ten thousand times. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { cuts, errors } from "./cuts/campaign.ts";

@@ -1,4 +1,4 @@
-/** `npm run cuts -- [--count 10000] [--seed N]`: cuts and errors of the agent's disk at random points; ends with 1 on a violation. */
+/** `npm run test:disk-faults -- [--count 10000] [--seed N]`: cuts and errors of the agent's disk at random points; ends with 1 on a violation. */
 import { parseArgs } from "node:util";
 import { cuts, errors } from "./campaign.ts";
 
