@@ -327,8 +327,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
 /** First components, inside the base directory, that belong to sockets and the link to the state. */
 function reservedNames(baseDir: string, paths: readonly string[]): ReadonlySet<string> {
   const names = new Set<string>();
-  for (const place of paths) {
-    if (place.startsWith(`${baseDir}/`)) names.add(place.slice(baseDir.length + 1).split("/", 1)[0]!);
+  for (const path of paths) {
+    if (path.startsWith(`${baseDir}/`)) names.add(path.slice(baseDir.length + 1).split("/", 1)[0]!);
   }
   return names;
 }

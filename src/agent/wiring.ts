@@ -115,7 +115,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         });
         await store.checkpoint();
         if (isOther) return "diverged";
-        return store.dirty ? "more" : store.model.owed === null ? "whole" : "owed";
+        return store.dirty ? "more" : store.model.pendingReload === null ? "whole" : "owed";
       }),
       prepareStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,

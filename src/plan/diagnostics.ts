@@ -40,8 +40,10 @@ export function annotateAlerts(message: string, plan: RenderPlan): string {
   const lines = joinBlocks(first.file.blocks).toString("utf8").split("\n");
   const notes = [...new Set(locations.map(({ line }) => line!))].slice(0, MAX_ANNOTATED).flatMap((line) => {
     const section = lines.slice(0, line).findLast((text) => sectionKeyword(text) !== undefined) ?? "";
-    const place = plan.origins!.configuration.place(section.trim(), lines[line - 1]?.trim());
-    return place?.isExact === true ? `${first.file.path}:${line} comes from ${place.field} in ${place.object}` : [];
+    const location = plan.origins!.configuration.locate(section.trim(), lines[line - 1]?.trim());
+    return location?.isExact === true
+      ? `${first.file.path}:${line} comes from ${location.field} in ${location.object}`
+      : [];
   });
   return [message, ...notes].join("\n");
 }

@@ -130,7 +130,7 @@ export interface PlanConfiguration {
   /** `HAProxyTemplateConfig default/x`; "" where it is not known. */
   readonly name: string;
   /** Where the templates write a section, or the given line of it. Lines that `other` lacks are tried first. */
-  place(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined;
+  locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined;
 }
 
 /** What a render knows of who made the parts of its plan; told in reasons. No part of the plan's identity, and not in its blob. */

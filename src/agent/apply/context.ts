@@ -3,12 +3,12 @@ import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../haproxy/index.t
 import type { Op } from "../../plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
 import { API_VERSION, PLAN_SCHEMA_VERSION } from "../api.ts";
-import type { Way } from "./fencing.ts";
+import type { ApplyAction } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { inventoryView } from "../worker/inventory.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Rejection } from "../reload/rejection-cache.ts";
-import { ownReason } from "../state/model.ts";
+import { recoveryReason } from "../state/model.ts";
 import { identitiesOf } from "../state/plan-checksums.ts";
 import { AGENT_OPS_30, agentOpsForVersion, FEATURES } from "../capabilities.ts";
 import type { Part, StagedSet } from "./staging.ts";
@@ -24,11 +24,11 @@ export interface ApplyContext {
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<string, Part>;
   readonly planBlob: Part | undefined;
-  readonly respond: (respond: AgentResponse) => void;
+  readonly respond: (response: AgentResponse) => void;
   /** Milliseconds, monotonic. */
   readonly received: number;
   readonly marks: { staged: number; admitted: number; written: number; operated: number };
-  way?: Way;
+  way?: ApplyAction;
   set?: StagedSet;
   entry?: EntryRecord;
   /** Why a reload follows though no operation was refused. */
@@ -85,7 +85,7 @@ export function resultOf(
   if (error !== undefined) result.error = error;
   if (context.failure !== undefined) result.failure = context.failure;
   if (context.nameInUse !== undefined) result.name_in_use = context.nameInUse;
-  const reloadReason = mode === "scheduled" ? ownReason(model) : undefined;
+  const reloadReason = mode === "scheduled" ? recoveryReason(model) : undefined;
   if (reloadReason !== undefined) result.reload_owed = reloadReason;
   const info = store.session?.info;
   if (info !== undefined) result.haproxy = haproxyIdentity(info);
@@ -142,7 +142,7 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
   };
   if (extras.appliedPlan !== undefined) state.applied_plan = extras.appliedPlan.toString("base64");
   if (extras.reloadPendingAt !== undefined) state.reload_pending_at = new Date(extras.reloadPendingAt).toISOString();
-  const reloadReason = ownReason(model);
+  const reloadReason = recoveryReason(model);
   if (reloadReason !== undefined) state.reload_owed = reloadReason;
   if (extras.ownReload !== undefined) state.own_reload = extras.ownReload;
   if (store.lastApply !== undefined) state.last_apply = store.lastApply;

@@ -5,14 +5,14 @@ import { identitiesOf, checksumOf } from "../state/plan-checksums.ts";
 
 export interface FenceView {
   readonly lkgPlanId: string;
-  readonly lkgProof: string;
+  readonly lkgChecksum: string;
 }
 
 /** What an admitted manifest asks for. `noop` = this plan is applied already. */
-export type Way = "noop" | "runtime" | "file_only" | "reload" | "scheduled" | "revert";
+export type ApplyAction = "noop" | "runtime" | "file_only" | "reload" | "scheduled" | "revert";
 
 export type FenceVerdict =
-  | { readonly ok: true; readonly way: Way }
+  | { readonly ok: true; readonly way: ApplyAction }
   | { readonly ok: false; readonly conflict: Conflict };
 
 export function conflictOf(model: Model, view: FenceView, reason: Conflict["reason"], message: string): Conflict {
@@ -45,11 +45,11 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
   if (manifest.mode === "revert_lkg") {
     if (view.lkgPlanId === "") return reject("unknown_baseline", "there is no last known good set");
     if (manifest.expected_prev_plan_id !== current) return reject("prev_mismatch", `the pod holds ${name(current)}`);
-    if (isOther(manifest.plan_proof, view.lkgProof))
+    if (isOther(manifest.plan_proof, view.lkgChecksum))
       return reject("prev_mismatch", "the last known good set is not the expected one");
-    return { ok: true, way: view.lkgPlanId === current && model.owed === null ? "noop" : "revert" };
+    return { ok: true, way: view.lkgPlanId === current && model.pendingReload === null ? "noop" : "revert" };
   }
-  const settled = model.owed === null && model.runningPlanId === current && model.workerOpsPlanId === current;
+  const settled = model.pendingReload === null && model.runningPlanId === current && model.workerOpsPlanId === current;
   const full = manifest.files !== undefined;
   if (current !== "" && manifest.plan_id === current && (settled || manifest.mode === "auto")) {
     if (!isOther(manifest.plan_proof, checksumOf(model, current))) return { ok: true, way: "noop" };
@@ -89,7 +89,7 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
       `the worker's runtime state is ${name(model.workerOpsPlanId)}, not ${name(baseline)}`,
     );
   }
-  if (model.owed !== null) return { ok: true, way: "scheduled" };
+  if (model.pendingReload !== null) return { ok: true, way: "scheduled" };
   return { ok: true, way: hasOps ? "runtime" : "file_only" };
 }
 

@@ -176,7 +176,7 @@ export class ApplyHandler {
     const context = this.#context(id);
     if (context.taken !== true) {
       const set = context.set!;
-      if (this.#store.model.owed === null) await this.#store.checkpoint();
+      if (this.#store.model.pendingReload === null) await this.#store.checkpoint();
       const manifest = { ...context.manifest, in_place_ops: await this.#inPlaceOps(context.manifest) };
       context.entry = changes.entryOf(this.#store, manifest, set, "scheduled", this.#planId(context));
       context.ops = context.entry.ops;
@@ -210,7 +210,7 @@ export class ApplyHandler {
   /** False when nothing is owed any more (the pod went back to its last known good set meanwhile). */
   async takeForReload(id: number | undefined): Promise<boolean> {
     this.reloadPendingAt = undefined;
-    if (id === undefined && this.#store.model.owed === null) return false;
+    if (id === undefined && this.#store.model.pendingReload === null) return false;
     this.ownReloads.begins(id !== undefined, this.#store.model);
     this.#verdict = undefined;
     this.#formerWorker = this.#store.session?.info;

@@ -9,11 +9,11 @@ import {
   type WorkerInfo,
 } from "../../haproxy/index.ts";
 import { LIMITS, type Conflict, type Manifest } from "../api.ts";
-import { admit, conflictOf, type Way } from "./fencing.ts";
+import { admit, conflictOf, type ApplyAction } from "./fencing.ts";
 import type { StateStore } from "../state/state-store.ts";
 import type { EntryRecord } from "../state/journal.ts";
 import type { Rejection } from "../reload/rejection-cache.ts";
-import { snapshotOf, underWay, type StoredFile } from "../state/model.ts";
+import { snapshotOf, inProgressReason, type StoredFile } from "../state/model.ts";
 import { checksumOfFiles } from "../state/file-index.ts";
 import { checksumOf } from "../state/plan-checksums.ts";
 import { stage, type Part, type StagedSet } from "./staging.ts";
@@ -23,7 +23,7 @@ export type StageOutcome =
   | { readonly kind: "missing"; readonly missing: string[] }
   | { readonly kind: "noop" }
   | { readonly kind: "known_bad"; readonly rejection: Rejection }
-  | { readonly kind: "change"; readonly way: Exclude<Way, "noop">; readonly set: StagedSet };
+  | { readonly kind: "change"; readonly way: Exclude<ApplyAction, "noop">; readonly set: StagedSet };
 
 const NOTHING: StagedSet = { changes: new Map(), journal: [], blocks: [], removed: [], large: false };
 
@@ -152,13 +152,13 @@ export async function writeEntry(store: StateStore, entry: EntryRecord, set: Sta
     return;
   }
   await store.checkpoint();
-  const former = store.model.former ?? store.tree.lastCheckpoint?.name ?? null;
+  const former = store.model.rollbackSet ?? store.tree.lastCheckpoint?.name ?? null;
   const before = snapshotOf(store.model);
   store.begin(entry, set.changes, []);
   store.take(entry, set.changes);
   if (!entry.scheduled) {
-    store.model.owed = underWay(entry.seq);
-    store.model.former = former;
+    store.model.pendingReload = inProgressReason(entry.seq);
+    store.model.rollbackSet = former;
   }
   try {
     await store.checkpoint();
@@ -220,9 +220,9 @@ export async function requireReload(
 ): Promise<void> {
   if (!set.large) {
     await store.checkpoint().catch(() => undefined);
-    const former = store.model.former ?? store.tree.lastCheckpoint?.name ?? null;
+    const former = store.model.rollbackSet ?? store.tree.lastCheckpoint?.name ?? null;
     store.take({ ...entry, scheduled: true, worker_ops_plan_id: "" }, set.changes);
-    store.model.former = former;
+    store.model.rollbackSet = former;
   }
   store.requireReload(reason);
 }
@@ -280,7 +280,7 @@ export function noteLoaded(store: StateStore): void {
  */
 export async function rollBack(store: StateStore): Promise<boolean> {
   await store.checkpoint();
-  const { former } = store.model;
+  const { rollbackSet: former } = store.model;
   if (former === null) throw new AgentTreeError("there is no file set to roll back to");
   const { model: restored } = store.tree.readSet(former);
   const touched = store.model.workerOpsPlanId !== restored.workerOpsPlanId;
@@ -291,9 +291,9 @@ export async function rollBack(store: StateStore): Promise<boolean> {
     token: restored.token,
     runningPlanId: restored.runningPlanId,
     workerOpsPlanId: touched ? "" : restored.workerOpsPlanId,
-    proofs: restored.proofs,
-    owed: touched ? "the previous configuration must be reloaded" : null,
-    former: null,
+    checksums: restored.checksums,
+    pendingReload: touched ? "the previous configuration must be reloaded" : null,
+    rollbackSet: null,
     generation: store.model.generation + 1,
   });
   return touched;

@@ -1,7 +1,7 @@
 /** Reloads that no apply asked for: why each came, and whether an answer has told of it. */
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { OwnReload } from "../api.ts";
-import { ownReason, type Model } from "../state/model.ts";
+import { recoveryReason, type Model } from "../state/model.ts";
 
 export class RecoveryReloads {
   /** The last one that HAProxy gave its verdict on. */
@@ -18,12 +18,12 @@ export class RecoveryReloads {
   }
 
   /** A set waits for the reload that is owed, and its answer says why. */
-  markReasonReported({ owed }: Model): void {
-    this.#reportedReason = owed;
+  markReasonReported({ pendingReload }: Model): void {
+    this.#reportedReason = pendingReload;
   }
 
   begins(isRequested: boolean, model: Model): void {
-    this.#reason = isRequested || model.owed === this.#reportedReason ? undefined : ownReason(model);
+    this.#reason = isRequested || model.pendingReload === this.#reportedReason ? undefined : recoveryReason(model);
   }
 
   /** `at` in milliseconds since 1970. */

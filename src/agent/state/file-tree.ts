@@ -22,7 +22,7 @@ import { dirname, join } from "node:path";
 import { AgentTreeError } from "../../common/errors.ts";
 import { sha256 } from "./digests.ts";
 import { decodeState, encodeState, snapshotOf, type StoredFile, type Model, type StateDocument } from "./model.ts";
-import { discard, linkTarget, readLink, turnLink } from "./symlinks.ts";
+import { discard, linkTarget, readLink, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
 import { checksumOfFiles } from "./file-index.ts";
 
@@ -79,7 +79,7 @@ export class Tree {
     return this.#lkg?.planId ?? "";
   }
 
-  get lkgProof(): string {
+  get lkgChecksum(): string {
     return this.#lkg?.proof ?? "";
   }
 
@@ -128,7 +128,7 @@ export class Tree {
     if (isLost) {
       name = this.#lkg!.name;
       document = readState(this.#setDir(name));
-      turnLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
+      replaceLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     }
     if (name === undefined || document === undefined) return undefined;
     const model = decodeState(document);
@@ -139,7 +139,7 @@ export class Tree {
       createdAt: document.folded_at,
       files: new Map(model.files),
     };
-    this.#prune(model.former);
+    this.#prune(model.rollbackSet);
     const isCopied = document.folder !== undefined && document.folder !== statSync(this.#setDir(name)).ino;
     return { model, damaged: await this.damaged(), strange: isLost || isCopied };
   }
@@ -179,7 +179,7 @@ export class Tree {
     try {
       await this.#writeSet(name, snapshot, createdAt);
       this.#linkTopLevel(topNames);
-      turnLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
+      replaceLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
       // What a full disk left of it would take the room that the next attempt needs.
       if (this.#isSpare(name)) discard(this.#setDir(name));
@@ -198,7 +198,7 @@ export class Tree {
     // The set is in force: what follows is tidying, which the next fold does if this one cannot.
     try {
       this.#unlinkTopLevel(topNames);
-      this.#prune(snapshot.former);
+      this.#prune(snapshot.rollbackSet);
     } catch {
       // A file system that fails.
     }
@@ -293,7 +293,7 @@ export class Tree {
   /** The folded set becomes the last known good one. */
   promote(): void {
     if (this.#lastCheckpoint === undefined) throw new AgentTreeError("there is no set to promote");
-    turnLink(this.#private("lkg"), join("sets", this.#lastCheckpoint.name));
+    replaceLink(this.#private("lkg"), join("sets", this.#lastCheckpoint.name));
     const { name, planId, files } = this.#lastCheckpoint;
     this.#lkg = describeSet(name, planId, files);
   }
@@ -388,17 +388,17 @@ export class Tree {
   /** `BASE/haproxy.cfg`, `BASE/maps` and so on lead into the current set, for configurations with absolute paths. */
   #linkTopLevel(names: ReadonlySet<string>): void {
     for (const name of names) {
-      const place = join(this.baseDir, name);
-      const stat = lstatSync(place, { throwIfNoEntry: false });
-      if (stat === undefined) symlinkSync(join(CURRENT_LINK, name), place);
+      const path = join(this.baseDir, name);
+      const stat = lstatSync(path, { throwIfNoEntry: false });
+      if (stat === undefined) symlinkSync(join(CURRENT_LINK, name), path);
     }
   }
 
   #unlinkTopLevel(wanted: ReadonlySet<string>): void {
     for (const entry of readdirSync(this.baseDir, { withFileTypes: true })) {
       if (!entry.isSymbolicLink() || wanted.has(entry.name) || entry.name === STATE_FILE) continue;
-      const place = join(this.baseDir, entry.name);
-      if (readlinkSync(place) === join(CURRENT_LINK, entry.name)) rmSync(place, { force: true });
+      const path = join(this.baseDir, entry.name);
+      if (readlinkSync(path) === join(CURRENT_LINK, entry.name)) rmSync(path, { force: true });
     }
   }
 

@@ -41,12 +41,12 @@ export interface Model {
   /** The worker that the two fields above speak of. */
   worker: WorkerIdentity | null;
   /** Proofs of those of the two that are not the applied plan. */
-  proofs: Map<string, string>;
+  checksums: Map<string, string>;
   files: Map<string, StoredFile>;
   /** Why a reload is owed; null = none. */
-  owed: string | null;
+  pendingReload: string | null;
   /** Folder of the set to return to when the owed reload is refused. */
-  former: string | null;
+  rollbackSet: string | null;
   /** `backend/server` that take no traffic any more and wait for removal. */
   pendingServers: Set<string>;
   pendingBackends: Set<string>;
@@ -64,10 +64,10 @@ export function emptyModel(): Model {
     runningPlanId: "",
     workerOpsPlanId: "",
     worker: null,
-    proofs: new Map(),
+    checksums: new Map(),
     files: new Map(),
-    owed: null,
-    former: null,
+    pendingReload: null,
+    rollbackSet: null,
     pendingServers: new Set(),
     pendingBackends: new Set(),
   };
@@ -139,15 +139,15 @@ export function replay(model: Model, { record, blocks }: ReadRecord, checkpointN
       changes.set(file.path, next);
     }
     for (const path of record.removed) changes.set(path, null);
-    takeEntry(model, record, changes, checkpointName);
+    applyEntry(model, record, changes, checkpointName);
     return true;
   }
-  takeRecord(model, record);
+  applyRecord(model, record);
   return true;
 }
 
 /** An accepted entry becomes the model's tail. */
-export function takeEntry(
+export function applyEntry(
   model: Model,
   entry: Extract<JournalRecord, { type: "entry" }>,
   changes: ReadonlyMap<string, StoredFile | null>,
@@ -162,10 +162,10 @@ export function takeEntry(
   model.maxEpoch = Math.max(model.maxEpoch, entry.token.leader_epoch);
   model.workerOpsPlanId = entry.worker_ops_plan_id;
   if (entry.worker_ops_plan_proof !== undefined)
-    model.proofs.set(entry.worker_ops_plan_id, entry.worker_ops_plan_proof);
+    model.checksums.set(entry.worker_ops_plan_id, entry.worker_ops_plan_proof);
   if (entry.scheduled) {
-    model.owed ??= SCHEDULED;
-    model.former ??= checkpointName;
+    model.pendingReload ??= SCHEDULED;
+    model.rollbackSet ??= checkpointName;
   } else {
     model.runningPlanId = entry.plan_id;
   }
@@ -173,26 +173,26 @@ export function takeEntry(
 }
 
 /** Why a reload is owed that no apply asked for; undefined = none is, or an apply waits for it. */
-export function ownReason({ owed }: Model): string | undefined {
-  return owed === null || owed === SCHEDULED ? undefined : owed;
+export function recoveryReason({ pendingReload }: Model): string | undefined {
+  return pendingReload === null || pendingReload === SCHEDULED ? undefined : pendingReload;
 }
 
 const SCHEDULED = "scheduled";
 
 /** What is owed while a large entry is in the files already, but its operations are not known to be done. */
-export function underWay(entry: number): string {
+export function inProgressReason(entry: number): string {
   return `the operations of entry ${entry} are not known to be done`;
 }
 
 /** Every record but entries. */
-export function takeRecord(model: Model, record: Exclude<JournalRecord, { type: "entry" }>): void {
+export function applyRecord(model: Model, record: Exclude<JournalRecord, { type: "entry" }>): void {
   model.seq = Math.max(model.seq, record.seq);
   switch (record.type) {
     case "done":
       model.worker = record.worker;
-      if (model.owed === underWay(record.entry)) {
-        model.owed = null;
-        model.former = null;
+      if (model.pendingReload === inProgressReason(record.entry)) {
+        model.pendingReload = null;
+        model.rollbackSet = null;
       }
       break;
     case "loaded":
@@ -200,13 +200,13 @@ export function takeRecord(model: Model, record: Exclude<JournalRecord, { type: 
       model.workerOpsPlanId = record.plan_id;
       keepChecksums(model);
       model.worker = record.worker;
-      model.owed = null;
-      model.former = null;
+      model.pendingReload = null;
+      model.rollbackSet = null;
       model.pendingServers.clear();
       model.pendingBackends.clear();
       break;
     case "owed":
-      model.owed = record.reason;
+      model.pendingReload = record.reason;
       model.workerOpsPlanId = "";
       break;
     case "token":
@@ -262,9 +262,9 @@ export function encodeState(model: Model, createdAt: number, folder: number): st
     running_plan_id: model.runningPlanId,
     worker_ops_plan_id: model.workerOpsPlanId,
     worker: model.worker,
-    ...(model.proofs.size > 0 && { proofs: [...model.proofs] }),
-    owed: model.owed,
-    former: model.former,
+    ...(model.checksums.size > 0 && { proofs: [...model.checksums] }),
+    owed: model.pendingReload,
+    former: model.rollbackSet,
     pending_servers: [...model.pendingServers],
     pending_backends: [...model.pendingBackends],
     folded_at: createdAt,
@@ -299,10 +299,10 @@ export function decodeState(document: StateDocument): Model {
     runningPlanId: document.running_plan_id,
     workerOpsPlanId: document.worker_ops_plan_id,
     worker: document.worker,
-    proofs: new Map(document.proofs ?? []),
+    checksums: new Map(document.proofs ?? []),
     files,
-    owed: document.owed,
-    former: document.former,
+    pendingReload: document.owed,
+    rollbackSet: document.former,
     pendingServers: new Set(document.pending_servers),
     pendingBackends: new Set(document.pending_backends),
   };
@@ -313,7 +313,7 @@ export function snapshotOf(model: Model): Model {
   return {
     ...model,
     files: new Map(model.files),
-    proofs: new Map(model.proofs),
+    checksums: new Map(model.checksums),
     pendingServers: new Set(model.pendingServers),
     pendingBackends: new Set(model.pendingBackends),
   };

@@ -8,25 +8,26 @@ interface ChecksumSource {
   readonly workerOpsPlanId: string;
   readonly files: ReadonlyMap<string, IndexedFile>;
   /** Proofs of those of the two that are not the applied plan. */
-  readonly proofs: Map<string, string>;
+  readonly checksums: Map<string, string>;
 }
 
 /** The proof of the plan that the model calls by this id; "" where it is not known. */
 export function checksumOf(model: ChecksumSource, planId: string): string {
   if (planId === "") return "";
-  if (planId !== model.planId) return model.proofs.get(planId) ?? "";
+  if (planId !== model.planId) return model.checksums.get(planId) ?? "";
   return checksumOfFiles(model.files);
 }
 
 /** Before the applied plan changes although the worker stays with it: its proof is kept as long as the worker does. */
 export function keepChecksums(model: ChecksumSource): void {
-  const spoken = new Set([model.runningPlanId, model.workerOpsPlanId]);
-  for (const planId of model.proofs.keys()) if (!spoken.has(planId)) model.proofs.delete(planId);
-  if (spoken.has(model.planId) && model.planId !== "") model.proofs.set(model.planId, checksumOf(model, model.planId));
+  const referenced = new Set([model.runningPlanId, model.workerOpsPlanId]);
+  for (const planId of model.checksums.keys()) if (!referenced.has(planId)) model.checksums.delete(planId);
+  if (referenced.has(model.planId) && model.planId !== "")
+    model.checksums.set(model.planId, checksumOf(model, model.planId));
 }
 
 /** The identities as answers tell them. */
-export function identitiesOf(model: ChecksumSource, lkg: { readonly lkgPlanId: string; readonly lkgProof: string }) {
+export function identitiesOf(model: ChecksumSource, lkg: { readonly lkgPlanId: string; readonly lkgChecksum: string }) {
   return {
     applied_plan_id: model.planId,
     applied_plan_proof: checksumOf(model, model.planId),
@@ -35,6 +36,6 @@ export function identitiesOf(model: ChecksumSource, lkg: { readonly lkgPlanId: s
     worker_ops_plan_id: model.workerOpsPlanId,
     worker_ops_plan_proof: checksumOf(model, model.workerOpsPlanId),
     lkg_plan_id: lkg.lkgPlanId,
-    lkg_plan_proof: lkg.lkgProof,
+    lkg_plan_proof: lkg.lkgChecksum,
   };
 }

@@ -1,7 +1,7 @@
 /** Where the agent's own state can be read: a link into the set in force, whose part it is. */
 import { lstatSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { linkTarget, turnLink } from "./symlinks.ts";
+import { linkTarget, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, STATE_FILE } from "../manifest/validate-paths.ts";
 
 /**
@@ -18,7 +18,7 @@ export function linkState(baseDir: string, stateFile: string): string | undefine
       return "the path already exists";
     if (present !== undefined && linkTarget(stateFile) === target) return undefined;
     mkdirSync(dirname(stateFile), { recursive: true });
-    turnLink(stateFile, target);
+    replaceLink(stateFile, target);
     return undefined;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

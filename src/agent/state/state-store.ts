@@ -20,7 +20,7 @@ import { emptyInventory, nameResolver, readInventory, recordOps, type Inventory 
 import { RemovalSchedule } from "../worker/removal-queue.ts";
 import { Journal, type EntryRecord, type JournalRecord } from "./journal.ts";
 import { RejectionCache } from "../reload/rejection-cache.ts";
-import { emptyModel, replay, takeEntry, takeRecord, type StoredFile, type Model } from "./model.ts";
+import { emptyModel, replay, applyEntry, applyRecord, type StoredFile, type Model } from "./model.ts";
 import type { AgentNote, Note } from "../telemetry/events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 import { changeFiles } from "./file-index.ts";
@@ -239,7 +239,7 @@ export class StateStore {
       // They were the former worker's.
       this.operated = [];
     }
-    takeRecord(this.model, record);
+    applyRecord(this.model, record);
     if (record.type === "done") this.#done.set(record.entry, record.worker);
   }
 
@@ -249,7 +249,7 @@ export class StateStore {
     try {
       this.append(record);
     } catch {
-      takeRecord(this.model, record);
+      applyRecord(this.model, record);
     }
   }
 
@@ -280,7 +280,7 @@ export class StateStore {
     this.#open = undefined;
     const { pendingServers: servers, pendingBackends: backends } = this.model;
     const [former, formerBackends] = [servers.size, backends.size];
-    takeEntry(this.model, entry, changes, this.tree.lastCheckpoint?.name ?? null);
+    applyEntry(this.model, entry, changes, this.tree.lastCheckpoint?.name ?? null);
     this.#noteRemovals("deferred", servers.size - former, backends.size - formerBackends);
   }
 

@@ -31,7 +31,7 @@ export function discard(path: string): void {
 }
 
 /** Points a link elsewhere by one rename. A file system that fails may have done it all the same: the link itself tells. */
-export function turnLink(link: string, target: string): void {
+export function replaceLink(link: string, target: string): void {
   const next = `${link}.new`;
   rmSync(next, { force: true });
   symlinkSync(target, next);

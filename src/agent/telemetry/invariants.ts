@@ -13,7 +13,7 @@ export interface ObservedState {
 }
 
 /** The rules that this apply broke; another one may have come between, so that only what no other can explain counts. */
-export function brokenBy(result: ApplyResult, before: ObservedState, after: ObservedState): Invariant[] {
+export function findViolations(result: ApplyResult, before: ObservedState, after: ObservedState): Invariant[] {
   const broken: Invariant[] = [];
   if (after.generation < before.generation) broken.push("generation_monotonic");
   const { mode } = result;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { Logger } from "pino";
 import type { ApplyResult } from "../api.ts";
 import type { StateStore } from "../state/state-store.ts";
-import { brokenBy, type ObservedState } from "./invariants.ts";
+import { findViolations, type ObservedState } from "./invariants.ts";
 import type { AgentMetrics } from "./metrics.ts";
 import type { AgentNote, Invariant } from "./events.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
@@ -62,7 +62,7 @@ export class AgentMonitor {
 
   /** An apply went through: is it what its answer says? */
   checkInvariants(result: ApplyResult, before: ObservedState, after: ObservedState): void {
-    for (const invariant of brokenBy(result, before, after)) this.note({ what: "broken", invariant });
+    for (const invariant of findViolations(result, before, after)) this.note({ what: "broken", invariant });
   }
 
   /** The sets, their staged parts and the links to them must lie in one file system, so that renames and hard links work. */

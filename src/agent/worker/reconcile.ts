@@ -22,7 +22,7 @@ export async function reconcile(store: StateStore): Promise<boolean> {
   if (!same) {
     if (store.worker.startMicros <= checkpoint.createdAt + MARGIN_MICROS)
       return requireReload(store, "the worker's configuration is unknown");
-    if (model.owed !== null) {
+    if (model.pendingReload !== null) {
       if (store.pendingEntries.length > 0) return true;
       adoptStarted(store);
       return false;
@@ -32,7 +32,7 @@ export async function reconcile(store: StateStore): Promise<boolean> {
       return false;
     }
   }
-  if (model.owed !== null) return true;
+  if (model.pendingReload !== null) return true;
   const entries = same
     ? store.pendingEntries.filter((entry) => store.doneBy(entry.seq) === undefined)
     : store.pendingEntries;

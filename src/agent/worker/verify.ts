@@ -67,7 +67,7 @@ export async function readBack(store: StateStore): Promise<boolean> {
     store.model !== model ||
     // A worker was loaded meanwhile.
     store.operated !== operated;
-  if (model.owed !== null || !store.sameWorker) {
+  if (model.pendingReload !== null || !store.sameWorker) {
     // The reload makes up for everything.
     store.operated = [];
     return false;

@@ -186,16 +186,16 @@ export class KubeTransport {
   }
 
   /** The session for the next request; one read of the credentials serves all that wait for it. */
-  #current(refused: boolean): Promise<Session> {
+  #current(wasRejected: boolean): Promise<Session> {
     if (this.#closing.signal.aborted)
       return Promise.reject(
         new KubeError("HAPTIC_E_KUBE_UNREACHABLE", "the connection to the Kubernetes API was closed"),
       );
     const now = this.#options.clock.now();
     const old = this.#session;
-    if (old !== undefined && !refused && now - this.#checkedAt < (this.#options.recheckMs ?? 10_000)) return old;
+    if (old !== undefined && !wasRejected && now - this.#checkedAt < (this.#options.recheckMs ?? 10_000)) return old;
     this.#checkedAt = now;
-    const next = this.#renew(old, refused);
+    const next = this.#renew(old, wasRejected);
     this.#session = next;
     next.catch(() => {
       // The next request tries again, with the session that worked until now.
@@ -204,14 +204,14 @@ export class KubeTransport {
     return next;
   }
 
-  async #renew(previous: Promise<Session> | undefined, refused: boolean): Promise<Session> {
+  async #renew(previous: Promise<Session> | undefined, wasRejected: boolean): Promise<Session> {
     const old = await previous?.catch(() => undefined);
     let credentials: Credentials;
     try {
-      credentials = await this.#connection.credentials(refused, this.#closing.signal);
+      credentials = await this.#connection.credentials(wasRejected, this.#closing.signal);
     } catch (error) {
       // Half-written files during a rotation: what worked a moment ago is better than nothing.
-      if (old !== undefined && !refused) return old;
+      if (old !== undefined && !wasRejected) return old;
       throw error;
     }
     const { headers: _headers, ...tlsParts } = credentials;

@@ -38,12 +38,13 @@ export class ChangeSources {
   }
 
   /** Where the templates write a section or a line of it, or wrote a removed one. `editedIn` is set if that template changed. */
-  place(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
+  locate(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
     const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];
     const [own, other] = isRemoved && was !== undefined ? [was, is] : [is, was];
-    const place = own?.place(section, line, other);
-    if (place === undefined) return { field: "haproxyConfig.template" };
-    if (place.isEdited === true && place.object !== "") return { field: place.field, editedIn: place.object };
-    return { field: place.object === own!.name ? place.field : `${place.field} in ${place.object}` };
+    const location = own?.locate(section, line, other);
+    if (location === undefined) return { field: "haproxyConfig.template" };
+    if (location.isEdited === true && location.object !== "")
+      return { field: location.field, editedIn: location.object };
+    return { field: location.object === own!.name ? location.field : `${location.field} in ${location.object}` };
   }
 }

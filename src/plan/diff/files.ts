@@ -1,5 +1,5 @@
 /** What changed files ask of a running HAProxy: map entries, certificates, crt-list entries. */
-import { deafTo } from "../files/ca-files.ts";
+import { findStaleReference } from "../files/ca-files.ts";
 import { changedCrtList } from "./crt-lists.ts";
 import { changedMap } from "./maps.ts";
 import { changedPatterns } from "./patterns.ts";
@@ -152,7 +152,7 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
           `CA file ${after.path} changed, which requires a reload before HAProxy 3.2`,
           details,
         );
-      const deaf = deafTo(after.path, next);
+      const deaf = findStaleReference(after.path, next);
       if (deaf !== undefined)
         return builder.reload(
           "ca-servers",

@@ -33,11 +33,11 @@ export function changedText(
   for (const { key, before, after } of treeDifferences(baseline.structure, next.structure, structureDigest)) {
     if (isDeferredRemoval({ key, after })) continue;
     const section = sectionOf(key);
-    let told = sections.get(section);
-    if (told === undefined) sections.set(section, (told = { keys: [], comes: true, goes: true }));
-    told.keys.push(key);
-    if (before !== undefined) told.comes = false;
-    if (after !== undefined) told.goes = false;
+    let changes = sections.get(section);
+    if (changes === undefined) sections.set(section, (changes = { keys: [], comes: true, goes: true }));
+    changes.keys.push(key);
+    if (before !== undefined) changes.comes = false;
+    if (after !== undefined) changes.goes = false;
   }
   const isHeader = (section: string): boolean => sectionKeyword(section) !== undefined;
   for (const [section, { keys, comes, goes }] of sections) {
@@ -83,19 +83,20 @@ function detailsOf(
   const lines = rule === "section" || rule === "section-fixed" ? changedLines(section, next, baseline) : undefined;
   const fields = [...snippets].map((snippet) => `templateSnippets.${snippet}`);
   const isRemoved = rule === "section-gone" || (lines !== undefined && lines.line === undefined);
-  const place =
+  const location =
     rule !== "post-processing" && pieces.some(({ snippet }) => snippet === undefined)
-      ? sources.place(section, lines?.line ?? lines?.removed, isRemoved)
+      ? sources.locate(section, lines?.line ?? lines?.removed, isRemoved)
       : undefined;
   if (rule === "post-processing") fields.push("haproxyConfig.postProcessing");
-  else if (place !== undefined) fields.push(place.field);
+  else if (location !== undefined) fields.push(location.field);
   return {
     section,
     field: fields.join(", "),
     change: lines?.change ?? "",
     object: fewObjects(
       pieces.map(
-        ({ key, snippet, object }) => (snippet === undefined ? place?.editedIn : undefined) ?? sources.of(key, object),
+        ({ key, snippet, object }) =>
+          (snippet === undefined ? location?.editedIn : undefined) ?? sources.of(key, object),
       ),
     ),
   };

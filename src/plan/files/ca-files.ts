@@ -5,7 +5,7 @@
 import type { RenderPlan } from "../types.ts";
 
 /** The first line of the configuration that names the file and would not hear of its new content; undefined when all would. */
-export function deafTo(path: string, plan: RenderPlan): string | undefined {
+export function findStaleReference(path: string, plan: RenderPlan): string | undefined {
   const wanted = Buffer.from(path);
   for (const [, file] of plan.files.entries()) {
     if (file.kind !== "config") continue;
@@ -15,14 +15,14 @@ export function deafTo(path: string, plan: RenderPlan): string | undefined {
       const line = text
         .toString("utf8")
         .split("\n")
-        .find((candidate) => isDeaf(candidate, path));
+        .find((candidate) => ignoresUpdate(candidate, path));
       if (line !== undefined) return line.trim();
     }
   }
   return undefined;
 }
 
-function isDeaf(line: string, path: string): boolean {
+function ignoresUpdate(line: string, path: string): boolean {
   const words = line.trim().split(/\s+/);
   const first = words[0] ?? "";
   if (first.startsWith("#") || first === "bind" || !words.some((word) => word.replace(/^["']|["']$/g, "") === path))

@@ -25,7 +25,7 @@ export class InPlaceBackends {
       const [loaded, planned] = [backendOf(view, name), next.backends.get(name)?.record];
       if (planned === undefined) this.#record(name, loaded);
       else if (loaded === undefined) this.#record(name, this.#editor.add(planned) ? planned : undefined);
-      else this.follow(loaded, planned);
+      else this.update(loaded, planned);
     }
   }
 
@@ -35,7 +35,7 @@ export class InPlaceBackends {
   }
 
   /** Gives `loaded` the endpoints of `planned`. Servers that lack one of its guards are taken out of traffic. */
-  follow(loaded: BackendRecord, planned: BackendRecord): void {
+  update(loaded: BackendRecord, planned: BackendRecord): void {
     const hasRules = this.protections.hasRules(loaded, planned);
     const remaining = new Map(loaded.servers.map((server) => [server.name, server]));
     const servers: ServerRecord[] = [];

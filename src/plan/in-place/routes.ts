@@ -72,7 +72,7 @@ export class InPlaceRoutes {
   followSuccessors(): void {
     for (const [name, [first, ...others]] of this.#successors) {
       if (this.#isRemoved(name) && others.every((other) => endpointsOf(other) === endpointsOf(first)))
-        this.#backends.follow(this.#backends.get(name)!, first!);
+        this.#backends.update(this.#backends.get(name)!, first!);
     }
   }
 

@@ -211,9 +211,9 @@ class Builder<V> {
   merge(chunk: Chunk<V> | undefined, edits: readonly Edit<V>[]): void {
     let next = 0;
     for (const { key, value, digest, at } of edits) {
-      const place = at < 0 ? -1 - at : at;
-      if (chunk !== undefined) this.#copy(chunk, next, place);
-      next = at < 0 ? place : at + 1;
+      const position = at < 0 ? -1 - at : at;
+      if (chunk !== undefined) this.#copy(chunk, next, position);
+      next = at < 0 ? position : at + 1;
       if (value !== undefined) this.#add(key, value, digest);
     }
     if (chunk !== undefined) this.#copy(chunk, next, chunk.keys.length);

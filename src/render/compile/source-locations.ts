@@ -40,7 +40,7 @@ export class ConfigurationSource implements PlanConfiguration {
     return (this.#id ??= sha256(canonicalJson([this.#spec, this.#all.map(({ name, text }) => [name, text])])));
   }
 
-  place(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
+  locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined {
     if (this.#main === undefined) return undefined;
     const edited = other instanceof ConfigurationSource && other !== this ? this.#editedSince(other) : [];
     const inEdited = findWriter(edited, line ?? section);

@@ -1,7 +1,7 @@
 /** Which lines keep a CA file's new content from taking effect at run time; e2e tests show that HAProxy is so. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { deafTo } from "../../../src/plan/files/ca-files.ts";
+import { findStaleReference } from "../../../src/plan/files/ca-files.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, diffPlans, emptyTrees, planFile } from "../../../src/plan/index.ts";
 import { fileDigest } from "../../../src/plan/plan.ts";
 import { ALL_OPS, kinds } from "./worlds.ts";
@@ -30,15 +30,15 @@ for (const [line, isDeaf] of [
 ] as const) {
   test(`whether a reload is needed for what \`${line.trim()}\` reads`, () => {
     const config = `backend b\n    balance roundrobin\n${line}\n`;
-    assert.is(deafTo("ssl/ca.pem", planOf(config, "1\n")), isDeaf ? line.trim() : undefined);
+    assert.is(findStaleReference("ssl/ca.pem", planOf(config, "1\n")), isDeaf ? line.trim() : undefined);
   });
 }
 
 test("the line is found wherever it stands in a long configuration", () => {
   const filler = Array.from({ length: 5_000 }, (_, i) => `    # filler ${i}\n`).join("");
   const line = "    server s 10.0.0.1:443 ssl ca-file ssl/ca.pem\n";
-  assert.is(deafTo("ssl/ca.pem", planOf(filler + line + filler, "1\n")), line.trim());
-  assert.is(deafTo("ssl/ca.pem", planOf(filler + filler, "1\n")), undefined);
+  assert.is(findStaleReference("ssl/ca.pem", planOf(filler + line + filler, "1\n")), line.trim());
+  assert.is(findStaleReference("ssl/ca.pem", planOf(filler + filler, "1\n")), undefined);
 });
 
 test("a changed CA file of servers without a client certificate is a reload that says so", () => {

@@ -34,8 +34,8 @@ function manifest(changes: Partial<Manifest> = {}): Manifest {
 }
 
 const op = { kind: "server_enable", backend: "b", server: "s" } as const;
-const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgProof = ""): string => {
-  const verdict = admit(model, asked, { lkgPlanId, lkgProof });
+const ask = (model: Model, asked: Manifest, lkgPlanId = "p1", lkgChecksum = ""): string => {
+  const verdict = admit(model, asked, { lkgPlanId, lkgChecksum });
   return verdict.ok ? verdict.way : verdict.conflict.reason;
 };
 
@@ -45,7 +45,7 @@ test("what an admitted apply asks for follows from its mode and its operations",
   assert.is(ask(holding(), manifest({ mode: "reload" })), "reload");
   assert.is(
     ask(
-      holding({ owed: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }),
+      holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }),
       manifest({ in_place_ops: [op], expected_worker_ops_plan_id: "p0" }),
     ),
     "scheduled",
@@ -88,7 +88,10 @@ test("operations need the worker's baseline, by default the previous plan", () =
 
 test("a reload for a worker that was behind is not made any more when it has caught up", () => {
   const difference = manifest({ mode: "reload", expected_worker_ops_plan_id: "p0" });
-  assert.is(ask(holding({ owed: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference), "reload");
+  assert.is(
+    ask(holding({ pendingReload: "scheduled", runningPlanId: "p0", workerOpsPlanId: "p0" }), difference),
+    "reload",
+  );
   assert.is(ask(holding(), difference), "worker_ops_mismatch");
   assert.is(ask(holding(), { ...difference, expected_worker_ops_plan_id: "p1" }), "reload", "it is right as it is");
   const { changed: _, removed: __, ...rest } = difference;
@@ -99,7 +102,7 @@ test("the applied plan again is a noop; a reload of it is one only when the work
   const again = manifest({ plan_id: "p1", expected_prev_plan_id: "p0" });
   assert.is(ask(holding(), again), "noop");
   assert.is(ask(holding(), { ...again, mode: "reload" }), "noop");
-  const behind = holding({ workerOpsPlanId: "", owed: "an operation was rejected" });
+  const behind = holding({ workerOpsPlanId: "", pendingReload: "an operation was rejected" });
   assert.is(ask(behind, { ...again, mode: "reload", expected_prev_plan_id: "p1" }), "reload");
 });
 

@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { Manifest, ManifestFile } from "../../../../src/agent/api.ts";
-import { emptyModel, replay, takeEntry, type StoredFile, type Model } from "../../../../src/agent/state/model.ts";
+import { emptyModel, replay, applyEntry, type StoredFile, type Model } from "../../../../src/agent/state/model.ts";
 import { decodeRecords, encodeRecord, type EntryRecord } from "../../../../src/agent/state/journal.ts";
 import { stage, type Part } from "../../../../src/agent/apply/staging.ts";
 import { AgentRequestError } from "../../../../src/common/errors.ts";
@@ -83,7 +83,7 @@ test("a patch gives the wanted file, and so does its journal entry after a resta
         removed: outcome.set.removed,
       };
       const live: Model = { ...emptyModel(), files: new Map([["haproxy.cfg", before]]) };
-      takeEntry(live, entry, outcome.set.changes, null);
+      applyEntry(live, entry, outcome.set.changes, null);
       const restarted: Model = { ...emptyModel(), files: new Map([["haproxy.cfg", before]]) };
       const { records } = decodeRecords(encodeRecord(entry, outcome.set.blocks));
       assert.ok(replay(restarted, records[0]!, null));

@@ -217,7 +217,7 @@ class Campaign {
     const outcome = await changes.stageApply(store, manifest, parts);
     if (outcome.kind !== "change") throw new Error(`the apply was not taken: ${JSON.stringify(outcome)}`);
     const scheduled = outcome.way === "scheduled";
-    if (scheduled && store.model.owed === null) await store.checkpoint();
+    if (scheduled && store.model.pendingReload === null) await store.checkpoint();
     const entry = changes.entryOf(store, manifest, outcome.set, scheduled ? "scheduled" : "operate");
     await changes.writeEntry(store, entry, outcome.set);
     try {
@@ -241,7 +241,7 @@ class Campaign {
     await store.checkpoint();
     if (refused) {
       // Sets that waited for their reload fall with it: what the worker runs comes back.
-      this.#former = store.tree.readSet(store.model.former!).model.planId;
+      this.#former = store.tree.readSet(store.model.rollbackSet!).model.planId;
       await changes.rollBack(store);
     } else {
       this.#attach(true);
@@ -394,7 +394,7 @@ class Campaign {
     if (files === undefined) return this.newTree();
     this.#now = { planId: claim, files };
     // The owed reload runs, so that turns do not pile up on it.
-    if (this.#store.model.owed !== null && this.#random() < 0.7) {
+    if (this.#store.model.pendingReload !== null && this.#random() < 0.7) {
       this.#attach(true);
       changes.noteLoaded(this.#store);
     }

@@ -110,7 +110,7 @@ test("what HAProxy reads stays while it reads, though a fold comes meanwhile", a
     // Folders that are not needed any more go beside.
     await sleep(50);
   };
-  store.model.former = null;
+  store.model.rollbackSet = null;
   await store.tree.whileRead(async () => {
     await foldMore();
     await foldMore();

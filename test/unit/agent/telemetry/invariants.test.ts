@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import type { ApplyResult } from "../../../../src/agent/api.ts";
-import { brokenBy, type ObservedState } from "../../../../src/agent/telemetry/invariants.ts";
+import { findViolations, type ObservedState } from "../../../../src/agent/telemetry/invariants.ts";
 
 const worker = { pid: 7, startMicros: 70 };
 const another = { pid: 8, startMicros: 80 };
@@ -29,23 +29,26 @@ const op = { kind: "server_add" as const, ok: true, output: "" };
 
 test("what is as it says breaks nothing", () => {
   const same: ObservedState = { ...before, generation: 5 };
-  assert.equal(brokenBy(result("runtime", { op_results: [op] }), before, same), []);
-  assert.equal(brokenBy(result("file_only"), before, same), []);
-  assert.equal(brokenBy(result("noop"), before, before), []);
-  assert.equal(brokenBy(result("reload", { reload }), before, { generation: 5, worker: another, reloads: 2 }), []);
-  assert.equal(brokenBy(result("rejected", { ok: false }), before, { ...before, generation: 6 }), []);
+  assert.equal(findViolations(result("runtime", { op_results: [op] }), before, same), []);
+  assert.equal(findViolations(result("file_only"), before, same), []);
+  assert.equal(findViolations(result("noop"), before, before), []);
+  assert.equal(
+    findViolations(result("reload", { reload }), before, { generation: 5, worker: another, reloads: 2 }),
+    [],
+  );
+  assert.equal(findViolations(result("rejected", { ok: false }), before, { ...before, generation: 6 }), []);
 });
 
 test("each lie is named", () => {
-  assert.equal(brokenBy(result("noop"), before, { ...before, generation: 3 }), ["generation_monotonic"]);
-  assert.equal(brokenBy(result("runtime", { reload }), before, before), ["runtime_mode_does_not_reload"]);
-  assert.equal(brokenBy(result("reload"), before, { ...before, worker: another }), ["reload_mode_reloads"]);
+  assert.equal(findViolations(result("noop"), before, { ...before, generation: 3 }), ["generation_monotonic"]);
+  assert.equal(findViolations(result("runtime", { reload }), before, before), ["runtime_mode_does_not_reload"]);
+  assert.equal(findViolations(result("reload"), before, { ...before, worker: another }), ["reload_mode_reloads"]);
   assert.equal(
-    brokenBy(result("reload", { reload }), before, { ...before, reloads: 2 }),
+    findViolations(result("reload", { reload }), before, { ...before, reloads: 2 }),
     ["reload_mode_reloads"],
     "the same worker serves on",
   );
-  assert.equal(brokenBy(result("noop", { op_results: [op] }), before, before), ["noop_runs_no_ops"]);
+  assert.equal(findViolations(result("noop", { op_results: [op] }), before, before), ["noop_runs_no_ops"]);
 });
 
 test.run();
