@@ -1,6 +1,6 @@
 /**
- * Wire types of the agent's HTTP API, version 1 (docs/reference/agent-api.md). JSON names are the contract; both sides import this
- * file and nothing else of each other.
+ * Wire types of the agent's HTTP API, version 1 (docs/reference/agent-api.md). The JSON names are the contract between
+ * controller and agent.
  */
 import type { Op, OpKind } from "../plan/ops.ts";
 import type { FileKind } from "../plan/types.ts";
@@ -26,7 +26,7 @@ export const LIMITS = {
 /** Limits of one request to an agent without the feature `large_sets`. */
 export const SMALL_SET_LIMITS = { applyBodyBytes: 64 * 1024 * 1024, files: 4096 } as const;
 
-/** Fencing token: the term of the leader and the number of its render. Compared as (epoch, seq). */
+/** Fencing token: the leader's epoch and the sequence number of its render. Compared as (epoch, seq). */
 export interface Token {
   leader_epoch: number;
   render_seq: number;
@@ -46,14 +46,16 @@ export interface Splice {
 
 export interface ManifestFile {
   path: string;
-  /** Root over the blocks: sha256 of, for each block, its digest as 32 raw bytes followed by its size as uint32 big-endian. */
+  /** SHA-256 over each block's digest (32 raw bytes) followed by its size (uint32, big-endian). */
   digest: string;
   size: number;
   kind: FileKind;
   reload_on_change: boolean;
   /** The file's blocks in order; absent when the agent is known to hold this digest, or when `patch` is given. */
   blocks?: BlockRef[];
-  /** The part then holds only the inserted blocks' bytes, in order. */
+  /**
+   * Edits to the file with digest `base_digest`. The request part then holds only the inserted blocks' bytes, in order.
+   */
   patch?: { base_digest: string; splices: Splice[] };
 }
 
@@ -64,22 +66,24 @@ export interface Manifest {
   plan_id: string;
   plan_schema_version: number;
   token: Token;
-  /** What the files of `plan_id` amount to (plan/tree/set-checksum.ts), in `revert_lkg` those of the last known good set. */
+  /**
+   * Checksum of the plan's file set (plan/tree/set-checksum.ts). In mode `revert_lkg`, that of the last known good set.
+   */
   plan_proof?: string;
-  /** "" = the controller knows of no plan on this pod. */
+  /** The plan that the controller expects on the pod; "" if it knows of none. */
   expected_prev_plan_id: string;
   expected_prev_plan_proof?: string;
   expected_prev_token?: Token;
-  /** Plan that the running worker must have had its runtime operations from, for ops to be safe. */
+  /** The plan that the worker's runtime state must match for the operations to be safe. */
   expected_worker_ops_plan_id?: string;
   expected_worker_ops_plan_proof?: string;
-  /** What the worker's operations amount to once `in_place_ops` have run while a reload is pending: the controller's name for it. */
+  /** The controller's ID for the worker's runtime state after `in_place_ops` have run during a pending reload. */
   worker_ops_plan_id?: string;
   worker_ops_plan_proof?: string;
-  /** A plan that the gate has passed: promoted to last known good when it is the applied one. */
+  /** A plan that passed `haproxy -c`. If it is the applied plan, the agent promotes it to last known good. */
   validated_plan_id?: string;
   validated_plan_proof?: string;
-  /** The full desired set: every path that shall exist, with digests. Paths absent here are removed. Absent = only `changed`/`removed` below speak (delta form). */
+  /** The full file set; paths that are not listed are removed. Absent in the delta form (`changed` and `removed`). */
   files?: ManifestFile[];
   /** Delta form: files that changed against expected_prev_plan_id, and paths to remove. */
   changed?: ManifestFile[];
@@ -87,7 +91,7 @@ export interface Manifest {
   ops: Op[];
   /** Operations that also run while a reload is pending (they do not depend on the pending set). */
   in_place_ops: Op[];
-  /** Up to seven batches more, for agents with the feature `runtime_batches`; they run in their order after `ops`. */
+  /** Up to seven more batches, run in order after `ops`. Requires the feature `runtime_batches`. */
   op_batches?: Op[][];
   /**
    * Opaque digests of the backends and servers (`backend/server`) that the operations add or delete. A draining object
@@ -136,18 +140,18 @@ export interface ApplyResult {
   };
   rollback?: { performed: boolean; reloaded: boolean };
   error?: { stage: string; message: string };
-  /** Why the set is loaded by a reload though no operation was refused: the connection was lost, a file could not be written. */
+  /** Why a reload was needed although no operation was rejected, such as a lost connection or a failed file write. */
   failure?: string;
   /** Only from older agents, which reload when too many servers or backends are draining. */
   limit?: string;
   /** The set needs a reload because it redefines this backend or server while the old one still has streams. */
   name_in_use?: string;
-  /** Why the reload that the set waits for was owed before the set came. */
+  /** Set if the reload that this apply waits for was already pending: the agent's reason for it. */
   reload_owed?: string;
-  /** The last reload that no apply asked for, where no answer told of it yet; never in a `noop`. */
+  /** The last reload that the agent started itself. Reported once, and never in a `noop` response. */
   own_reload?: OwnReload;
   haproxy?: HaproxyIdentity;
-  /** Only when what the worker has loaded is another than the answer before said. */
+  /** Present only if the worker's loaded files changed since the previous response. */
   runtime_inventory?: RuntimeInventory;
   /** Instead of `runtime_inventory`: the changes since the manifest's `inventory_generation`, in order. */
   runtime_inventory_delta?: { generation: number; changes: InventoryChange[] };
@@ -162,18 +166,18 @@ export interface HaproxyIdentity {
   worker_start_time_unix_micros: number;
 }
 
-/** A reload that the agent asked for by itself: the worker was not what it was to be. */
+/** A reload that the agent started itself, because the worker differed from the applied plan. */
 export interface OwnReload {
   /** RFC 3339. */
   at: string;
-  /** What was loaded, or was to be. */
+  /** The plan that the agent tried to load. */
   plan_id: string;
-  /** Names what differed, never a value. */
+  /** Names the object that differed, never a value. */
   reason: string;
   ok: boolean;
 }
 
-/** What the worker has loaded; paths as in the manifest. */
+/** The files that the worker has loaded, by manifest path. */
 export interface RuntimeInventory {
   generation: number;
   maps: string[];
@@ -215,16 +219,16 @@ export interface AgentState {
   files: Record<string, { digest: string; size: number }>;
   runtime_inventory?: RuntimeInventory;
   reload_pending_at?: string;
-  /** Why a reload is owed that no apply asked for. */
+  /** Why the agent needs a reload that no apply requested. */
   reload_owed?: string;
-  /** The last reload that no apply asked for, since the agent's start. */
+  /** The last reload that this agent process started itself. */
   own_reload?: OwnReload;
   pending_deletes: { servers: string[]; backends: string[] };
   last_apply?: ApplyResult;
   invariant_violation?: string;
 }
 
-/** Body of 409 when the fence refuses. */
+/** Body of a 409 response when the fencing checks reject the apply. */
 export interface Conflict {
   reason: "prev_mismatch" | "stale_epoch" | "unknown_baseline" | "worker_ops_mismatch";
   message: string;
@@ -239,7 +243,7 @@ export interface Conflict {
   applied_token: Token;
 }
 
-/** Body of 409 when content is lacking. */
+/** Body of a 409 response that lists the files whose content the agent needs. */
 export interface Missing {
   missing: string[];
 }

@@ -1,8 +1,8 @@
-/** What this agent can do. A controller that needs more sends the full set and a reload. */
+/** The operations and features that this agent supports. A controller that needs others falls back to a full reload. */
 import { compareVersions } from "../haproxy/index.ts";
 import type { OpKind } from "../plan/ops.ts";
 
-/** With every supported HAProxy. */
+/** Operations available on every supported HAProxy version. */
 export const AGENT_OPS_30: readonly OpKind[] = [
   "server_add",
   "server_enable",
@@ -31,7 +31,7 @@ export const AGENT_OPS_30: readonly OpKind[] = [
   "crtlist_del",
 ];
 
-/** HAProxy 3.4 makes and removes whole backends too. */
+/** HAProxy 3.4 can also add and delete backends. */
 export const AGENT_OPS_34: readonly OpKind[] = [
   ...AGENT_OPS_30,
   "backend_add",
@@ -41,15 +41,17 @@ export const AGENT_OPS_34: readonly OpKind[] = [
   "wait_be_removable",
 ];
 
-/** `version` = HAProxy's, e.g. `3.4` or `3.4.7-1`. */
+/** `version` is HAProxy's version, such as `3.4` or `3.4.7-1`. */
 export function agentOpsForVersion(version: string): readonly OpKind[] {
   return compareVersions(version, "3.4") < 0 ? AGENT_OPS_30 : AGENT_OPS_34;
 }
 
 /**
- * `file_patch`: splices of blocks. `worker_fence`: operations only onto the expected baseline of the worker. `runtime_batches`: more than
- * one batch of operations in an apply.
- * `large_sets`: more than 4,096 files and 64 MiB in one request.
- * `in_place_files`: `in_place_ops` may fill all batches and may hold any operation; `map_replace` takes `overrides`.
+ * Optional API features:
+ * - `file_patch`: files can be sent as block splices.
+ * - `worker_fence`: operations run only if the worker's runtime state is the expected one.
+ * - `runtime_batches`: an apply can have more than one batch of operations.
+ * - `large_sets`: a request can exceed 4,096 files and 64 MiB.
+ * - `in_place_files`: `in_place_ops` may fill all batches with any operation; `map_replace` takes `overrides`.
  */
 export const FEATURES = ["file_patch", "worker_fence", "runtime_batches", "large_sets", "in_place_files"] as const;

@@ -1,4 +1,6 @@
-/** The controller's side of the agent's API: one keep-alive HTTP/1.1 pool a pod, mutual TLS 1.3, or HTTP Basic where that was chosen. */
+/**
+ * The controller's client for the agent API: one keep-alive HTTP/1.1 pool per pod, with mutual TLS 1.3 or HTTP Basic.
+ */
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
 import { AgentClientError } from "../common/errors.ts";
@@ -15,15 +17,15 @@ export type ClientTls =
       readonly dir: string;
       /** DNS name that the agent's certificate must carry: `haptic-agent.<namespace>.svc`. */
       readonly serverName: string;
-      /** New certificates cannot be used: the former ones stay. Told once by each client. */
+      /** Called once per client when updated certificates cannot be used. The previous ones stay in use. */
       readonly onUnusable?: (error: Error) => void;
     }
   | (Credentials & { readonly serverName: string });
 
-/** HTTP Basic without TLS; undefined = they are not known at present. */
+/** Returns the current HTTP Basic credentials, or undefined if they are not available. */
 export type ClientBasic = () => BasicCredentials | undefined;
 
-/** How a controller proves itself to agents: one of the two. */
+/** How the controller authenticates to agents: mutual TLS or HTTP Basic. */
 export type AgentTransport =
   | { readonly tls: ClientTls; readonly basic?: never }
   | { readonly basic: ClientBasic; readonly tls?: never };
@@ -31,9 +33,9 @@ export type AgentTransport =
 export type AgentClientOptions = AgentTransport & {
   /** `https://10.0.0.7:5555`; with HTTP Basic `http://…`. */
   readonly url: string;
-  /** Time for a connection, milliseconds; default 2,000. */
+  /** Connect timeout in milliseconds; default 2,000. */
   readonly connectTimeoutMs?: number;
-  /** Time for an answer's head, milliseconds; default 75,000 (a reload may take 60 s). */
+  /** Timeout for the response headers in milliseconds; default 75,000, because a reload may take 60 s. */
   readonly responseTimeoutMs?: number;
 };
 
@@ -46,18 +48,18 @@ export type PlanOutcome =
   | { readonly kind: "stored"; readonly planId: string }
   | { readonly kind: "moved"; readonly appliedPlanId: string };
 
-/** All methods throw AgentClientError (`status` 0 = no answer) for everything that is not part of the contract's answers. */
+/** All methods throw AgentClientError for an unexpected response. Its `status` is 0 if there was no response. */
 export interface AgentClient {
-  /** `verify` re-hashes the tree (after a fold); `plan` false omits the stored blob. */
+  /** `verify` makes the agent checkpoint and re-hash its files. `plan: false` omits the stored plan blob. */
   state(query?: { readonly verify?: boolean; readonly plan?: boolean }, signal?: AbortSignal): Promise<AgentState>;
-  /** `parts`: for each path with content the blocks' bytes in order; they are written as they are, nothing is joined. */
+  /** `parts` maps each path with new content to its blocks' bytes, in order. Callers need not concatenate them. */
   apply(
     manifest: Manifest,
     parts?: ReadonlyMap<string, readonly Uint8Array[]>,
     planBlob?: Uint8Array,
     signal?: AbortSignal,
   ): Promise<ApplyOutcome>;
-  /** `proof` = what the plan's files amount to; "" where it is not known. */
+  /** Stores the plan blob on the agent. `proof` is the checksum of the plan's files, or "" if unknown. */
   putPlan(planId: string, blob: Uint8Array, signal?: AbortSignal, proof?: string): Promise<PlanOutcome>;
   close(): Promise<void>;
 }
@@ -94,7 +96,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
   let pool = open();
   const currentPool = (): Pool => {
     if (directory?.refresh() === true) {
-      // Requests under way end on the old connections.
+      // Requests in flight finish on the old connections.
       void pool.close().catch(() => undefined);
       pool = open();
     }
@@ -180,7 +182,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
   };
 }
 
-/** @throws AgentClientError when there are no credentials; no error ever holds them. */
+/** @throws AgentClientError if there are no credentials. Errors never contain credentials. */
 function authorizationOf(credentials: BasicCredentials | undefined, url: string): string {
   if (credentials === undefined)
     throw new AgentClientError(`agent ${url}: username and password for HTTP Basic are not known`, 0, {
@@ -189,11 +191,11 @@ function authorizationOf(credentials: BasicCredentials | undefined, url: string)
   return `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString("base64")}`;
 }
 
-/** What boundaries begin with: random bytes of this process, which no author of content gets to see; none is searched for them. */
+/** Prefix of multipart boundaries. It is random and hidden from content authors, so content is not scanned for it. */
 const BOUNDARY = randomBytes(24).toString("base64url");
 let bodies = 0;
 
-/** The multipart body, made with one copy. */
+/** Encodes the multipart body of an apply, copying the content once. */
 export function encodeApply(
   manifest: Manifest,
   parts: ReadonlyMap<string, readonly Uint8Array[]>,

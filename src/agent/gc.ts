@@ -1,26 +1,26 @@
 /**
- * Keeps the agent small beside its HAProxy. Where V8 lets it (`--expose-gc`, see bin/node-flags.mjs), the young generation is collected
- * whenever files have just been written and nobody waits (0.3 ms and more); and where the process has grown meanwhile, everything, the
- * pages that V8 keeps for later included (5 to 10 ms): it has 12 MiB of living objects, and would keep 30.
+ * Keeps the agent's memory small, if `--expose-gc` is set (see bin/node-flags.mjs). When the agent is idle after
+ * writing files, it runs a minor collection (from 0.3 ms). If the process has grown, it also runs a full collection
+ * that releases V8's spare pages (5 to 10 ms). Otherwise V8 would keep 30 MiB for 12 MiB of live objects.
  */
 
-/** So much growth is worth a whole collection, bytes. */
+/** Growth of resident memory, in bytes, that triggers a full collection. */
 const GROWTH = 6 * 1024 * 1024;
-/** Between two whole collections, milliseconds. */
+/** Minimum time between full collections. */
 const REST_MS = 10_000;
 
 export interface MemoryDeps {
-  /** undefined = V8 does not let us. */
+  /** V8's `gc` function; undefined without `--expose-gc`. */
   readonly collect: ((options: NodeJS.GCOptions) => void) | undefined;
   /** Resident memory of the process, bytes. */
   readonly resident: () => number;
-  /** Milliseconds that never go back. */
+  /** Monotonic clock in milliseconds. */
   readonly monotonic: () => number;
 }
 
 export class Memory {
   readonly #deps: MemoryDeps;
-  /** What was left after the last whole collection. */
+  /** Resident memory after the last full collection. */
   #least = 0;
   #collectedAt = Number.NEGATIVE_INFINITY;
 
@@ -34,7 +34,7 @@ export class Memory {
     collect({ type: "minor" });
     if (monotonic() - this.#collectedAt < REST_MS || resident() < this.#least + GROWTH) return;
     this.#collectedAt = monotonic();
-    // Only a last resort gives back the pages, too.
+    // Only a last-resort collection returns pages to the operating system.
     collect({ type: "major", execution: "sync", flavor: "last-resort" });
     this.#least = resident();
   }

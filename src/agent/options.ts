@@ -1,4 +1,4 @@
-/** Where an agent's things lie. Relative paths in flags are relative to the base directory. */
+/** The paths of the agent's files and sockets. Relative paths in flags are resolved against the base directory. */
 import { join, resolve } from "node:path";
 import { UsageError } from "../common/errors.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths.ts";
@@ -6,16 +6,16 @@ import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "./manifest/validate-paths
 export interface AgentPaths {
   /** Absolute. */
   readonly baseDir: string;
-  /** HAProxy's configuration inside a set. */
+  /** Path of HAProxy's configuration, relative to the file set. */
   readonly config: string;
   /** Absolute. */
   readonly masterSocket: string;
   readonly workerSocket: string;
   /** The agent's own unix socket: `haptic agent state`, `health`, and the start wrapper. */
   readonly localSocket: string;
-  /** Where a preStop hook asks for the end of traffic; undefined = nowhere. */
+  /** The socket on which a preStop hook requests a drain; undefined if disabled. */
   readonly drainSocket: string | undefined;
-  /** A link to the state file of the set in force; undefined = nowhere. Absolute. */
+  /** Absolute path of a link to the active set's state file; undefined if disabled. */
   readonly stateFile: string | undefined;
 }
 
@@ -25,15 +25,15 @@ export interface PathFlags {
   readonly masterSocket?: string;
   readonly workerSocket?: string;
   readonly localSocket?: string;
-  /** "" = none. */
+  /** "" disables the socket. */
   readonly drainSocket?: string;
-  /** "" = none. */
+  /** "" disables the link. */
   readonly stateFile?: string;
 }
 
 /**
- * Fills in the defaults: `/etc/haproxy`, `haproxy.cfg`, `haproxy-master.sock`, `haproxy-worker.sock`, `.haptic/agent.sock`, `haptic-drain.sock`, `.haptic-agent.json`.
- * @throws UsageError where the link to the state would stand in the place of something else.
+ * Fills in the default paths.
+ * @throws UsageError if the state file's link would collide with a reserved path.
  */
 export function agentPaths(flags: PathFlags): AgentPaths {
   const baseDir = resolve(flags.baseDir ?? "/etc/haproxy");
@@ -51,13 +51,13 @@ export function agentPaths(flags: PathFlags): AgentPaths {
   return paths;
 }
 
-/** At the first start nothing of this is there yet, so that the link would take its place. */
+/** On the first start, none of the reserved paths exists yet, so the link could be created over one of them. */
 function checkStateFile({ stateFile, baseDir, config, ...sockets }: AgentPaths): void {
   if (stateFile === undefined) return;
   const taken = [
     join(baseDir, CURRENT_LINK),
     join(baseDir, PRIVATE_DIR),
-    // With the folder that it lies in, which is a link into the set.
+    // The first component of the configuration's path is a link into the active set.
     join(baseDir, config.split("/", 1)[0]!),
     ...Object.values(sockets).filter((path) => path !== undefined),
   ];

@@ -33,43 +33,43 @@ export type AgentOptions = AgentSettings & AgentIdentity;
 export interface AgentSettings extends PathFlags {
   /** `host:port`, `:port` or `[v6]:port`. Port 0 chooses one. */
   readonly listen?: string;
-  /** Where Prometheus asks, in the same form; absent or "" = nowhere. */
+  /** The metrics address, in the same form. Absent or "" disables metrics. */
   readonly metricsListen?: string;
-  /** Least time between two reloads, 0–60,000 ms; default 5,000. 0 = reloads never wait. */
+  /** Minimum time between reloads, 0–60,000 ms; default 5,000. 0 disables the rate limit. */
   readonly reloadIntervalMs?: number;
-  /** How far old workers stretch it; `pacingDefaults` where it is not given. */
+  /** How much old workers may lengthen that interval. Default: `pacingDefaults`. */
   readonly pacing?: Partial<Omit<ReloadLimits, "leastMs">>;
   /** At most 60,000 ms; default 60,000. */
   readonly reloadTimeoutMs?: number;
   /** How long streams may keep a removed server. Default: until they end. */
   readonly removalGraceMs?: number | undefined;
-  /** How long a request's body may take; `BODY_TIMES` where it is not given. */
+  /** Timeouts for request bodies. Default: `BODY_TIMES`. */
   readonly bodyTimes?: BodyTimeouts;
-  /** How a drain goes; `drainDefaults` where it is not given. */
+  /** Drain settings. Default: `drainDefaults`. */
   readonly drain?: Partial<DrainTiming>;
   readonly log?: Logger;
   /** Milliseconds since 1970, with fractions where the platform gives them: compared with HAProxy's start time. */
   readonly now: () => number;
-  /** Milliseconds that never go back. */
+  /** Monotonic clock in milliseconds. */
   readonly monotonic: () => number;
 }
 
-/** What the start wrapper does before HAProxy; loaded there only, as an agent has no use for it. */
+/** Prepares the files before HAProxy starts. Imported lazily, because only the start wrapper needs it. */
 export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   return (await import("./lifecycle/prepare.ts")).prepareStart(options);
 }
 
 export type DrainTiming = Omit<DrainOptions, "workerSocket" | "masterSocket">;
 
-/** `haptic agent drain` and the agent's drain socket. */
+/** Defaults for `haptic agent drain` and the agent's drain socket. */
 export const drainDefaults: DrainTiming = { quietMs: 5_000, limitMs: 45_000, ignoredFrontends: [] };
 
 export interface RunningAgent {
-  /** `https://127.0.0.1:5555` */
+  /** For example `https://127.0.0.1:5555`. */
   readonly url: string;
-  /** HAProxy is found and brought to the claimed set; stays true until HAProxy is stopped after a drain. */
+  /** True from when HAProxy is connected and matches the applied plan, until it stops after a drain. */
   readonly isReady: () => boolean;
-  /** Where metrics are served; 0 = nowhere. */
+  /** 0 if metrics are not served. */
   readonly metricsPort: number;
   close(): Promise<void>;
 }
@@ -167,7 +167,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const readState = async (query: { verify: boolean; plan: boolean }): Promise<AgentResponse> => {
       if (!store.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
-        // Until the worker was brought to the claimed set the journal alone says what it lacks.
+        // Do not checkpoint before the worker is reconciled: only the journal records which operations it lacks.
         if (ready)
           await store
             .checkpoint()
@@ -324,7 +324,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
   }
 }
 
-/** First components, inside the base directory, that belong to sockets and the link to the state. */
+/** The top-level names in the base directory that these paths occupy. Manifests may not use them. */
 function reservedNames(baseDir: string, paths: readonly string[]): ReadonlySet<string> {
   const names = new Set<string>();
   for (const path of paths) {

@@ -1,4 +1,4 @@
-/** Gives the agent's charts their actors and actions. */
+/** Provides the actors and actions of the agent's state machines. */
 import { createActor, fromPromise, type ActorRefFrom } from "xstate";
 import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
 import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
@@ -17,7 +17,7 @@ export interface AgentDeps {
   readonly starts: PrepareHandler;
   readonly reloadIntervalMs: () => number;
   readonly onReady: () => void;
-  /** `what` failed; the charts go on. */
+  /** Reports that the step named `what` failed. The state machines continue. */
   readonly onFailure: (what: string, error: unknown) => void;
   readonly onReloadStarted: () => void;
   readonly onReloaded: () => void;
@@ -25,7 +25,7 @@ export interface AgentDeps {
   readonly onHandover: () => void;
   /** Milliseconds that the next reload has to wait for old workers. */
   readonly weigh: () => Promise<number>;
-  /** Files have been written, and nobody waits. */
+  /** Called when the agent is idle after writing files. */
   readonly tidyMemory: () => void;
 }
 
@@ -39,7 +39,7 @@ interface ByReload {
   readonly id: number | undefined;
 }
 
-/** An actor in its first state; call `start()`. */
+/** Creates the actor without starting it. */
 export function wireAgent(deps: AgentDeps): AgentActor {
   const { store, handler, starts } = deps;
   const apply = agentApplyMachine.provide({
@@ -104,11 +104,11 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       schedule: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
       fold: fromPromise(async ({ signal }): Promise<FoldEnd> => {
-        // Before the files hold what a new worker, loaded behind our back, may not have taken. Not at once after the
-        // operations: the answer to whoever waits for the change would share HAProxy with it.
+        // Detect an external reload before the checkpoint drops operations that the new worker may lack. Checking right
+        // after the operations would compete for HAProxy with clients that wait for the change.
         await store.checkWorker();
         if (signal.aborted) return "whole";
-        // An apply that is under way is read back with the next fold.
+        // An apply in progress is read back at the next checkpoint.
         const isOther = await readBack(store).catch((error: unknown) => {
           deps.onFailure("readBack", error);
           return false;

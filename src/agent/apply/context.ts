@@ -1,4 +1,4 @@
-/** One apply request from its arrival to its answer, and the answers' texts. */
+/** The state of one apply request, and the builders of the apply and state response bodies. */
 import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
@@ -25,23 +25,23 @@ export interface ApplyContext {
   readonly parts: ReadonlyMap<string, Part>;
   readonly planBlob: Part | undefined;
   readonly respond: (response: AgentResponse) => void;
-  /** Milliseconds, monotonic. */
+  /** Arrival time in milliseconds, from the monotonic clock. */
   readonly received: number;
   readonly marks: { staged: number; admitted: number; written: number; operated: number };
   way?: ApplyAction;
   set?: StagedSet;
   entry?: EntryRecord;
-  /** Why a reload follows though no operation was refused. */
+  /** Why a reload is needed although no operation was rejected. */
   failure?: string;
   /** The draining server or backend whose name the operations need. */
   nameInUse?: string | undefined;
-  /** The set is in the model already (an operation was refused, a reload follows). */
+  /** True once the model includes this request's file set. */
   taken?: boolean;
   ops: readonly Op[];
   outcomes: readonly OpOutcome[];
   verdict?: ReloadVerdict & { readonly tookMs: number };
   rolledBack?: { readonly reloaded: boolean };
-  /** HAProxy has refused this set before and was not asked. */
+  /** Set if HAProxy recently rejected the same file set, so no reload was attempted. */
   knownBad?: Rejection;
 }
 
@@ -132,7 +132,7 @@ export function stateOf(store: StateStore, extras: StateExtras): AgentState {
     haproxy: info === undefined ? null : haproxyIdentity(info),
     generation: model.generation,
     ...identitiesOf(model, store.tree),
-    // Of files that are not what they were nobody can say which plan they are.
+    // Files that were modified outside the agent no longer match any plan.
     ...(store.suspect && { applied_plan_id: "", applied_plan_proof: "" }),
     applied_token: model.token,
     applied_plan_stored: extras.planStored,

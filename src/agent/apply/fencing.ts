@@ -1,4 +1,6 @@
-/** May this manifest be applied to what the pod holds? Compared with the model, that is with the journal's tail. */
+/**
+ * Fencing: decides whether a manifest may be applied, by comparing it with the agent's model (checkpoint plus journal).
+ */
 import type { Conflict, Manifest, Token } from "../api.ts";
 import type { Model } from "../state/model.ts";
 import { identitiesOf, checksumOf } from "../state/plan-checksums.ts";
@@ -8,7 +10,7 @@ export interface FenceView {
   readonly lkgChecksum: string;
 }
 
-/** What an admitted manifest asks for. `noop` = this plan is applied already. */
+/** How an accepted manifest is applied. `noop` means that the plan is already applied. */
 export type ApplyAction = "noop" | "runtime" | "file_only" | "reload" | "scheduled" | "revert";
 
 export type FenceVerdict =
@@ -30,8 +32,8 @@ export function compareTokens(a: Token, b: Token): number {
 }
 
 /**
- * The order of the questions matters: a stale leader must hear that it is stale, whatever else is wrong; a repeated
- * apply must succeed although its "previous plan" is no longer the previous one.
+ * Accepts or rejects a manifest. The order of the checks matters: a stale leader must get `stale_epoch` whatever else
+ * is wrong, and a repeated apply must succeed although its expected previous plan is outdated.
  */
 export function admit(model: Model, manifest: Manifest, view: FenceView): FenceVerdict {
   const reject = (reason: Conflict["reason"], message: string): FenceVerdict => ({
@@ -72,7 +74,7 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
   if (expected !== undefined && compareTokens(expected, model.token) !== 0)
     return reject("prev_mismatch", "the pod's plan was applied with another token");
   if (manifest.mode === "reload") {
-    // It was read while its reload ran: what was to follow by one more may go without.
+    // The controller read the state during a reload that has since finished. A new diff may need no reload.
     const believed = manifest.expected_worker_ops_plan_id ?? current;
     if (!full && settled && believed !== current)
       return reject("worker_ops_mismatch", `the worker runs ${name(current)} by now, not ${name(believed)}`);
@@ -93,7 +95,7 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
   return { ok: true, way: hasOps ? "runtime" : "file_only" };
 }
 
-/** A proof was given, and it is another one. */
+/** True if both checksums are known and differ. */
 function isOther(given: string | undefined, held: string): boolean {
   return given !== undefined && given !== "" && held !== "" && given !== held;
 }

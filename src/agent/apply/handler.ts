@@ -1,6 +1,6 @@
 /**
- * Where requests meet the charts: tickets in, steps by number, answers out. Each method is one step that a chart's actor
- * calls; what a step needs of the request is on its ticket.
+ * Connects HTTP apply requests to the state machines. The machines carry only a request ID; each method here is one
+ * step that they invoke, and finds the request's data in its ApplyContext.
  */
 import { rmSync } from "node:fs";
 import { AgentRequestError } from "../../common/errors.ts";
@@ -28,7 +28,7 @@ export interface ApplyHandlerOptions {
   /** Milliseconds: wall clock and monotonic. */
   readonly now: () => number;
   readonly monotonic: () => number;
-  /** When a reload that is wanted now would begin. */
+  /** The earliest time at which the rate limit allows a reload, in Unix milliseconds. */
   readonly nextReloadAt: () => number;
   readonly onRemovals: () => void;
   readonly onOwnReload: (reload: OwnReload) => void;
@@ -53,7 +53,7 @@ export class ApplyHandler {
     return this.#options.store;
   }
 
-  /** A new ticket; the promise is its answer. */
+  /** Registers a request. Returns its ID and a promise of its response. */
   open(body: ApplyBody): { id: number; response: Promise<AgentResponse> } {
     this.#last += 1;
     const id = this.#last;
@@ -71,7 +71,7 @@ export class ApplyHandler {
         respond: (given) => {
           this.#contexts.delete(id);
           resolve(given);
-          // What the set needed of them lies in its folder by now.
+          // The checkpoint has hard-linked the staged files that it needs.
           for (const part of [...body.parts.values(), body.plan])
             if (part !== undefined && "path" in part) rmSync(part.path, { force: true });
         },
@@ -80,7 +80,7 @@ export class ApplyHandler {
     return { id, response };
   }
 
-  /** Refuses early what cannot pass, so that its body is not staged. */
+  /** Runs the fencing checks on the manifest alone, so that a rejected request's body is not staged. */
   preview(manifest: Manifest): AgentResponse | undefined {
     const verdict = admit(this.#store.model, manifest, this.#store.tree);
     return verdict.ok ? undefined : { status: 409, body: verdict.conflict };
@@ -126,7 +126,7 @@ export class ApplyHandler {
     return context.nameInUse === undefined ? "operate" : "reload";
   }
 
-  /** The worker still runs the last known good set: only the files have to go back. */
+  /** True if the worker still runs the last known good set, so that only the files need reverting. */
   #revertsFilesOnly(): boolean {
     const { model, tree } = this.#store;
     return model.workerOpsPlanId === tree.lkgPlanId && model.runningPlanId === tree.lkgPlanId;
@@ -158,7 +158,7 @@ export class ApplyHandler {
     if (hasRemovals) this.#options.onRemovals();
   }
 
-  /** The operations or what follows them could not be done. */
+  /** Records why the operations or their commit failed, for the response. */
   recordFailure(id: number, error: unknown): void {
     this.#context(id).failure = error instanceof Error ? error.message : String(error);
   }
@@ -171,7 +171,7 @@ export class ApplyHandler {
     context.taken = true;
   }
 
-  /** The set is taken into the files, the reload comes later; what may run meanwhile runs now. */
+  /** Stores the file set for a later reload, runs the in-place operations and responds with `scheduled`. */
   async schedule(id: number): Promise<void> {
     const context = this.#context(id);
     if (context.taken !== true) {
@@ -207,7 +207,7 @@ export class ApplyHandler {
     return withoutDraining(this.#store, manifest.in_place_ops);
   }
 
-  /** False when nothing is owed any more (the pod went back to its last known good set meanwhile). */
+  /** Writes the files for a reload. Returns false if no reload is pending any more, as after a revert. */
   async takeForReload(id: number | undefined): Promise<boolean> {
     this.reloadPendingAt = undefined;
     if (id === undefined && this.#store.model.pendingReload === null) return false;
@@ -230,7 +230,7 @@ export class ApplyHandler {
     const { knownBad, model } = this.#store;
     if (!verdict.ok && this.#verdict === undefined)
       knownBad.remember(checksumOf(model, model.planId), verdict.output, this.#options.now());
-    // A reload of the restored set follows a refusal: the first verdict is the one to tell.
+    // A rejection may be followed by a reload of the restored set. Report the first result.
     this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - began };
     const context = id === undefined ? undefined : this.#contexts.get(id);
     if (context !== undefined) {
@@ -252,7 +252,7 @@ export class ApplyHandler {
     return touched;
   }
 
-  /** Answers whoever waited for this reload. */
+  /** Responds to the request that waited for this reload, if any. */
   async endReload(id: number | undefined, end: ReloadEnd): Promise<void> {
     this.ownReloads.ended(end, this.#store.model.planId, this.#options.now());
     const context = id === undefined ? undefined : this.#contexts.get(id);
@@ -300,7 +300,7 @@ export class ApplyHandler {
     const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
     const { inventory, options } = this.#store;
     Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
-    // It is told once, so not to a promotion: nothing is published of its answer.
+    // A recovery reload is reported only once, and the controller does not publish `noop` responses.
     const own = mode === "noop" ? undefined : this.ownReloads.takeUnreported();
     if (own !== undefined) result.own_reload = own;
     this.#store.lastApply = result;
@@ -314,7 +314,7 @@ export class ApplyHandler {
   }
 }
 
-/** `PUT /v1/plan`: only for the plan that the pod holds when the blob begins and when it ends. */
+/** Handles `PUT /v1/plan`. The blob is stored only if its plan is the applied one both before and after the upload. */
 export async function storePlan(
   store: StateStore,
   plans: PlanStore,
@@ -324,7 +324,7 @@ export async function storePlan(
   const proof = (): string => checksumOf(store.model, store.model.planId);
   const isHeld = (): boolean => plan.id === store.model.planId && (plan.proof === "" || plan.proof === proof());
   if (plan.id === "" || !isHeld()) {
-    // Nothing of it is written, but a body that is too large or too slow is told so, whatever its plan.
+    // Drain the body without storing it, so that the size and time limits still produce their errors.
     for await (const _ of blob);
     if (plan.id === "") throw new AgentRequestError("plan_id is missing");
   } else if (await plans.store(plan.id, blob, isHeld)) {

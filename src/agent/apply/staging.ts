@@ -1,4 +1,4 @@
-/** From a manifest and its parts to verified changes: every digest of what is new, and every file's root. */
+/** Turns a manifest and its body parts into file changes, verifying each new block's digest and each file's digest. */
 import { readFile } from "node:fs/promises";
 import { AgentRequestError } from "../../common/errors.ts";
 import { totalSize } from "../../plan/index.ts";
@@ -16,10 +16,10 @@ export interface StagedSet {
   /** New or changed files; null = removed. */
   readonly changes: Map<string, StoredFile | null>;
   readonly journal: JournalFile[];
-  /** The bytes for the journal, in its order. */
+  /** The new blocks' bytes, in the order in which `journal` lists them. */
   readonly blocks: Uint8Array[];
   readonly removed: string[];
-  /** Some content lies in staged files, or is too much for the journal: fold before anything is operated. */
+  /** True if content is in staged files or too large for the journal. A checkpoint must then precede the operations. */
   readonly large: boolean;
 }
 
@@ -27,7 +27,7 @@ export type StagingOutcome =
   | { readonly ok: true; readonly set: StagedSet }
   | { readonly ok: false; readonly missing: string[] };
 
-/** More than this goes to the files at once instead of through the journal, in bytes. */
+/** Changes larger than this many bytes go straight to a checkpoint instead of into the journal. */
 const JOURNAL_LIMIT = 1024 * 1024;
 
 /** @throws AgentRequestError when a digest or size is not what the manifest says. */
@@ -64,7 +64,7 @@ export async function stage(
   if (missing.length > 0) return { ok: false, missing };
   const removed = removals(files, manifest);
   for (const path of removed) changes.set(path, null);
-  // The manifest's own paths were judged together; those of a difference have to fit the held ones too.
+  // The manifest's paths were validated against each other. A delta must also not collide with the stored paths.
   if (manifest.files === undefined && [...changes.keys()].some((path) => mayCollide(files, path)))
     checkPathSet([...files.keys(), ...changes.keys()].filter((path) => changes.get(path) !== null));
   large ||= blocks.reduce((sum, block) => sum + block.length, 0) > JOURNAL_LIMIT;

@@ -1,4 +1,4 @@
-/** The steps of one apply, of a reload and of a roll back, on what the agent holds. The charts call them in their order. */
+/** The steps of an apply, a reload and a rollback. The agent's state machines decide their order. */
 import { AgentRequestError, AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
 import {
   masterReload,
@@ -27,7 +27,7 @@ export type StageOutcome =
 
 const NOTHING: StagedSet = { changes: new Map(), journal: [], blocks: [], removed: [], large: false };
 
-/** Promotes, asks the fence, verifies what came. Nothing has changed for the worker or the files afterwards. */
+/** Promotes a validated plan, runs the fencing checks and verifies the content. The new set is not applied yet. */
 export async function stageApply(
   store: StateStore,
   manifest: Manifest,
@@ -42,7 +42,7 @@ export async function stageApply(
     return { kind: "noop" };
   }
   if (verdict.way === "revert") {
-    // The other set's files are described against the folder in force: nothing may be left to fold.
+    // `filesOf` compares with the last checkpoint, so the checkpoint must be current.
     await store.checkpoint();
     return { kind: "change", way: "revert", set: lastGoodSet(store) };
   }
@@ -61,7 +61,7 @@ export async function stageApply(
   return { kind: "change", way, set };
 }
 
-/** The gate has passed the applied plan: it is the last known good set from now on. */
+/** Promotes the applied plan to last known good if the manifest says that it passed validation. */
 async function promoteIfValidated(store: StateStore, manifest: Manifest): Promise<void> {
   const plan = manifest.validated_plan_id;
   if (plan === undefined || plan === "" || plan !== store.model.planId || plan === store.tree.lkgPlanId) return;
@@ -80,7 +80,7 @@ function takeToken(store: StateStore, manifest: Manifest): void {
   }
 }
 
-/** A changed file that only a reload takes up, although the controller sent it without one. */
+/** True if a changed general file has `reload_on_change`, even if the controller requested no reload. */
 function needsReload(store: StateStore, set: StagedSet): boolean {
   for (const [path, file] of set.changes) {
     const flagged = file ?? store.model.files.get(path);
@@ -103,7 +103,7 @@ function differenceTo(store: StateStore, files: ReadonlyMap<string, StoredFile>)
   return { ...NOTHING, changes, removed, large: true };
 }
 
-/** Operations in place are a difference to what the worker has: to anything else they could do the wrong thing. */
+/** Whether the worker's runtime state is the one that the in-place operations were computed against. */
 export function fitsWorker(store: StateStore, manifest: Manifest): boolean {
   const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: proof } = manifest;
   const { model } = store;
@@ -143,8 +143,8 @@ export function entryOf(
 }
 
 /**
- * Writes the entry; a large set goes to the files at once, marked as owed until its operations are done.
- * From here on a kill leads to the new set.
+ * Writes the entry to the journal. A large set is checkpointed at once, with a reload marked as pending until its
+ * operations finish. After this step, crash recovery arrives at the new set.
  */
 export async function writeEntry(store: StateStore, entry: EntryRecord, set: StagedSet): Promise<void> {
   if (!set.large) {
@@ -163,7 +163,7 @@ export async function writeEntry(store: StateStore, entry: EntryRecord, set: Sta
   try {
     await store.checkpoint();
   } catch (error) {
-    // The entry says `staged`: a restart skips it, since no fold of its number exists.
+    // Recovery skips the journal entry: it is marked `staged`, and no checkpoint has its sequence number.
     store.abandon(before);
     throw error;
   }
@@ -174,7 +174,7 @@ export interface Operated {
   readonly outcomes: OpOutcome[];
 }
 
-/** Runs an entry's operations. A connection that ends midway counts as a refusal. */
+/** Runs an entry's operations. A lost connection counts as a rejection. */
 export async function operateEntry(
   store: StateStore,
   entry: EntryRecord,
@@ -185,7 +185,7 @@ export async function operateEntry(
     const outcomes: OpOutcome[] = [];
     for (let at = 0; at < entry.ops.length; at += LIMITS.opsPerBatch) {
       const batch = entry.ops.slice(at, at + LIMITS.opsPerBatch);
-      // A reload follows: what comes after would be in vain.
+      // After a rejection a reload follows, so skip the remaining batches, unless they are in-place operations.
       if (entry.scheduled || outcomes.every((outcome) => outcome.ok))
         outcomes.push(...(await store.operate(batch, set?.changes, redo, entry.scheduled)));
       else
@@ -200,7 +200,7 @@ export async function operateEntry(
   }
 }
 
-/** The operations are done: says so in the journal and makes the entry the tail. */
+/** Records in the journal that the operations succeeded, and applies the entry to the model. */
 export function commitEntry(store: StateStore, entry: EntryRecord, set: StagedSet): void {
   const { pid, startMicros } = store.worker;
   store.append({ type: "done", seq: store.nextSeq(), entry: entry.seq, worker: { pid, startMicros } });
@@ -209,8 +209,8 @@ export function commitEntry(store: StateStore, entry: EntryRecord, set: StagedSe
 }
 
 /**
- * An operation was refused: the set is right, the worker is not. The reload that mends it is owed from now on. The entry is in
- * the journal, so it goes forward also where the files cannot be written: the next entry must stand on it.
+ * Accepts the file set after a rejected operation, and marks a reload as pending to repair the worker. The model takes
+ * the entry even if the checkpoint fails, because it is already in the journal and the next entry builds on it.
  */
 export async function requireReload(
   store: StateStore,
@@ -227,7 +227,7 @@ export async function requireReload(
   store.requireReload(reason);
 }
 
-/** Takes a set that only a reload brings into force; the set before it is kept for roll back. */
+/** Writes a file set that needs a reload. The previous set is kept for rollback. */
 export async function takeForReload(
   store: StateStore,
   manifest: Manifest,
@@ -245,7 +245,9 @@ export async function reloadMaster(store: StateStore, timeoutMs: number): Promis
   return store.tree.whileRead(() => masterReload(store.options.masterSocket, timeoutMs));
 }
 
-/** After a reload: attaches to the new worker and notes that it was loaded from the set, which is thereby known good. */
+/**
+ * Attaches to the new worker after a reload, records the set that it loaded and promotes that set to last known good.
+ */
 export async function adoptWorker(store: StateStore, former: WorkerIdentity | undefined): Promise<WorkerInfo> {
   const worker = await store.attach();
   if (sameWorker(worker, former)) {
@@ -256,7 +258,7 @@ export async function adoptWorker(store: StateStore, former: WorkerIdentity | un
   return worker;
 }
 
-/** A worker that HAProxy started from the folded set, without our reload. */
+/** Records that a worker which the agent did not start has loaded the last checkpoint. */
 export function adoptStarted(store: StateStore): void {
   const { pid, startMicros } = store.worker;
   store.append({
@@ -275,8 +277,8 @@ export function noteLoaded(store: StateStore): void {
 }
 
 /**
- * HAProxy refused the set: the former one comes back. Returns true when the worker took operations meanwhile, so that
- * only a reload of the restored set makes it what the files say.
+ * Restores the previous file set after HAProxy rejected a reload. Returns true if the worker has run operations since,
+ * so that the restored set must be reloaded too.
  */
 export async function rollBack(store: StateStore): Promise<boolean> {
   await store.checkpoint();

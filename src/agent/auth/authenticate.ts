@@ -1,4 +1,4 @@
-/** Who may speak to the agent's API: the one controller, by its certificate or, in the legacy form, by a password. */
+/** Authenticates the controller to the agent's API, by client certificate or by legacy HTTP Basic. */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
@@ -15,7 +15,7 @@ export interface TlsIdentity {
   readonly basic?: never;
 }
 
-/** HTTP Basic without TLS: for networks that are private as a whole. */
+/** HTTP Basic without TLS, for fully private networks. */
 export interface BasicIdentity {
   readonly basic: BasicCredentials;
   readonly tlsDir?: never;
@@ -24,10 +24,10 @@ export interface BasicIdentity {
 
 export type AgentIdentity = TlsIdentity | BasicIdentity;
 
-/** Why the peer may not speak; undefined when it may. */
+/** Returns an error response if the client is not allowed; otherwise undefined. */
 export type Gate = (request: IncomingMessage) => AgentResponse | undefined;
 
-/** Judges a connection once. */
+/** Checks the client certificate, once per connection. */
 export function certificateGate(clientName: string): Gate {
   const decisions = new WeakMap<TLSSocket, AgentResponse | "trusted">();
   return ({ socket }) => {
@@ -56,7 +56,9 @@ const ASKS: AgentResponse = {
   headers: { "www-authenticate": 'Basic realm="haptic agent", charset="UTF-8"' },
 };
 
-/** Judges each request. How long it takes says nothing of the credentials: digests under a key of this process are compared. */
+/**
+ * Checks each request. Compares HMACs under a per-process key, so that timing reveals nothing about the credentials.
+ */
 export function basicGate({ username, password }: BasicCredentials): Gate {
   const key = randomBytes(32);
   const digest = (text: Buffer): Buffer => createHmac("sha256", key).update(text).digest();
@@ -68,8 +70,8 @@ export function basicGate({ username, password }: BasicCredentials): Gate {
 }
 
 /**
- * HTTP Basic is used only where it was chosen as a whole: TLS turned off and both variables set.
- * @throws UsageError where a part of it is missing, or there beside TLS. It names variables, never what they hold.
+ * Returns HTTP Basic credentials if TLS is off and both variables are set.
+ * @throws UsageError if a variable is missing without TLS, or set with TLS. The message never contains their values.
  */
 export function chosenBasic(
   isTlsOff: boolean,

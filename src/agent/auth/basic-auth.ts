@@ -1,11 +1,11 @@
-/** Username and password of HTTP Basic, which agents and controllers use in place of certificates only where that was chosen. */
+/** HTTP Basic credentials, the opt-in alternative to mutual TLS between controller and agents. */
 
 export interface BasicCredentials {
   readonly username: string;
   readonly password: string;
 }
 
-/** What of it HTTP Basic cannot carry (RFC 7617: the first colon divides, control characters are not allowed); undefined = nothing. */
+/** Returns an error message if RFC 7617 forbids the credentials: a colon in the username, or a control character. */
 export function checkBasic(
   { username, password }: BasicCredentials,
   usernameName: string,

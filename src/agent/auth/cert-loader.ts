@@ -1,4 +1,6 @@
-/** A directory with `tls.crt`, `tls.key` and `ca.crt`, read again when its revision changes (Kubernetes turns `..data`). */
+/**
+ * Loads `tls.crt`, `tls.key` and `ca.crt` from a directory, and reloads them when they change, as in a Secret volume.
+ */
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
@@ -17,13 +19,12 @@ export class CredentialDirectory {
   readonly #onUnusable: (error: Error) => void;
   #revision = "";
   #credentials: Credentials | undefined;
-  /** Why what lies there now is not in use; "" = it is. */
+  /** The last load error, so that it is reported only once; "" if there is none. */
   #obstacle = "";
 
   /**
-   * `onUnusable` hears once of new files that cannot be used.
-   *
-   * @throws AgentTreeError when a file is missing, or they do not belong together.
+   * `onUnusable` is called once when updated files cannot be used.
+   * @throws AgentTreeError if a file is missing or the key does not match the certificate.
    */
   constructor(dir: string, onUnusable: (error: Error) => void = () => undefined) {
     this.#dir = dir;
@@ -36,19 +37,19 @@ export class CredentialDirectory {
   }
 
   /**
-   * Looks at the files; true when others are in use than before. Three stats and nothing else while nothing changes: an apply waits for
-   * them. What cannot be read or used at the moment, half written as it may be, leaves the former credentials in use, and is looked at
-   * again the next time.
+   * Reloads changed files, and returns true if the credentials changed. Unchanged files cost only three stat calls,
+   * because applies wait for this. Unusable files, such as half-written ones, keep the previous credentials and are
+   * retried on the next call.
    */
   refresh(): boolean {
     try {
       const revision = this.#look();
       if (revision === this.#revision) return false;
       const [cert, key, ca] = FILES.map((name) => readFileSync(join(this.#dir, name))) as [Buffer, Buffer, Buffer];
-      // It throws where the key is of another certificate, or one of them is cut short.
+      // Throws if the key does not match the certificate or a file is truncated.
       createSecureContext({ cert, key, ca });
       const isTorn = this.#look() !== revision;
-      // They turned while they were read.
+      // The files changed while they were being read.
       if (isTorn && this.#credentials !== undefined) return false;
       this.#credentials = { cert, key, ca };
       this.#revision = isTorn ? "" : revision;

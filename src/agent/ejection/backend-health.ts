@@ -1,7 +1,7 @@
 /** Decides which servers of one backend leave and rejoin the rotation. Pure: callers supply counters, probes and time. */
 import type { ServerStats } from "../../haproxy/index.ts";
 
-/** Failures in a row, after the one that drew attention to the backend. */
+/** Consecutive failures that make a server a suspect, not counting the failure that marked its backend. */
 const THRESHOLD = 2;
 const MIN_EJECTION_MS = 5_000;
 /** Waits before a trial, for a server that fails requests but passes probes. */
@@ -17,7 +17,7 @@ export interface Action {
   readonly server: string;
   /** The limit to set: a low one for a trial, and the configured one after it. */
   readonly maxconn?: number;
-  /** Of a trial: the limit that ends it. */
+  /** For a trial: the configured limit, to restore afterwards. */
   readonly configuredMaxconn?: number;
   /** Whether the server changes between serving and ejected, as opposed to a trial's start or failure. */
   readonly isNew: boolean;
@@ -31,7 +31,7 @@ type Phase =
 interface Server {
   stats: ServerStats;
   phase: Phase;
-  /** Since the last response. */
+  /** Errors since the server's last response. */
   errors: number;
   abandoned: number;
   failedTrials: number;
@@ -49,7 +49,7 @@ export class BackendHealth {
     return [...this.#servers].filter(([, { phase }]) => phase !== SERVING).map(([name]) => name);
   }
 
-  /** Takes new counters. A new worker has counted from zero, and does not know the ejections. */
+  /** Records new counters. A new worker starts its counters at zero and has no ejections. */
   observe(all: readonly ServerStats[], now: number, isNewWorker: boolean): void {
     const present = new Set(all.map(({ name }) => name));
     for (const [name, server] of this.#servers) {
@@ -79,7 +79,7 @@ export class BackendHealth {
     return [...this.#servers.values()].filter(isSuspect).map(({ stats }) => stats);
   }
 
-  /** Returns the actions since the last call. `probes` tells by name whether a server is alive. */
+  /** Returns the actions since the last call. `probes` maps each server name to whether it is alive. */
   decide(probes: ReadonlyMap<string, boolean>, now: number): Action[] {
     for (const [name, server] of this.#servers) {
       const isAlive = probes.get(name);
@@ -131,7 +131,7 @@ export class BackendHealth {
     Object.assign(server, { phase: { kind: "ejected", since: now, failsProbes }, errors: 0, abandoned: 0 });
   }
 
-  /** Lets one request at a time through. Servers without HTTP responses to judge by simply return. */
+  /** Starts a trial that lets one request at a time through. A non-HTTP server is restored instead. */
   #try(server: Server, now: number): void {
     const { name, isHttp, sessions, maxconn } = server.stats;
     if (!isHttp) return this.#restore(server);

@@ -37,7 +37,7 @@ export class Ejector {
   /** Backends to read, longest waiting first. */
   readonly #queue = new Set<string>();
   #round: { readonly session: RuntimeSession; readonly backends: readonly string[] } | undefined;
-  /** A worker whose configuration does not ask for ejection. */
+  /** A worker whose configuration does not enable ejection. */
   #ignored: WorkerIdentity | undefined;
   #tcpFailure = "";
 
@@ -75,7 +75,7 @@ export class Ejector {
       const watched = this.#watched.get(backend)!;
       watched.probes.clear();
       const suspects = watched.health.suspects(this.#deps.monotonic());
-      // The start moves with time, so that the same servers do not always take the share.
+      // Rotate the start, so that all suspects are probed eventually.
       const start = Math.floor(watched.readAt) % Math.max(1, suspects.length);
       return [...suspects.slice(start), ...suspects.slice(0, start)]
         .slice(0, share)

@@ -1,4 +1,4 @@
-/** Gives the ejection statechart its actors. */
+/** Provides the actors of the ejection state machine. */
 import { createActor, fromPromise } from "xstate";
 import { agentEjectionMachine } from "../../../machines/agent/agentEjection.ts";
 import type { Ejector } from "./ejector.ts";

@@ -1,4 +1,4 @@
-/** How long a request's body may take: one slow client holds no memory and no room on the disk for ever. */
+/** Timeouts for request bodies, so that a slow client cannot hold memory and disk space indefinitely. */
 import type { IncomingMessage } from "node:http";
 import { AgentRequestError } from "../../common/errors.ts";
 
@@ -13,17 +13,20 @@ export interface BodyTimeouts {
 export const BODY_TIMES: BodyTimeouts = { idleMs: 10_000, totalMs: 60_000 };
 
 export interface BodyTimeout {
-  /** Bytes came. @throws AgentRequestError (408) when it was too long in all. */
+  /**
+   * Call for each chunk.
+   * @throws AgentRequestError (408) if the total timeout has passed.
+   */
   readonly came: () => void;
-  /** The body is there. */
+  /** Call when the body is complete. */
   readonly over: () => void;
 }
 
 const tooSlow = (what: string): AgentRequestError => new AgentRequestError(`the body came too slowly: ${what}`, 408);
 
 /**
- * `onIdle` hears when nothing came for too long; the reader then still waits. A process that was stopped itself finds its time
- * over before it has looked at what came: it looks first.
+ * Starts the timeouts. `onIdle` is called on the idle timeout, while the reader is still waiting. The socket is checked
+ * once more first, because after a process pause the timer fires before buffered data is read.
  */
 export function watchBody(
   request: IncomingMessage,

@@ -1,8 +1,10 @@
 /**
- * The agent's unix socket inside the pod: state and health without network credentials, and the start wrapper's wish for
- * whole files. Who listens there holds the lock on the tree: agent and wrapper never write at once. The lock itself is an
- * abstract socket named by the folder's inode, which the kernel gives to one process of the pod and takes back at its death;
- * a path alone could be listened on by two who start in the same moment, each having found it free.
+ * The agent's pod-local Unix socket and file tree lock. The socket serves state and health without credentials, and the
+ * start wrapper's requests to prepare the files.
+ *
+ * Only the lock holder listens, so the agent and the wrapper never write at once. The lock is an abstract socket named
+ * after the directory's inode, which the kernel grants to one process and releases when it exits. A socket path alone
+ * would let two processes that start together both find it free.
  */
 import { mkdirSync, rmSync, statSync } from "node:fs";
 import { connect, createServer as createGuard, type Server as Guard, type Socket } from "node:net";
@@ -32,7 +34,7 @@ export class LocalLock {
     this.#server = server;
   }
 
-  /** undefined = another process holds it. */
+  /** Takes the lock, or returns undefined if another process holds it. */
   static async tryTake(path: string): Promise<LocalLock | undefined> {
     mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
     const waiting = new Set<Socket>();
@@ -55,9 +57,9 @@ export class LocalLock {
   }
 
   /**
-   * The same for an agent: a start wrapper that is at work, as when both containers of a pod start together, is waited for. It
-   * answers no health request.
-   * @throws AgentTreeError when another agent holds it.
+   * Takes the lock for an agent, waiting while the start wrapper holds it, as when both containers start together. The
+   * wrapper is recognized by not responding to health requests.
+   * @throws AgentTreeError if another agent holds the lock.
    */
   static async takeAfterWrapper(path: string): Promise<LocalLock> {
     for (;;) {
@@ -78,7 +80,7 @@ export class LocalLock {
     });
   }
 
-  /** Requests that came before are answered now. */
+  /** Starts serving requests, including those that are already waiting. */
   serve(handler: LocalHandler): void {
     this.#handler.resolve(handler);
   }
@@ -95,7 +97,7 @@ function guardOf(path: string): string {
   return `\0haptic:${dev}:${ino}:${basename(path)}`;
 }
 
-/** Listens on an abstract address and holds open whoever connects; undefined when somebody else listens there. */
+/** Listens on an abstract socket and keeps its connections open. Returns undefined if the address is in use. */
 function claim(address: string, connected: Set<Socket>): Promise<Guard | undefined> {
   return new Promise((resolve, reject) => {
     const guard = createGuard((socket) => {
@@ -121,11 +123,11 @@ async function isInService(path: string): Promise<boolean> {
 }
 
 /**
- * Asks a living agent; undefined when none listens.
- * @throws AgentTreeError when it answers with an error.
+ * Sends a request to a running agent; undefined if none listens.
+ * @throws AgentTreeError on an error response.
  */
 export async function requestAgent(path: string, method: string, target: string): Promise<unknown> {
-  // An agent asks nobody, but for one that may be there before it: see plain-server.ts.
+  // Imported lazily to save memory (see plain-server.ts): an agent calls this only if the lock is taken.
   const { request } = await import("node:http");
   return new Promise((resolve, reject) => {
     const outgoing = request({ socketPath: path, method, path: target }, (response) => {

@@ -1,4 +1,4 @@
-/** Addresses to listen on, as flags write them. */
+/** Parses the listen addresses of command-line flags. */
 import { UsageError } from "../../common/errors.ts";
 
 /** `host:port`, `:port` (every address) or `[v6]:port`. @throws UsageError naming the flag. */

@@ -16,18 +16,18 @@ export interface ApplyBody {
 }
 
 export interface BodyOptions {
-  /** Looks at the manifest before anything is staged; throws to refuse. */
+  /** Called with the manifest before any part is staged. Throws to reject the request. */
   readonly onManifest: (manifest: Manifest) => void;
   readonly stagingPath: () => string;
-  /** Bytes came; throws to refuse what comes too slowly. */
+  /** Called for each chunk. Throws to reject a body that is too slow. */
   readonly came?: () => void;
 }
 
-/** A part above this goes to disk, in bytes. */
+/** A part larger than this many bytes goes to disk. */
 const PART_IN_MEMORY = 1024 * 1024;
-/** All parts together in memory, in bytes. */
+/** The most bytes that all parts together may keep in memory. */
 const BODY_IN_MEMORY = 4 * 1024 * 1024;
-/** A body of up to so many bytes is read whole before it is looked at. */
+/** A body up to this size is buffered completely before it is parsed. */
 const WHOLE_BYTES = 256 * 1024;
 const MANIFEST_BYTES = 16 * 1024 * 1024;
 const HEADER_BYTES = 4096;
@@ -84,7 +84,7 @@ class PartSink {
   }
 }
 
-/** A link or file that somebody laid there is neither followed nor written over. */
+/** Creates the file exclusively, so that an existing link or file is neither followed nor overwritten. */
 async function openNew(nextPath: () => string): Promise<[path: string, file: FileHandle]> {
   for (let tries = 0; ; tries++) {
     const path = nextPath();
@@ -113,7 +113,7 @@ class BodyReader {
   }
 }
 
-/** @throws AgentRequestError for every breach of the form or a limit. */
+/** @throws AgentRequestError if the body is malformed or exceeds a limit. */
 export async function readApplyBody(request: IncomingMessage, options: BodyOptions): Promise<ApplyBody> {
   const boundary = /^multipart\/form-data;.*boundary=(?:"([^"]{1,70})"|([^;\s]{1,70}))/i.exec(
     request.headers["content-type"] ?? "",
@@ -147,7 +147,7 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
     }
   };
 
-  /** Eats what can be decided; leaves in `rest` what may be the beginning of a delimiter or header. */
+  /** Parses as much as possible, and leaves a possibly incomplete delimiter or header in `rest`. */
   const consume = async (): Promise<void> => {
     for (;;) {
       const at = rest.indexOf(delimiter);
@@ -222,7 +222,7 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
   }
 }
 
-/** What a small change sends: an iteration over the stream would cost more than everything else that is done with it. */
+/** Fast path for small bodies, where async iteration of the stream would be the largest cost. */
 function readWhole(request: IncomingMessage, size: number, came: BodyOptions["came"]): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
@@ -231,7 +231,7 @@ function readWhole(request: IncomingMessage, size: number, came: BodyOptions["ca
     request.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
       left -= chunk.length;
-      // The end is told some turns later.
+      // Do not wait for the `end` event, which comes a few event loop turns later.
       if (left <= 0) return whole();
       try {
         came?.();
@@ -247,7 +247,7 @@ function readWhole(request: IncomingMessage, size: number, came: BodyOptions["ca
   });
 }
 
-/** Content that belongs to no file would be dropped in silence. */
+/** Rejects a part that the manifest does not list, which would otherwise be dropped silently. */
 function checkParts(manifest: Manifest, parts: ReadonlyMap<string, Part>): void {
   if (parts.size === 0) return;
   const named = new Set((manifest.files ?? manifest.changed ?? []).map((file) => file.path));

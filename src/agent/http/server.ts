@@ -1,6 +1,6 @@
 /**
- * The agent's HTTP API: `/healthz` and `/readyz` for probes, `/v1/…` for the one controller it trusts. Over TLS 1.3; without TLS and with
- * HTTP Basic only where that was chosen.
+ * The agent's HTTP API: `/healthz` and `/readyz` for probes, and `/v1/…` for the controller. It uses mutual TLS 1.3, or
+ * HTTP Basic without TLS if that is configured.
  */
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
@@ -16,7 +16,7 @@ import type { AgentResponse } from "../apply/context.ts";
 export interface ServerHandlers {
   readonly isReady: () => boolean;
   readonly state: (query: { readonly verify: boolean; readonly plan: boolean }) => Promise<AgentResponse>;
-  /** A refusal that is certain from the manifest alone, before any body is read; throws AgentRequestError for limits. */
+  /** Checks the manifest before the other parts are read, and throws to reject the request. */
   readonly preview: BodyOptions["onManifest"];
   readonly stagingPath: () => string;
   readonly apply: (body: ApplyBody) => Promise<AgentResponse>;
@@ -24,23 +24,23 @@ export interface ServerHandlers {
     plan: { readonly id: string; readonly proof: string },
     blob: AsyncIterable<Uint8Array>,
   ) => Promise<AgentResponse>;
-  /** An apply is answered, whoever refused it. */
+  /** Called with every apply response, including rejections. */
   readonly onApplied: (result: AgentResponse) => void;
 }
 
 export interface ServerOptions {
   readonly identity: AgentIdentity;
   readonly handlers: ServerHandlers;
-  /** Milliseconds that never go back. */
+  /** Monotonic clock in milliseconds. */
   readonly monotonic: () => number;
   readonly bodyTimes?: BodyTimeouts;
-  /** New certificates cannot be used: the former ones stay. */
+  /** Called when updated certificates cannot be used. The previous ones stay in use. */
   readonly onUnusable: (error: Error) => void;
 }
 
 type Service = Required<Omit<ServerOptions, "identity" | "onUnusable">> & { readonly gate: Gate };
 
-/** Thrown by a handler to answer at once. */
+/** Thrown by a handler to respond immediately. */
 export class EarlyResponse extends Error {
   readonly result: AgentResponse;
   constructor(result: AgentResponse) {
@@ -59,12 +59,12 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
     keepAliveTimeout: 120_000,
     noDelay: true,
     headersTimeout: 10_000,
-    // What a refused body still sends is read no longer than this.
+    // Limits how long the rest of a rejected body is drained.
     requestTimeout: Math.max(10_000, 2 * bodyTimes.totalMs),
     connectionsCheckingInterval: 10_000,
   };
   if (identity.basic !== undefined) {
-    // Loaded here only: see plain-server.ts.
+    // Imported lazily to save memory; see plain-server.ts.
     const plain = await import("node:http");
     return plain.createServer(common, answering(basicGate(identity.basic)));
   }
@@ -79,7 +79,7 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
     { ...common, ...secure(), requestCert: true, rejectUnauthorized: false, handshakeTimeout: 10_000 },
     answering(certificateGate(identity.tlsClientName)),
   );
-  // Before the handshake begins: a connection is judged by the certificates that lie there now.
+  // Runs before the handshake, so that each connection uses the current certificates.
   server.prependListener("connection", () => {
     if (!directory.refresh()) return;
     server.setSecureContext(secure());
@@ -94,7 +94,7 @@ async function serve(service: Service, request: IncomingMessage, response: Serve
     if (response.headersSent) return void request.socket.destroy();
     late = errorResponse(error);
     send(request, response, late);
-    // The connection ends with its answer; who reads the body hears of that so only.
+    // The connection closes after the response. Only destroying the request wakes the body's reader.
     response.once("close", () => request.destroy(error));
   };
   let result: AgentResponse;
@@ -116,14 +116,14 @@ export function errorResponse(error: unknown): AgentResponse {
 }
 
 export function send(request: IncomingMessage, response: ServerResponse, result: AgentResponse): void {
-  // As text it leaves together with its head, in one write.
+  // Node sends a string body together with the headers in one write.
   const body = `${JSON.stringify(result.body)}\n`;
   const headers: Record<string, string | number> = {
     ...result.headers,
     "content-type": "application/json",
     "content-length": Buffer.byteLength(body),
   };
-  // The rest of a refused body is read and dropped, so that the client sees the answer; not without an end, though.
+  // A rejected body is drained so that the client sees the response. Close instead if it is too large or too slow.
   if (result.status === 413 || result.status === 408) headers["connection"] = "close";
   response.writeHead(result.status, headers);
   response.end(body);
@@ -166,7 +166,10 @@ async function route(
   }
 }
 
-/** A body as it comes. @throws AgentRequestError where it is larger than `limit` bytes, or too slow. */
+/**
+ * Yields the body's chunks.
+ * @throws AgentRequestError if the body exceeds `limit` bytes or is too slow.
+ */
 async function* piecesOf(request: IncomingMessage, limit: number, { came, over }: BodyTimeout): AsyncIterable<Buffer> {
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {

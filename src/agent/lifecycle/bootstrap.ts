@@ -32,7 +32,7 @@ frontend haptic-bootstrap
 `;
 }
 
-/** The first set. Its plan is unknown on purpose: the first apply brings everything. */
+/** The model of the bootstrap set. Its plan ID is empty on purpose, so that the first apply sends the full set. */
 export function bootstrapModel(options: BootstrapOptions): Model {
   const block = blockOf(Buffer.from(bootstrapConfig(options)));
   const file: StoredFile = {
@@ -48,7 +48,7 @@ export function bootstrapModel(options: BootstrapOptions): Model {
   return model;
 }
 
-/** Puts the first set into the files when there is none. */
+/** Writes the bootstrap set as the first checkpoint. */
 export async function ensureSet(tree: Tree, options: BootstrapOptions): Promise<Model> {
   const model = bootstrapModel(options);
   await tree.checkpoint(model);

@@ -1,4 +1,7 @@
-/** Draining before HAProxy is stopped: the reading, the wiring of its chart, and the socket that a preStop hook asks. */
+/**
+ * Drains HAProxy before it stops: reads its connection counters, wires the drain state machine and serves the preStop
+ * hook's socket.
+ */
 import { chmodSync, rmSync } from "node:fs";
 import { createActor, fromPromise } from "xstate";
 import { agentDrainMachine, type DrainEnd, type DrainReading } from "../../../machines/agent/agentDrain.ts";
@@ -14,35 +17,35 @@ import { listenPlain } from "../../common/plain-server.ts";
 import { errorResponse } from "../http/server.ts";
 
 export interface DrainOptions extends HaproxySockets {
-  /** No new connection for so long = quiet. */
+  /** HAProxy counts as quiet after this long without a new connection. */
   readonly quietMs: number;
-  /** Quiet or not, it ends after this. */
+  /** The drain ends after this long, even if HAProxy is not quiet. */
   readonly limitMs: number;
-  /** Frontends whose connections do not count: those of probes. */
+  /** Frontends whose connections are not counted, such as those for probes. */
   readonly ignoredFrontends: readonly string[];
 }
 
 export interface Drained {
   readonly end: DrainEnd;
-  /** Connections that came while it drained. */
+  /** Connections accepted during the drain. */
   readonly came: number;
 }
 
-/** Draining configurations answer their readiness path by `var(proc.haptic.draining) -m bool`. */
+/** Configurations fail their readiness path while `var(proc.haptic.draining) -m bool` is true. */
 const SET_DRAINING = "set var proc.haptic.draining bool(true)";
 /** Configurations add `Connection: close` to responses while this variable is set. */
 const CLOSE_CONNECTIONS = "set var proc.haptic.closing bool(true)";
-/** Every proxy, frontends alone, every server. */
+/** Statistics of all frontends. The arguments are proxy, type mask and server. */
 const SHOW_FRONTENDS = "show stat -1 1 -1";
 const LOOK_TIMEOUT_MS = 2_000;
 
 export interface Drain {
-  /** Settles when HAProxy may be stopped. HAProxy's absence is no fault: one that is not there takes no connections. */
+  /** Resolves when HAProxy may be stopped. An absent HAProxy is not an error, as it accepts no connections. */
   readonly over: Promise<Drained>;
   stop(): void;
 }
 
-/** `letGo` is called when HAProxy has been stopped after the drain: whoever holds a connection to it ends that one. */
+/** Starts a drain. `letGo` is called when HAProxy stops afterwards; the caller must then close its own connection. */
 export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const { promise, resolve } = Promise.withResolvers<Drained>();
   const actor = createActor(
@@ -56,7 +59,7 @@ export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   return { over: promise, stop: () => actor.stop() };
 }
 
-/** The same for who holds no connection. */
+/** Runs a drain to its end, for a caller that holds no connection to HAProxy. */
 export async function drain(options: DrainOptions): Promise<Drained> {
   const one = startDrain(options, () => undefined);
   try {
@@ -120,7 +123,7 @@ export interface DrainServer {
   close(): Promise<void>;
 }
 
-/** `GET /drain` on a unix socket; several who ask wait for the same drain. */
+/** Serves `GET /drain` on a Unix socket. Concurrent requests wait for the same drain. */
 export async function serveDrain(path: string, options: DrainOptions, letGo: () => void): Promise<DrainServer> {
   rmSync(path, { force: true });
   const begun = new Set<Drain>();
@@ -134,7 +137,7 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
     running = undefined;
     return { status: 200, body };
   };
-  // A drain is as long as it is.
+  // No request timeout: the response waits for the whole drain.
   const server = await listenPlain({ path }, (request, response) => {
     void handleRequest(request.method ?? "", request.url ?? "")
       .catch(errorResponse)
@@ -143,7 +146,7 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
         response.end(`${JSON.stringify(body)}\n`);
       });
   });
-  // For HAProxy's container, should it run as another user of the same group.
+  // HAProxy's container may run as another user of the same group.
   chmodSync(path, 0o660);
   return {
     close: () => {

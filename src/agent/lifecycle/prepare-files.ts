@@ -1,13 +1,13 @@
-/** What a start of HAProxy needs of the files: all that was accepted, or the set that HAProxy is known to take. */
+/** Prepares the files for an HAProxy start: either all accepted changes, or the last known good set. */
 import { join } from "node:path";
 import { bootstrapModel } from "./bootstrap.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 
 /**
- * The files hold all that was accepted. Where that cannot be done (the disk is full), HAProxy starts from the set in force all
- * the same, and the agent brings the worker what the journal holds besides.
- * @throws the reason when there is no set at all.
+ * Checkpoints all accepted changes. If that fails, as on a full disk, HAProxy starts from the last checkpoint and the
+ * agent replays the journal's operations on the worker.
+ * @throws the checkpoint's error if there is no earlier checkpoint.
  */
 export async function checkpointForStart(store: StateStore): Promise<void> {
   try {
@@ -18,8 +18,8 @@ export async function checkpointForStart(store: StateStore): Promise<void> {
 }
 
 /**
- * The files become the last known good set's, or the bootstrap's when there is none or it is in force already. Runs while
- * HAProxy is down.
+ * Restores the last known good set, or the bootstrap set if there is none or it is already active. Runs while HAProxy
+ * is down.
  */
 export async function returnToLastGood(store: StateStore): Promise<void> {
   const { model, tree } = store;

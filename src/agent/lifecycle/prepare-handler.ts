@@ -1,4 +1,4 @@
-/** The start wrapper's requests to a living agent: make the files whole, or go back to the last known good set. */
+/** Handles the start wrapper's requests to a running agent: write a checkpoint, or restore the last known good set. */
 import { AgentTreeError } from "../../common/errors.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { checkpointForStart, returnToLastGood } from "./prepare-files.ts";
@@ -20,7 +20,7 @@ export class PrepareHandler {
 
   /** The promise settles when the files are ready for HAProxy to read. */
   open(fallBack: boolean): { id: number; done: Promise<void> } {
-    // Below zero: the charts carry numbers of applies and of starts side by side.
+    // IDs are negative, so that they cannot collide with apply IDs in the state machine.
     this.#last -= 1;
     const id = this.#last;
     const done = new Promise<void>((resolve, reject) => this.#requests.set(id, { fallBack, resolve, reject }));

@@ -1,6 +1,7 @@
 /**
- * What the start wrapper does before `exec haproxy`: fold the journal, check with HAProxy itself, fall back to the last
- * known good set, print the configuration's path. With a living agent the agent does the file work: one writer.
+ * The start wrapper's work before `exec haproxy`: checkpoint the journal, validate with HAProxy, fall back to the last
+ * known good set, and return the configuration's path. If an agent is running, it writes the files, so that there is
+ * only one writer.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -12,7 +13,7 @@ import { requestAgent, LocalLock } from "../http/control-socket.ts";
 import type { AgentPaths } from "../options.ts";
 import { checkpointForStart, returnToLastGood } from "./prepare-files.ts";
 
-/** An agent that holds the lock is about to listen, or about to be gone. */
+/** Wait before retrying when an agent holds the lock but does not listen, because it is starting or stopping. */
 const RETRY_DELAY_MS = 20;
 
 export interface PrepareOptions extends AgentPaths {
@@ -25,7 +26,7 @@ export interface Prepared {
   /** Absolute path for `haproxy -f`. */
   readonly configPath: string;
   readonly set: "current" | "last-good" | "bootstrap";
-  /** What HAProxy said to a set that was passed over. */
+  /** HAProxy's output for each set that it rejected. */
   readonly refusals: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** Is an operation of a manifest of the right form? Whether HAProxy's command line takes its words is judged where they are written. */
+/** Validates the shape of a manifest's operations. Whether values are safe in a command is checked when it is built. */
 import { AgentRequestError } from "../../common/errors.ts";
 import type { Op, OpKind } from "../../plan/ops.ts";
 import { LIMITS } from "../api.ts";
@@ -7,7 +7,7 @@ import { checkPath } from "./validate-paths.ts";
 
 type Field = keyof Op;
 
-/** Fields without which an operation names nothing. */
+/** The required fields of each operation. */
 const SERVER: readonly Field[] = ["backend", "server"];
 const FILE: readonly Field[] = ["path"];
 const NEEDED: Readonly<Partial<Record<OpKind, readonly Field[]>>> = {

@@ -1,4 +1,4 @@
-/** Which paths a manifest may name. The agent owns one tree; nothing may leave it or meet the agent's own files. */
+/** Validates manifest paths: none may leave the agent's directory or collide with the agent's own files. */
 import { AgentRequestError } from "../../common/errors.ts";
 import { LIMITS } from "../api.ts";
 
@@ -6,12 +6,12 @@ import { LIMITS } from "../api.ts";
 export const CURRENT_LINK = "current";
 /** The agent's own folder inside the base directory (a manifest cannot name it: it begins with a dot). */
 export const PRIVATE_DIR = ".haptic";
-/** The record of what a set holds, beside its files. */
+/** The state file that describes a set, stored in the set's directory. */
 export const STATE_FILE = ".haptic-agent.json";
 
 /**
- * Refuses what is not a canonical relative path: empty, absolute, longer than 254 bytes, with an empty or dot-prefixed
- * component, a backslash or a control character, or one of the agent's own names (`reserved` first components).
+ * Rejects a path that is empty, absolute or longer than 254 bytes, or that contains an empty or dot-prefixed component,
+ * a quote, a backslash or a control character. Its first component must not be `current` or in `reserved`.
  * @throws AgentRequestError naming the path.
  */
 export function checkPath(path: string, reserved: ReadonlySet<string> = new Set()): void {

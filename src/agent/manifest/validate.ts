@@ -1,4 +1,4 @@
-/** Is what came a manifest within the limits? Types, numbers and paths; the fence and the digests come later. */
+/** Validates a manifest's types, limits and paths. Fencing and digests are checked later. */
 import { AgentRequestError } from "../../common/errors.ts";
 import { IDENTITY_VERSION, LIMITS, type BlockRef, type Manifest, type ManifestFile, type Token } from "../api.ts";
 import { checkOp } from "./validate-ops.ts";
@@ -12,7 +12,7 @@ function need(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AgentRequestError(`manifest: ${message}`);
 }
 
-/** A block's size is 32 bits of the root that its file is known by. */
+/** The file digest encodes each block's size in 32 bits. */
 const BLOCK_BYTES = 0xffff_ffff;
 
 const isRecord = (value: unknown): boolean => typeof value === "object" && value !== null;
@@ -74,7 +74,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
     checkOp(op, reserved);
 }
 
-/** The batches after the first one. */
+/** Validates `op_batches`, the batches that follow `ops`. */
 function checkBatches(batches: Manifest["op_batches"]): void {
   if (batches === undefined) return;
   need(Array.isArray(batches) && batches.every((batch) => Array.isArray(batch)), "op_batches is not a list of lists");
@@ -96,7 +96,7 @@ const PROOFS = [
 function checkProofs(manifest: Manifest): void {
   for (const field of PROOFS) {
     const proof = manifest[field];
-    // "" = the controller knows none.
+    // "" means that the controller does not know the checksum.
     need(proof === undefined || proof === "" || HEX64.test(proof), `${field} is not 64 hex digits`);
   }
 }

@@ -9,7 +9,7 @@ import { type ActorRefFrom, createActor, fromPromise } from "xstate";
 import { agentOldWorkersMachine, type OldWorkerReading } from "../../../machines/agent/agentOldWorkers.ts";
 import { hasOnlyIdleConnections, masterProcesses } from "../../haproxy/index.ts";
 
-/** An actor in its first state; call `start()`. */
+/** Creates the actor without starting it. */
 export function wireOldWorkers(masterSocket: string, log: Logger): ActorRefFrom<typeof agentOldWorkersMachine> {
   const machine = agentOldWorkersMachine.provide({
     actors: { inspect: fromPromise(() => inspect(masterSocket)) },
@@ -44,7 +44,7 @@ async function inspect(masterSocket: string): Promise<OldWorkerReading> {
   return { count, idle };
 }
 
-/** Without a shared process namespace, the same number is another process here, or none. */
+/** Checks that `pid` is this master's worker. Without a shared PID namespace, it could be another process. */
 async function isVisible(pid: number, master: number | undefined, masterSocket: string): Promise<boolean> {
   const read = (name: string): Promise<string> => readFile(`/proc/${pid}/${name}`, "utf8").catch(() => "");
   const [status, commandLine] = await Promise.all([read("status"), read("cmdline")]);

@@ -1,16 +1,16 @@
 /**
- * How long reloads wait for one another. Each reload leaves a worker behind that lives until its last connection ends (or
- * `hard-stop-after`): many reloads under long connections would fill the pod with workers.
+ * Rate limit for reloads. Each reload leaves an old worker until its last connection ends (or `hard-stop-after`), so
+ * frequent reloads with long connections would fill the pod with workers.
  */
 import { readFile } from "node:fs/promises";
 import { masterProcesses } from "../../haproxy/index.ts";
 
 export interface ReloadLimits {
-  /** Between two reloads where no old worker lives, in milliseconds; 0 = reloads are not paced at all. */
+  /** The interval between reloads without old workers. 0 disables the rate limit. */
   readonly leastMs: number;
-  /** However many old workers live. */
+  /** The upper bound of the interval. */
   readonly mostMs: number;
-  /** What old workers may hold together: where one more would go beyond it, the interval is `mostMs` at once. */
+  /** Memory budget for all old workers. If one more would exceed it, the interval is `mostMs`. */
   readonly memoryBytes: number;
 }
 
@@ -18,17 +18,17 @@ export const pacingDefaults: ReloadLimits = { leastMs: 5_000, mostMs: 600_000, m
 
 export interface OldWorkers {
   readonly count: number;
-  /** What they hold for themselves; undefined where their processes cannot be seen. */
+  /** Their total private memory; undefined if their processes are not visible. */
   readonly bytes: number | undefined;
 }
 
-/** So many parts of the allowed memory count as one old worker each. */
+/** Using 1/PARTS of the memory budget counts as one old worker. */
 const PARTS = 4;
 
 /**
- * Milliseconds from one reload to the next: doubled by every old worker that still lives. Where their memory can be seen, what
- * is small counts less: each quarter of the allowed memory doubles. A reload leaves one more of their size behind; where that
- * would not fit any more, it waits.
+ * The minimum milliseconds between reloads, doubled for each old worker. If their memory is known, small workers count
+ * less: the interval doubles per quarter of the budget in use. If one more worker of average size would exceed the
+ * budget, the maximum applies.
  */
 export function reloadInterval({ leastMs, mostMs, memoryBytes }: ReloadLimits, old: OldWorkers): number {
   if (leastMs === 0) return 0;
@@ -40,9 +40,9 @@ export function reloadInterval({ leastMs, mostMs, memoryBytes }: ReloadLimits, o
 }
 
 /**
- * The workers that only end what they have begun. `serving` = process id of the worker in use: after a reload that failed,
- * HAProxy lists it among the old ones.
- * @throws MasterError when the master does not answer.
+ * Counts the old workers and their memory. `serving` is the active worker's PID, which HAProxy lists as old after a
+ * failed reload.
+ * @throws MasterError if the master does not respond.
  */
 export async function readOldWorkers(masterSocket: string, serving: number | undefined): Promise<OldWorkers> {
   const processes = await masterProcesses(masterSocket, 2_000);
@@ -54,20 +54,20 @@ export async function readOldWorkers(masterSocket: string, serving: number | und
   };
 }
 
-/** A process of that number may be another one here, where HAProxy's container has process ids of its own. */
+/** If HAProxy's container has its own PID namespace, `pid` may be an unrelated process here. */
 async function ownMemory(pid: number): Promise<number | undefined> {
   const status = await readFile(`/proc/${pid}/status`, "utf8").catch(() => "");
   return anonymousMemory(status);
 }
 
-/** Bytes that a process has for itself alone, from its `/proc/PID/status`; undefined when it is no HAProxy. */
+/** A process's private memory in bytes, from the text of `/proc/PID/status`; undefined if it is not HAProxy. */
 export function anonymousMemory(status: string): number | undefined {
   if (!/^Name:\s*haproxy/.test(status)) return undefined;
   const kib = /^RssAnon:\s*(\d+) kB$/m.exec(status)?.[1];
   return kib === undefined ? undefined : Number(kib) * 1024;
 }
 
-/** When the last reload began, and what the interval is since old workers were counted last. */
+/** Tracks the start of the last reload and the current minimum interval. */
 export class ReloadLimiter {
   #rules: ReloadLimits;
   readonly #monotonic: () => number;
@@ -104,7 +104,7 @@ export class ReloadLimiter {
     this.#intervalMs = this.#rules.leastMs;
   }
 
-  /** Returns `restMs`. */
+  /** Recomputes the interval for these old workers, and returns `restMs`. */
   weigh(old: OldWorkers): number {
     this.#intervalMs = reloadInterval(this.#rules, old);
     return this.restMs;

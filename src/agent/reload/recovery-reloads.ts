@@ -1,23 +1,23 @@
-/** Reloads that no apply asked for: why each came, and whether an answer has told of it. */
+/** Tracks the reloads that the agent starts itself: the reason for each, and whether a response has reported it. */
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { OwnReload } from "../api.ts";
 import { recoveryReason, type Model } from "../state/model.ts";
 
 export class RecoveryReloads {
-  /** The last one that HAProxy gave its verdict on. */
+  /** The last recovery reload that HAProxy accepted or rejected. */
   last: OwnReload | undefined;
   readonly #onReload: (reload: OwnReload) => void;
   #isReported = true;
-  /** Why the one under way was owed. */
+  /** The reason for the recovery reload in progress. */
   #reason: string | undefined;
-  /** Why a reload is owed, as far as answers have told it. */
+  /** The pending reload's reason, if a response has already reported it. */
   #reportedReason: string | null = null;
 
   constructor(onReload: (reload: OwnReload) => void) {
     this.#onReload = onReload;
   }
 
-  /** A set waits for the reload that is owed, and its answer says why. */
+  /** Call when a `scheduled` response reports the reason for the pending reload. */
   markReasonReported({ pendingReload }: Model): void {
     this.#reportedReason = pendingReload;
   }
@@ -28,7 +28,7 @@ export class RecoveryReloads {
 
   /** `at` in milliseconds since 1970. */
   ended(end: ReloadEnd, planId: string, at: number): void {
-    // Without a verdict it is owed still.
+    // If the result was lost, the reload is still pending.
     if (this.#reason === undefined || end === "lost") return;
     this.last = { at: new Date(at).toISOString(), plan_id: planId, reason: this.#reason, ok: end === "loaded" };
     this.#reason = undefined;
@@ -36,7 +36,7 @@ export class RecoveryReloads {
     this.#onReload(this.last);
   }
 
-  /** What no answer has told yet; the answer that asks tells it. */
+  /** Returns the last reload if no response has reported it, and marks it as reported. */
   takeUnreported(): OwnReload | undefined {
     const unreported = this.#isReported ? undefined : this.last;
     this.#isReported = true;

@@ -1,14 +1,14 @@
 /**
- * Sets that HAProxy refused: it is not asked again about the same bytes for a while, since its answer would be the same and each
- * question starts a worker. Only HAProxy's own verdicts are kept, no failures of files or sockets; a restart forgets them.
+ * Remembers file sets that HAProxy rejected, so that identical content is not retried for a while: each attempt starts
+ * a worker and would fail again. File and socket errors are not cached, and a restart clears the cache.
  */
 
-/** What made a refusal may mend without the set changing, such as a port that is free again. */
+/** Entries expire, because a cause such as a port in use can go away while the set stays the same. */
 const KEPT_MS = 60_000;
 const KEPT_SETS = 16;
 
 export interface Rejection {
-  /** HAProxy's words. */
+  /** HAProxy's error output. */
   readonly output: string;
   /** Milliseconds since 1970. */
   readonly at: number;
@@ -18,7 +18,7 @@ export interface Rejection {
 export class RejectionCache {
   readonly #rejections = new Map<string, Rejection>();
 
-  /** `proof` names the set by its bytes. */
+  /** `proof` is the file set's checksum. */
   remember(proof: string, output: string, now: number): void {
     this.#rejections.delete(proof);
     this.#rejections.set(proof, { output, at: now, until: now + KEPT_MS });

@@ -1,9 +1,10 @@
 /**
- * The files on disk. Each set is a folder of its own whose unchanged files are hard links; the link `current` names the
- * set in force, and turning it by one rename is the only way in which files change.
+ * The file sets on disk. Each set is a directory whose unchanged files are hard links. The link `current` points to the
+ * active set, and files change only by atomically replacing that link.
  *
- *     BASE/current -> .haptic/sets/12      BASE/haproxy.cfg, BASE/maps … -> current/…
- *     BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan}
+ * - BASE/current -> .haptic/sets/12
+ * - BASE/haproxy.cfg, BASE/maps … -> current/…
+ * - BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan}
  */
 import {
   linkSync,
@@ -26,7 +27,7 @@ import { discard, linkTarget, readLink, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, PRIVATE_DIR, STATE_FILE } from "../manifest/validate-paths.ts";
 import { checksumOfFiles } from "./file-index.ts";
 
-/** Links or small files made between two turns of the event loop. */
+/** The number of files handled before yielding to the event loop. */
 const SLICE = 128;
 /** From this many files on, updating an obsolete directory is much cheaper than linking every file into a new one. */
 const REUSE_FROM = 256;
@@ -39,7 +40,7 @@ export interface TreeOptions {
   readonly now: () => number;
 }
 
-/** A set as it lies in its folder. */
+/** A file set as written to its directory. */
 export interface Checkpoint {
   /** Name below `sets/`. */
   readonly name: string;
@@ -54,15 +55,17 @@ export class Tree {
   readonly #now: () => number;
   #lastCheckpoint: Checkpoint | undefined;
   #lkg: { name: string; planId: string; proof: string } | undefined;
-  /** Sets that were in force since HAProxy began to read; undefined while it does not. */
+  /** The sets that HAProxy may be reading, which must not be pruned; undefined outside a reload. */
   #read: Set<string | undefined> | undefined;
   /** Contents of the large sets that this process wrote, by name. */
   readonly #reusable = new Map<string, ReadonlyMap<string, StoredFile>>();
-  /** Obsolete sets whose directories the next folds reuse. */
+  /** Obsolete sets whose directories later checkpoints reuse. */
   #obsolete: string[] = [];
   #counter = 0;
   #staged = 0;
-  /** What stays of a file passes through here. Fresh memory for each piece costs more than the copy, and has V8 collect its whole heap. */
+  /**
+   * Reused buffer for copying unchanged blocks. Allocating each time costs more than the copy and triggers full GCs.
+   */
   readonly #copied = Buffer.allocUnsafe(COPY_BYTES);
 
   constructor(options: TreeOptions) {
@@ -91,7 +94,7 @@ export class Tree {
     return this.#private("journal");
   }
 
-  /** Where the opaque plan blob lies; its first line is the plan's id. */
+  /** The file that stores the opaque plan blob. Its first line is the plan ID. */
   get planPath(): string {
     return this.#private("plan");
   }
@@ -100,16 +103,16 @@ export class Tree {
     return join(this.baseDir, CURRENT_LINK);
   }
 
-  /** A fresh name in the same file system as the sets, for a body that streams to disk. */
+  /** A new path on the sets' file system, for streaming a request part to disk. */
   stagingPath(): string {
     this.#staged += 1;
     return this.#private("staging", String(this.#staged));
   }
 
   /**
-   * Reads the set that `current` names, or the last known good one where that is gone, and hashes every block against the state
-   * file. Returns undefined when there is none. `damaged` = paths whose files are not what the state file says. `strange` = the
-   * files may be whole, but nobody knows of what time they are: a copied tree, or not the set that was in force.
+   * Loads the set that `current` points to, or else the last known good one, and verifies every block against the state
+   * file. Returns undefined if there is no set. `damaged` lists the files that do not match. `strange` is true if the
+   * set may be outdated: the tree was copied, or the active set is gone.
    */
   async load(): Promise<{ model: Model; damaged: string[]; strange: boolean } | undefined> {
     rmSync(this.#private("staging"), { recursive: true, force: true });
@@ -144,7 +147,7 @@ export class Tree {
     return { model, damaged: await this.damaged(), strange: isLost || isCopied };
   }
 
-  /** Hashes the folded files; the paths of those that are not what the state file says. */
+  /** Hashes the last checkpoint's files, and returns the paths that do not match its state file. */
   async damaged(): Promise<string[]> {
     const checkpoint = this.#lastCheckpoint;
     const found: string[] = [];
@@ -155,12 +158,12 @@ export class Tree {
     return found;
   }
 
-  /** True when every folded block is what the state file says. */
+  /** True if there is a checkpoint and all its files match its state file. */
   async verify(): Promise<boolean> {
     return this.#lastCheckpoint !== undefined && (await this.damaged()).length === 0;
   }
 
-  /** These folded files are not what they were: none of their content is used again. */
+  /** Drops damaged files from the last checkpoint's index, so that their content is never reused. */
   forget(paths: readonly string[]): void {
     this.#reusable.clear();
     if (this.#lastCheckpoint === undefined) return;
@@ -169,7 +172,10 @@ export class Tree {
     this.#lastCheckpoint = { ...this.#lastCheckpoint, files };
   }
 
-  /** Writes the model as a new set and turns `current` to it. The journal's records up to `model.seq` are then spare. One at a time. */
+  /**
+   * Writes the model as a new set and points `current` to it. Journal records up to `model.seq` can then be dropped.
+   * Calls must not overlap.
+   */
   async checkpoint(model: Model): Promise<Checkpoint> {
     const snapshot = snapshotOf(model);
     this.#counter += 1;
@@ -181,7 +187,7 @@ export class Tree {
       this.#linkTopLevel(topNames);
       replaceLink(this.currentDir, join(PRIVATE_DIR, "sets", name));
     } catch (error) {
-      // What a full disk left of it would take the room that the next attempt needs.
+      // On a full disk, the partial set would take the space that the next attempt needs.
       if (this.#isSpare(name)) discard(this.#setDir(name));
       throw error;
     }
@@ -195,17 +201,17 @@ export class Tree {
         delete file.staged;
       }
     }
-    // The set is in force: what follows is tidying, which the next fold does if this one cannot.
+    // The set is already active. If this cleanup fails, the next checkpoint repeats it.
     try {
       this.#unlinkTopLevel(topNames);
       this.#prune(snapshot.rollbackSet);
     } catch {
-      // A file system that fails.
+      // Ignore file system errors.
     }
     return this.#lastCheckpoint;
   }
 
-  /** No link leads to the set: not even one that was turned although the file system said that it was not. */
+  /** True if no link points to the set. A rename that reported an error may still have succeeded. */
   #isSpare(name: string): boolean {
     try {
       return ![this.currentDir, this.#private("lkg")].some((link) => linkTarget(link)?.split("/").at(-1) === name);
@@ -266,14 +272,14 @@ export class Tree {
     await writeFile(join(dir, STATE_FILE), text, { mode: 0o600 });
   }
 
-  /** The set of another folder as it was recorded there (for roll back and last known good). */
+  /** Reads the model from another set's state file, for a rollback or revert. */
   readSet(name: string): { model: Model; source: string } {
     const document = readState(this.#setDir(name));
     if (document === undefined) throw new AgentTreeError(`the set ${name} cannot be read`);
     return { model: decodeState(document), source: this.#setDir(name) };
   }
 
-  /** Files of another set, ready to be folded: their content is linked from its folder. */
+  /** Returns another set's files, with those that differ hard-linked into staging for the next checkpoint. */
   filesOf(name: string): Map<string, StoredFile> {
     const { model, source } = this.readSet(name);
     const files = new Map<string, StoredFile>();
@@ -290,7 +296,7 @@ export class Tree {
     return files;
   }
 
-  /** The folded set becomes the last known good one. */
+  /** Makes the last checkpoint the last known good set. */
   promote(): void {
     if (this.#lastCheckpoint === undefined) throw new AgentTreeError("there is no set to promote");
     replaceLink(this.#private("lkg"), join("sets", this.#lastCheckpoint.name));
@@ -298,7 +304,7 @@ export class Tree {
     this.#lkg = describeSet(name, planId, files);
   }
 
-  /** HAProxy reads the set in force while `work` runs: its folder stays until the next fold, whatever is folded meanwhile. */
+  /** Runs `work`, during which HAProxy reads the files. No set that is active meanwhile is pruned until it ends. */
   async whileRead<T>(work: () => Promise<T>): Promise<T> {
     this.#read = new Set([this.#lastCheckpoint?.name]);
     try {
@@ -308,7 +314,7 @@ export class Tree {
     }
   }
 
-  /** The whole content of a held file, folded or not. A fold moves it: what was read across one is read again. */
+  /** Reads a stored file's whole content from memory and disk. Retries if a checkpoint moves it during the read. */
   async content(file: StoredFile): Promise<Buffer> {
     for (;;) {
       const base = this.#lastCheckpoint;
@@ -321,7 +327,7 @@ export class Tree {
     }
   }
 
-  /** undefined = `base` is not in force any more. */
+  /** Returns undefined if a newer checkpoint replaced `base` during the read. */
   async #contentIn(base: Checkpoint | undefined, file: StoredFile): Promise<Buffer | undefined> {
     if (file.staged !== undefined) return readFile(file.staged);
     if (file.blocks.every((block) => block.bytes !== undefined))
@@ -367,7 +373,7 @@ export class Tree {
           if (next.bytes !== undefined || offsets.get(next.digest) !== start + size) break;
           size += next.size;
         }
-        // Two equal blocks have one offset: the run above may end at its first block.
+        // Identical blocks share one offset, so the run above can end at its first block.
         if (size === 0) {
           size = block.size;
           i += 1;
@@ -385,7 +391,7 @@ export class Tree {
     }
   }
 
-  /** `BASE/haproxy.cfg`, `BASE/maps` and so on lead into the current set, for configurations with absolute paths. */
+  /** Links `BASE/haproxy.cfg`, `BASE/maps` and so on into the active set, for configurations with absolute paths. */
   #linkTopLevel(names: ReadonlySet<string>): void {
     for (const name of names) {
       const path = join(this.baseDir, name);
@@ -402,7 +408,7 @@ export class Tree {
     }
   }
 
-  /** Deletes the sets that are neither in force, nor last known good, nor what an owed reload may return to, nor being read. */
+  /** Deletes all sets except the active one, the last known good one, the rollback target and those being read. */
   #prune(former: string | null): void {
     const keep = new Set([this.#lastCheckpoint?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
     // Two, because a promotion keeps a set out of the rotation and releases another one later.
@@ -438,7 +444,7 @@ function topLevel(paths: Iterable<string>): ReadonlySet<string> {
   return names;
 }
 
-/** One write may take a part only, as where the disk is nearly full; the next one then says why. */
+/** A write can be partial, as on a nearly full disk. The next write then reports the error. */
 async function writeAll(out: FileHandle, bytes: Uint8Array): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await out.write(bytes, at, bytes.length - at)).bytesWritten;
 }

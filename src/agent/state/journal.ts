@@ -1,9 +1,10 @@
 /**
- * The journal: what was accepted but is not folded into the files yet. Each record stands behind its length and its
- * CRC-32, so that a record torn by a kill is recognised and dropped; nothing has been operated for a torn one.
+ * The write-ahead journal of accepted changes that are not yet in a checkpoint. Each record has a length and a CRC-32,
+ * so that one torn by a crash is detected and dropped. No operations have run for a torn record.
  *
- * Record = uint32 length, uint32 crc32 of the payload, payload. Payload = uint32 header length, header (JSON), raw bytes
- * of the inserted blocks in the order in which the header names them. Integers are big-endian.
+ * Record: uint32 length, uint32 CRC-32 of the payload, payload.
+ * Payload: uint32 header length, JSON header, the inserted blocks' bytes in the header's order.
+ * Integers are big-endian.
  */
 import {
   closeSync,
@@ -31,9 +32,9 @@ export interface JournalFile {
   readonly kind: FileKind;
   readonly reload_on_change: boolean;
   readonly digest: string;
-  /** Root before; "" = the file is new. */
+  /** The file's previous digest; "" if the file is new. */
   readonly prev: string;
-  /** Against the blocks before; a new file is one splice at 0. */
+  /** Edits to the previous block list. A new file is one splice at index 0. */
   readonly splices: readonly {
     readonly index: number;
     readonly remove: number;
@@ -41,7 +42,7 @@ export interface JournalFile {
   }[];
 }
 
-/** An accepted change. `seq` numbers records, not only entries. */
+/** An accepted change. All record types share one `seq` counter. */
 export interface EntryRecord {
   readonly type: "entry";
   readonly seq: number;
@@ -49,14 +50,14 @@ export interface EntryRecord {
   readonly prev_plan_id: string;
   readonly token: Token;
   readonly worker: WorkerIdentity | null;
-  /** What the worker's operations amount to once `ops` are done; "" = unknown. */
+  /** The ID of the worker's runtime state after `ops`; "" if unknown. */
   readonly worker_ops_plan_id: string;
-  /** Only for a plan that no set has. */
+  /** Set only if that state is an intermediate one that matches no file set. */
   readonly worker_ops_plan_proof?: string;
   readonly ops: readonly Op[];
-  /** The set waits for a reload: `ops` are only those that may run meanwhile. */
+  /** True if the set waits for a reload. `ops` are then only the in-place operations. */
   readonly scheduled: boolean;
-  /** The files came by staging and are in the fold of this same `seq`; the entry holds none of their bytes. */
+  /** True if the files are in the checkpoint with this `seq`. The entry then holds none of their bytes. */
   readonly staged: boolean;
   readonly files: readonly JournalFile[];
   readonly removed: readonly string[];
@@ -64,15 +65,15 @@ export interface EntryRecord {
 
 export type JournalRecord =
   | EntryRecord
-  /** `worker` took the operations of the entry numbered `entry`. */
+  /** `worker` ran the operations of the entry whose `seq` is `entry`. */
   | { readonly type: "done"; readonly seq: number; readonly entry: number; readonly worker: WorkerIdentity }
   /** `worker` was loaded from the set of `plan_id`. */
   | { readonly type: "loaded"; readonly seq: number; readonly plan_id: string; readonly worker: WorkerIdentity }
-  /** An operation failed or a reload is owed for another reason. */
+  /** A reload is pending, for example because an operation failed. */
   | { readonly type: "owed"; readonly seq: number; readonly reason: string }
   /** The same plan under a later token. */
   | { readonly type: "token"; readonly seq: number; readonly token: Token }
-  /** The queue removed these from the worker. */
+  /** These draining servers and backends were deleted from the worker. */
   | { readonly type: "deleted"; readonly seq: number; readonly names: readonly string[] };
 
 export interface ReadRecord {
@@ -97,7 +98,7 @@ export function encodeRecord(record: JournalRecord, blocks: readonly Uint8Array[
   return buffer;
 }
 
-/** Reads whole records; stops at the first that is cut or does not match its checksum. `end` = bytes that were good. */
+/** Decodes records up to the first truncated or corrupt one. `end` is the length of the valid prefix. */
 export function decodeRecords(bytes: Buffer): { records: ReadRecord[]; end: number } {
   const records: ReadRecord[] = [];
   let at = 0;
@@ -119,20 +120,20 @@ export function decodeRecords(bytes: Buffer): { records: ReadRecord[]; end: numb
   return { records, end: at };
 }
 
-/** The blocks whose bytes travel with the record. */
+/** The blocks whose bytes are stored in the record. */
 export function insertedBlocks(record: JournalRecord): BlockPair[] {
   if (record.type !== "entry" || record.staged) return [];
   return record.files.flatMap((file) => file.splices.flatMap((splice) => [...splice.insert]));
 }
 
-/** The open journal file. Appends are synchronous: on tmpfs one costs 0.01 ms, and what follows must not overtake it. */
+/** The open journal file. Appends are synchronous, so that no later step overtakes one; on tmpfs one takes 0.01 ms. */
 export class Journal {
   readonly #path: string;
   #fd: number;
   #kept: { seq: number; bytes: Buffer }[] = [];
   /** Bytes of whole records in the file. */
   #length = 0;
-  /** Behind them lies what could not be written whole. */
+  /** True if a partly written record follows the complete ones. */
   #torn = false;
 
   private constructor(path: string, fd: number) {
@@ -140,7 +141,7 @@ export class Journal {
     this.#fd = fd;
   }
 
-  /** Opens or creates it, drops a torn tail, and returns what it holds. */
+  /** Opens or creates the journal, drops a torn last record, and returns the remaining records. */
   static open(path: string): { journal: Journal; records: ReadRecord[] } {
     let bytes: Buffer;
     try {
@@ -151,7 +152,7 @@ export class Journal {
       bytes = Buffer.alloc(0);
     }
     const { records, end } = decodeRecords(bytes);
-    // Cut, not written anew: that would need room, and an agent must start on a full disk too.
+    // Truncate instead of rewriting, so that the agent can start on a full disk.
     const fd = openSync(path, "a", 0o600);
     ftruncateSync(fd, end);
     const journal = new Journal(path, fd);
@@ -162,7 +163,7 @@ export class Journal {
 
   append(record: JournalRecord, blocks: readonly Uint8Array[] = []): void {
     const bytes = encodeRecord(record, blocks);
-    // A torn record ends the reading: what is appended must not stand behind it.
+    // Reading stops at a torn record, so remove it before appending.
     if (this.#torn) this.#trim();
     try {
       writeAll(this.#fd, bytes);
@@ -171,7 +172,7 @@ export class Journal {
       try {
         this.#trim();
       } catch {
-        // Before the next record it is tried again.
+        // The next append retries the truncation.
       }
       throw error;
     }
@@ -184,7 +185,7 @@ export class Journal {
     this.#torn = false;
   }
 
-  /** Drops the records that a fold holds: those with a `seq` up to `folded`. */
+  /** Drops the records that a checkpoint includes: those with a `seq` up to `checkpoint`. */
   cut(checkpoint: number): void {
     this.#kept = this.#kept.filter((record) => record.seq > checkpoint);
     this.#rewrite();
@@ -207,7 +208,7 @@ export class Journal {
       for (const { bytes } of this.#kept) writeAll(fd, bytes);
       renameSync(next, this.#path);
     } catch (error) {
-      // A file system that fails may have done the renaming all the same: then the old file has no name any more.
+      // The rename may have succeeded despite the error. The old file is then unlinked, so keep the new one.
       if (!isFile(this.#path, fd)) {
         closeSync(fd);
         rmSync(next, { force: true });
@@ -221,7 +222,7 @@ export class Journal {
   }
 }
 
-/** The path names the open file. */
+/** Whether `path` refers to the open file `fd`. */
 function isFile(path: string, fd: number): boolean {
   return statSync(path, { throwIfNoEntry: false })?.ino === fstatSync(fd).ino;
 }

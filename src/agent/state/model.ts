@@ -1,6 +1,6 @@
 /**
- * What the agent holds: the set of files, the plan they are, what the worker runs, and what is still owed. One model in
- * memory; the folded directory's state file plus the journal's records give the same model after a kill.
+ * The agent's in-memory model: the file set, its plan, the worker's state and any pending reload. After a crash, the
+ * last checkpoint's state file and the journal rebuild the same model.
  */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
@@ -10,7 +10,7 @@ import { notePending } from "../worker/removal-queue.ts";
 import { changeFiles } from "./file-index.ts";
 import { keepChecksums } from "./plan-checksums.ts";
 
-/** A block of a held file. Its bytes are here until a fold has put them into the file. */
+/** A block of a stored file. `bytes` is kept in memory until a checkpoint has written it. */
 export interface StoredBlock extends BlockRef {
   bytes?: Uint8Array;
 }
@@ -22,14 +22,14 @@ export interface StoredFile {
   readonly digest: string;
   readonly size: number;
   readonly blocks: readonly StoredBlock[];
-  /** The whole content lies in this staged file (large bodies); the fold links it into place. */
+  /** Path of a staged file with the whole content, for large bodies. The checkpoint hard-links it into the set. */
   staged?: string;
 }
 
 export interface Model {
-  /** Number of the last record that this model holds. */
+  /** The sequence number of the last journal record applied to this model. */
   seq: number;
-  /** Counts sets: each accepted change is one. */
+  /** Increases with each accepted change of the file set. */
   generation: number;
   /** "" = unknown: the next apply must bring the full set and reload. */
   planId: string;
@@ -38,16 +38,16 @@ export interface Model {
   maxEpoch: number;
   runningPlanId: string;
   workerOpsPlanId: string;
-  /** The worker that the two fields above speak of. */
+  /** The worker that `runningPlanId` and `workerOpsPlanId` describe. */
   worker: WorkerIdentity | null;
-  /** Proofs of those of the two that are not the applied plan. */
+  /** File set checksums of `runningPlanId` and `workerOpsPlanId`, where they differ from the applied plan. */
   checksums: Map<string, string>;
   files: Map<string, StoredFile>;
-  /** Why a reload is owed; null = none. */
+  /** Why a reload is pending; null if none is. */
   pendingReload: string | null;
-  /** Folder of the set to return to when the owed reload is refused. */
+  /** The name of the set to restore if HAProxy rejects the pending reload. */
   rollbackSet: string | null;
-  /** `backend/server` that take no traffic any more and wait for removal. */
+  /** Servers (`backend/server`) that take no new traffic and wait for deletion. */
   pendingServers: Set<string>;
   pendingBackends: Set<string>;
 }
@@ -73,7 +73,7 @@ export function emptyModel(): Model {
   };
 }
 
-/** The blocks after splices. Indexes speak of the old list, ascending. Undefined when they do not fit it. */
+/** Applies splices to a block list. Indexes refer to the old list and must ascend; otherwise returns undefined. */
 export function spliceBlocks<T>(
   old: readonly T[],
   splices: readonly { readonly index: number; readonly remove: number; readonly insert: readonly T[] }[],
@@ -125,11 +125,11 @@ function fileFromJournal(
   };
 }
 
-/** Takes one record into the model at start. Returns false when it does not fit (the model is then not to be trusted). */
+/** Applies one journal record during recovery. Returns false if it does not fit the model, which is then unreliable. */
 export function replay(model: Model, { record, blocks }: ReadRecord, checkpointName: string | null): boolean {
   if (record.seq <= model.seq) return true;
   if (record.type === "entry") {
-    // Staged files reach the tree by the fold of the same number; not folded means that nothing was operated.
+    // A staged entry's checkpoint was never written, so none of its operations ran. Skip it.
     if (record.staged) return true;
     const changes = new Map<string, StoredFile | null>();
     const bytes = blocks.values();
@@ -146,7 +146,7 @@ export function replay(model: Model, { record, blocks }: ReadRecord, checkpointN
   return true;
 }
 
-/** An accepted entry becomes the model's tail. */
+/** Applies an accepted entry to the model. */
 export function applyEntry(
   model: Model,
   entry: Extract<JournalRecord, { type: "entry" }>,
@@ -172,19 +172,21 @@ export function applyEntry(
   notePending(model, entry.ops);
 }
 
-/** Why a reload is owed that no apply asked for; undefined = none is, or an apply waits for it. */
+/**
+ * The reason for a pending reload that the agent itself needs; undefined if none is pending or an apply scheduled it.
+ */
 export function recoveryReason({ pendingReload }: Model): string | undefined {
   return pendingReload === null || pendingReload === SCHEDULED ? undefined : pendingReload;
 }
 
 const SCHEDULED = "scheduled";
 
-/** What is owed while a large entry is in the files already, but its operations are not known to be done. */
+/** The pending reload's reason while a large entry is checkpointed but its operations may not have finished. */
 export function inProgressReason(entry: number): string {
   return `the operations of entry ${entry} are not known to be done`;
 }
 
-/** Every record but entries. */
+/** Applies any journal record other than an entry to the model. */
 export function applyRecord(model: Model, record: Exclude<JournalRecord, { type: "entry" }>): void {
   model.seq = Math.max(model.seq, record.seq);
   switch (record.type) {
@@ -233,15 +235,15 @@ export interface StateDocument {
   readonly running_plan_id: string;
   readonly worker_ops_plan_id: string;
   readonly worker: WorkerIdentity | null;
-  /** Pairs of plan id and proof. */
+  /** Pairs of plan ID and file set checksum. */
   readonly proofs?: readonly (readonly [string, string])[];
   readonly owed: string | null;
   readonly former: string | null;
   readonly pending_servers: readonly string[];
   readonly pending_backends: readonly string[];
-  /** Microseconds since 1970, just before the link was turned: a worker started later has loaded this set. */
+  /** Unix time in microseconds, taken before `current` was replaced. A worker started later has loaded this set. */
   readonly folded_at: number;
-  /** Number of the folder's inode: another one tells that the tree was copied. */
+  /** The directory's inode number. A mismatch shows that the tree was copied. */
   readonly folder?: number;
   readonly files: Readonly<
     Record<string, readonly [FileKind, boolean, string, readonly (readonly [string, number])[]]>
@@ -250,7 +252,7 @@ export interface StateDocument {
 
 const fileJson = new WeakMap<StoredFile, string>();
 
-/** The state file's text. The files' parts are kept from fold to fold: only changed files are written anew. */
+/** Serializes the state file. Each file's JSON is cached between checkpoints, so only changed files are encoded. */
 export function encodeState(model: Model, createdAt: number, folder: number): string {
   const head: Omit<StateDocument, "files"> = {
     format: 1,

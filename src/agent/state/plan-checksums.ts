@@ -1,24 +1,26 @@
-/** What the agent can prove of plans: the sum over the files it holds, and those of sets that its worker still speaks of. */
+/** File set checksums (`*_proof` in the API) of the applied plan and of the older plans that the worker still runs. */
 import { type IndexedFile, checksumOfFiles } from "./file-index.ts";
 
-/** The part of the model that proofs are about. */
+/** The model fields that the checksums depend on. */
 interface ChecksumSource {
   readonly planId: string;
   readonly runningPlanId: string;
   readonly workerOpsPlanId: string;
   readonly files: ReadonlyMap<string, IndexedFile>;
-  /** Proofs of those of the two that are not the applied plan. */
+  /** Checksums of `runningPlanId` and `workerOpsPlanId`, where they differ from the applied plan. */
   readonly checksums: Map<string, string>;
 }
 
-/** The proof of the plan that the model calls by this id; "" where it is not known. */
+/** The file set checksum of a plan; "" if it is unknown. */
 export function checksumOf(model: ChecksumSource, planId: string): string {
   if (planId === "") return "";
   if (planId !== model.planId) return model.checksums.get(planId) ?? "";
   return checksumOfFiles(model.files);
 }
 
-/** Before the applied plan changes although the worker stays with it: its proof is kept as long as the worker does. */
+/**
+ * Saves the applied plan's checksum if the worker still runs that plan, and drops unused ones. Call before it changes.
+ */
 export function keepChecksums(model: ChecksumSource): void {
   const referenced = new Set([model.runningPlanId, model.workerOpsPlanId]);
   for (const planId of model.checksums.keys()) if (!referenced.has(planId)) model.checksums.delete(planId);
@@ -26,7 +28,7 @@ export function keepChecksums(model: ChecksumSource): void {
     model.checksums.set(model.planId, checksumOf(model, model.planId));
 }
 
-/** The identities as answers tell them. */
+/** The plan IDs and checksums that API responses report. */
 export function identitiesOf(model: ChecksumSource, lkg: { readonly lkgPlanId: string; readonly lkgChecksum: string }) {
   return {
     applied_plan_id: model.planId,

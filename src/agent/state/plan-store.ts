@@ -1,4 +1,4 @@
-/** The controller's own plan, kept for it as an opaque blob: a new leader reads there what the pod holds. */
+/** Stores the controller's plan as an opaque blob, from which a new leader learns what the pod has. */
 import { renameSync } from "node:fs";
 import { readFile, rm, writeFile } from "node:fs/promises";
 import { discard } from "./symlinks.ts";
@@ -27,11 +27,11 @@ export class PlanStore {
   }
 
   /**
-   * Writes a blob as it comes. The former one stays where `isWanted` says no once all of it is there (false), or where it cannot be
-   * read to its end or written (throws what was thrown).
+   * Streams a blob to disk. The previous blob stays if `isWanted` is false after the upload (returns false), or if
+   * reading or writing fails (throws).
    */
   async store(planId: string, blob: Pieces, isWanted: () => boolean = () => true): Promise<boolean> {
-    // Two that come at once do not mix, what a kill leaves is cleared, and a link that somebody laid there is not followed.
+    // A new staging file keeps concurrent uploads apart and is cleaned up after a crash. `wx` follows no links.
     const next = this.#tree.stagingPath();
     await rm(next, { force: true });
     try {

@@ -1,12 +1,12 @@
-/** Where the agent's own state can be read: a link into the set in force, whose part it is. */
+/** Creates the `--state-file` link, which points to the active set's state file. */
 import { lstatSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { linkTarget, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, STATE_FILE } from "../manifest/validate-paths.ts";
 
 /**
- * The state lies in each set, so that files and what is said of them turn by one rename; the link always leads to that of the set in
- * force. Nothing is read through it. Returns why there is none; undefined = it is there.
+ * Creates the link, or returns why that failed. Each set has its own state file, so that one rename switches both files
+ * and state. The agent itself never reads through this link.
  */
 export function linkState(baseDir: string, stateFile: string): string | undefined {
   const state = join(baseDir, CURRENT_LINK, STATE_FILE);
@@ -25,5 +25,5 @@ export function linkState(baseDir: string, stateFile: string): string | undefine
   }
 }
 
-/** A link that an agent made. */
+/** Whether a link with this target was created by an agent. */
 const isStateOf = (target: string | undefined): boolean => target?.endsWith(join(CURRENT_LINK, STATE_FILE)) === true;

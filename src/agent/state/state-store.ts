@@ -1,6 +1,6 @@
 /**
- * What an agent has in its hands: model, tree, journal, the connection to the worker. Reads and writes them in the order
- * that leaves the old set or the new one after a kill at any point; which step comes when is the charts' affair.
+ * The agent's state: model, file tree, journal and worker connection. Writes are ordered so that a crash at any point
+ * leaves either the old or the new file set. The state machines decide when each step runs.
  */
 import { join } from "node:path";
 import { AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
@@ -37,7 +37,7 @@ export interface StateStoreOptions {
   readonly now: () => number;
   /** How long streams may keep a removed server. Default: until they end. */
   readonly removalGraceMs?: number;
-  /** Hears what happens. */
+  /** Receives events for logs and metrics. */
   readonly note?: Note;
 }
 
@@ -49,24 +49,24 @@ export class StateStore {
   inventory: Inventory = emptyInventory();
   lastApply: ApplyResult | undefined;
   readonly knownBad = new RejectionCache();
-  /** Operations that the worker took and that were not read back yet. */
+  /** Operations that the worker accepted and that have not been verified by a read-back yet. */
   operated: Op[] = [];
   readonly removals: RemovalSchedule;
-  /** Set by the wiring: the connection in use ended. */
+  /** Called when the current worker connection closes or its worker is stopping. */
   onWorkerLost: (() => void) | undefined;
-  /** The worker's name of a map, certificate or crt-list of the set. */
+  /** Maps a manifest path to the name under which the worker loaded the file. */
   nameOf: (path: string) => string = (path) => path;
   #journal: Journal | undefined;
   #checkpointing: Promise<void> | undefined;
   #last = 0;
-  /** Files and journal were read. Who asks for a fold before would have the files hold nothing. */
+  /** True once files and journal are loaded. A checkpoint before that would write an empty set. */
   #recovered = false;
-  /** The file system did not let the journal be cut. */
+  /** True if the last attempt to truncate the journal failed. */
   #uncut = false;
   #attaching = 0;
-  /** Written to the journal, not the tail yet: its operations are under way. */
+  /** The entry whose operations are running: in the journal, but not yet in the model. */
   #open: { readonly entry: EntryRecord; readonly changes: ReadonlyMap<string, StoredFile | null> } | undefined;
-  /** Entries that are not folded yet, in order, for redoing. */
+  /** Entries since the last checkpoint, in order, for replaying their operations. */
   #pendingEntries: EntryRecord[] = [];
   #done = new Map<number, { pid: number; startMicros: number }>();
 
@@ -80,22 +80,22 @@ export class StateStore {
     this.options.note?.(note);
   }
 
-  /** The files hold all, and yet the journal holds something that it could drop: not what is under way, which no fold may take. */
+  /** True if the journal is not empty although everything is checkpointed, which violates an invariant. */
   get journalLingers(): boolean {
     return this.#open === undefined && !this.dirty && !this.#uncut && (this.#journal?.size ?? 0) > 0;
   }
 
-  /** What it holds is known. */
+  /** True once the state has been loaded from disk. */
   get recovered(): boolean {
     return this.#recovered;
   }
 
-  /** Something is in the journal that the files do not hold. */
+  /** True if the journal has changes that are not in the last checkpoint. */
   get dirty(): boolean {
     return this.#recovered && this.#checkpointableSeq > (this.tree.lastCheckpoint?.seq ?? -1);
   }
 
-  /** An entry that is written but not taken yet stays out of a fold, and so in the journal. */
+  /** The last `seq` that a checkpoint may include. An entry whose operations are running stays in the journal. */
   get #checkpointableSeq(): number {
     return this.#open === undefined ? this.model.seq : this.#open.entry.seq - 1;
   }
@@ -104,18 +104,20 @@ export class StateStore {
     return this.#pendingEntries;
   }
 
-  /** Which worker took an entry's operations, if that is known. */
+  /** The worker that ran an entry's operations, if known. */
   doneBy(entry: number): { pid: number; startMicros: number } | undefined {
     return this.#done.get(entry);
   }
 
-  /** The number of the next record. */
+  /** Allocates the next journal sequence number. */
   nextSeq(): number {
     this.#last += 1;
     return this.#last;
   }
 
-  /** Reads files and journal. What cannot be trusted makes the plan unknown; it never stops the agent. */
+  /**
+   * Loads the checkpoint and replays the journal. Damaged state makes the plan unknown instead of stopping the agent.
+   */
   async recover(): Promise<{ intact: boolean }> {
     this.#recovered = false;
     const outcome = await this.#read();
@@ -152,26 +154,28 @@ export class StateStore {
       if (read.record.type === "done") this.#done.set(read.record.entry, read.record.worker);
     }
     if (!intact) this.#distrust(loaded.damaged);
-    // A kill came between the last fold and the cut.
+    // The agent crashed between the last checkpoint and the journal's truncation.
     else if (this.model.seq === this.tree.lastCheckpoint?.seq && records.length > 0) this.#cutJournal(this.#last);
     return { intact };
   }
 
-  /** Files may have been changed or lost beside the agent; looked into before the next apply. */
+  /** True if files may have been changed or deleted outside the agent. They are checked before the next apply. */
   suspect = false;
 
-  /** Paths of folded files that are not what they shall be. */
+  /** Returns the paths of checkpointed files that do not match their digests. */
   async checkFiles(): Promise<readonly string[]> {
     if (!this.#recovered) return [];
     const { lastCheckpoint: checkpoint } = this.tree;
     const damaged = await this.tree.damaged();
-    // A fold meanwhile has removed the folder that was read.
+    // Ignore the result if a newer checkpoint has replaced the directory meanwhile.
     if (damaged.length === 0 || this.tree.lastCheckpoint !== checkpoint) return [];
     this.suspect = true;
     return damaged;
   }
 
-  /** Nothing may be under way. What is damaged is asked for anew, with everything that may hang on it. */
+  /**
+   * Rechecks suspect files. Damage makes the plan unknown, so the controller resends it. No apply may be in progress.
+   */
   async settleSuspicion(): Promise<void> {
     if (!this.suspect) return;
     const damaged = await this.tree.damaged();
@@ -192,8 +196,8 @@ export class StateStore {
   }
 
   /**
-   * Connects to the worker that serves now, and to the master, and learns the worker's names.
-   * @throws RuntimeError or MasterError while HAProxy is not there.
+   * Connects to the current worker and the master, and reads which files the worker has loaded.
+   * @throws RuntimeError or MasterError if HAProxy is not running.
    */
   async attach(): Promise<WorkerInfo> {
     this.detach();
@@ -231,19 +235,22 @@ export class StateStore {
     return this.session.info;
   }
 
-  /** Writes a record that the model takes at once. */
+  /** Appends a record to the journal and applies it to the model. */
   append(record: Exclude<JournalRecord, EntryRecord>): void {
     this.#opened.append(record);
     if (record.type === "loaded") {
       this.#noteRemovals("superseded", this.model.pendingServers.size, this.model.pendingBackends.size);
-      // They were the former worker's.
+      // The unverified operations ran on the previous worker.
       this.operated = [];
     }
     applyRecord(this.model, record);
     if (record.type === "done") this.#done.set(record.entry, record.worker);
   }
 
-  /** A reload is owed. Where the journal cannot say so, the last entry lacks its `done` record, which says enough after a kill. */
+  /**
+   * Marks a reload as pending. If the journal write fails, recovery still sees that the last entry has no `done`
+   * record.
+   */
   requireReload(reason: string): void {
     const record = { type: "owed", seq: this.nextSeq(), reason } as const;
     try {
@@ -253,7 +260,7 @@ export class StateStore {
     }
   }
 
-  /** Writes an entry. The model takes it by `take`, when its operations are done. */
+  /** Appends an entry to the journal. Call `take` after its operations to apply it to the model. */
   begin(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>, blocks: readonly Uint8Array[]): void {
     this.#opened.append(entry, blocks);
     this.#open = { entry, changes };
@@ -265,17 +272,17 @@ export class StateStore {
     return this.#journal;
   }
 
-  /** An entry is written, its operations are under way. */
+  /** True while an entry's operations are running. */
   get isOperating(): boolean {
     return this.#open !== undefined;
   }
 
-  /** An entry whose operations were cut off by the worker's end is the tail all the same: forward, never undone. */
+  /** Applies an entry whose operations were interrupted by the worker's exit. Entries are never undone. */
   settle(): void {
     if (this.#open !== undefined) this.take(this.#open.entry, this.#open.changes);
   }
 
-  /** A written entry becomes the model's tail. */
+  /** Applies a journaled entry to the model. */
   take(entry: EntryRecord, changes: ReadonlyMap<string, StoredFile | null>): void {
     this.#open = undefined;
     const { pendingServers: servers, pendingBackends: backends } = this.model;
@@ -289,19 +296,19 @@ export class StateStore {
     if (backends > 0) this.note({ what: "removal", kind: "backend", outcome, count: backends });
   }
 
-  /** Forgets a written entry that could not be taken. */
+  /** Restores the model after an entry's checkpoint failed. */
   abandon(before: Model): void {
     this.#open = undefined;
     this.model = before;
   }
 
-  /** Makes the files hold the model as it is now. One at a time: a second call waits for the first, then looks again. */
+  /** Writes the current model to disk if it has changed. Waits for a checkpoint in progress first. */
   async checkpoint(): Promise<void> {
     while (this.#checkpointing !== undefined) await this.#checkpointing;
     if (this.dirty) await this.#writeCheckpoint({ ...this.model, seq: this.#checkpointableSeq });
   }
 
-  /** Goes to another set as a whole: first the files, then what the agent says of itself. Nothing may be under way. */
+  /** Replaces the whole model, writing it to disk first. No apply may be in progress. */
   async replace(model: Model): Promise<void> {
     while (this.#checkpointing !== undefined) await this.#checkpointing;
     const next = { ...model, seq: this.nextSeq() };
@@ -318,7 +325,7 @@ export class StateStore {
         this.#cutJournal(set.seq);
       })
       .catch(async (error: unknown) => {
-        // What the new set was to take over is not there any more.
+        // A file that the new set reuses from the previous one may be missing.
         if (isLoss(error)) await this.checkFiles();
         throw error;
       })
@@ -328,18 +335,18 @@ export class StateStore {
     await this.#checkpointing;
   }
 
-  /** The files hold these records now; where they cannot be dropped, their numbers tell the next start to pass over them. */
+  /** Drops checkpointed records. If that fails, recovery skips them by their sequence numbers. */
   #cutJournal(seq: number): void {
     try {
       this.#journal?.cut(seq);
       this.#uncut = false;
     } catch {
       this.#uncut = true;
-      // After the next fold it is tried again.
+      // The next checkpoint retries.
     }
   }
 
-  /** A file's content: `changes` = files that are not in the model yet. */
+  /** Reads a file's content. `changes` holds files that are not in the model yet. */
   async contentOf(path: string, changes?: ReadonlyMap<string, StoredFile | null>): Promise<Buffer | undefined> {
     const file = changes?.get(path) ?? this.model.files.get(path);
     return file === undefined ? undefined : this.tree.content(file);
@@ -363,7 +370,7 @@ export class StateStore {
       revived: this.removals.revived,
       lingering: this.removals.lingering,
     }).catch((error: unknown) => {
-      // What came through the manifest's checks can be written as a command.
+      // Every operation that passed manifest validation should be expressible as a command.
       if (error instanceof RuntimeTokenError) this.note({ what: "broken", invariant: "ops_executable" });
       throw error;
     });
@@ -374,8 +381,8 @@ export class StateStore {
   }
 
   /**
-   * Asks the connected worker whether it still is the one in service. A connection stays with its worker after a reload
-   * that somebody else asked for; then the worker counts as lost, and the new one is brought to the claimed set.
+   * Reports the worker as lost if it is stopping. After an external reload, the connection stays with the old worker,
+   * and the new worker must be reconciled.
    */
   async checkWorker(): Promise<void> {
     const { session } = this;
@@ -383,7 +390,7 @@ export class StateStore {
     if (info?.stopping === true && this.session === session) this.onWorkerLost?.();
   }
 
-  /** The connected worker is the one that the model speaks of. */
+  /** Whether the connected worker is the one that the model describes. */
   get sameWorker(): boolean {
     return sameWorker(this.model.worker, this.session?.info);
   }
@@ -394,7 +401,7 @@ export class StateStore {
   }
 }
 
-/** A file system that is full or read-only has lost nothing. */
+/** True if the error means that files are missing, unlike a full or read-only file system. */
 function isLoss(error: unknown): boolean {
   return error instanceof AgentTreeError || (error as NodeJS.ErrnoException).code === "ENOENT";
 }

@@ -1,7 +1,7 @@
-/** Links and removals that tell the truth also on a file system that fails. */
+/** Symlink and removal helpers that stay correct when the file system reports errors. */
 import { readlinkSync, renameSync, rmSync, symlinkSync } from "node:fs";
 
-/** The last component of what a link names; undefined when there is no link. */
+/** The last component of a link's target; undefined if it cannot be read. */
 export function readLink(path: string): string | undefined {
   try {
     return linkTarget(path)?.split("/").at(-1);
@@ -10,7 +10,7 @@ export function readLink(path: string): string | undefined {
   }
 }
 
-/** What a link names; undefined when there is none. Throws where the file system cannot tell. */
+/** A link's target; undefined if the path is not a link. Throws on other file system errors. */
 export function linkTarget(path: string): string | undefined {
   try {
     return readlinkSync(path);
@@ -21,16 +21,16 @@ export function linkTarget(path: string): string | undefined {
   }
 }
 
-/** Removes what is of no use any more, if the file system lets it go. */
+/** Removes a file or directory, ignoring errors. */
 export function discard(path: string): void {
   try {
     rmSync(path, { recursive: true, force: true });
   } catch {
-    // It is only room that is lost, until the next start.
+    // This only wastes space until the next start.
   }
 }
 
-/** Points a link elsewhere by one rename. A file system that fails may have done it all the same: the link itself tells. */
+/** Atomically repoints a link. A rename can succeed despite an error, so the link is checked before rethrowing. */
 export function replaceLink(link: string, target: string): void {
   const next = `${link}.new`;
   rmSync(next, { force: true });

@@ -1,13 +1,13 @@
-/** What the agent tells of its work as it happens, to whoever counts it. */
+/** The internal events from which the agent's logs and metrics are derived. */
 import type { OpKind } from "../../plan/ops.ts";
 
 export interface Difference {
   readonly object: "server" | "backend" | "map" | "certificate" | "ca" | "crt-list";
-  /** In words: which object, and what of it; a map's key, never its value. */
+  /** Describes the object and its difference. May contain a map's key, but never its value. */
   readonly text: string;
 }
 
-/** Rules that the agent must never break; `haptic_agent_invariant_violations_total` counts the times that it did. */
+/** The agent's invariants. `haptic_agent_invariant_violations_total` counts violations. */
 export type Invariant =
   | "generation_monotonic"
   | "disk_is_the_desired_set"
@@ -19,11 +19,14 @@ export type Invariant =
   | "ops_executable";
 
 export type AgentNote =
-  /** HAProxy's verdict on a reload; `lost` = it gave none. */
+  /** The result of a reload. `lost` means that HAProxy reported none. */
   | { readonly what: "reload"; readonly result: "loaded" | "refused" | "lost" }
   | { readonly what: "rollback" }
   | { readonly what: "operation refused"; readonly kind: OpKind }
-  /** What was taken out of traffic and has to leave the worker: waits, has left, its name was needed or a reload came, or HAProxy keeps it. */
+  /**
+   * Deletion of drained servers or backends: waiting (`deferred`), completed (`done`), made unnecessary by a reload or
+   * a reuse of the name (`superseded`), or rejected by HAProxy (`abandoned`).
+   */
   | {
       readonly what: "removal";
       readonly kind: "server" | "backend";
@@ -36,7 +39,7 @@ export type AgentNote =
       readonly backend: string;
       readonly server: string;
     }
-  /** The worker was read back and is not what its operations were to make of it. */
+  /** A read-back found that the worker's state differs from the result expected of its operations. */
   | ({ readonly what: "divergence" } & Difference)
   | { readonly what: "broken"; readonly invariant: Invariant };
 

@@ -1,4 +1,4 @@
-/** Was an apply what its answer says? Judged beside the code that did it, from what was seen before and afterwards. */
+/** Checks an apply's response against the state observed before and after it, independently of the apply code. */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import { sameWorker } from "../../haproxy/index.ts";
 import type { ApplyResult } from "../api.ts";
@@ -8,11 +8,11 @@ import type { Invariant } from "./events.ts";
 export interface ObservedState {
   readonly generation: number;
   readonly worker: WorkerIdentity | undefined;
-  /** Reloads that HAProxy has taken since the agent's start. */
+  /** Successful reloads since the agent started. */
   readonly reloads: number;
 }
 
-/** The rules that this apply broke; another one may have come between, so that only what no other can explain counts. */
+/** The invariants that this apply violated. Only conditions that a concurrent apply cannot cause are checked. */
 export function findViolations(result: ApplyResult, before: ObservedState, after: ObservedState): Invariant[] {
   const broken: Invariant[] = [];
   if (after.generation < before.generation) broken.push("generation_monotonic");

@@ -1,4 +1,4 @@
-/** Serves the agent's metrics. The packages that this needs are loaded only where somebody may ask. */
+/** Serves the agent's metrics. Imported only if metrics are enabled, to save memory. */
 import type { Logger } from "pino";
 import { exportCertificateExpiry } from "../../common/certificate-metric.ts";
 import { startMetricsServer } from "../../common/metrics-server.ts";
@@ -20,7 +20,7 @@ export interface MetricsEndpointOptions {
 
 export interface MetricsEndpoint {
   readonly metrics: AgentMetrics;
-  /** 0 = the port could not be had: traffic matters more than its figures. */
+  /** 0 if listening failed. The agent then runs without metrics. */
   readonly port: number;
   close(): Promise<void>;
 }

@@ -1,11 +1,13 @@
-/** The agent's Prometheus metrics: counts of what it tells of its work, gauges read when somebody asks. Loaded only where they are served. */
+/**
+ * The agent's Prometheus metrics: event counters, and gauges read at scrape time. Imported only if metrics are enabled.
+ */
 import { Counter, Gauge, Registry } from "prom-client";
 import type { AgentNote } from "./events.ts";
 import type { OldWorkers } from "../reload/rate-limit.ts";
 import type { AgentResponse } from "../apply/context.ts";
 import type { ApplyResult, Conflict, Missing } from "../api.ts";
 
-/** What is read when the metrics are asked for. */
+/** The values that are read at scrape time. */
 export interface AgentMetricSources {
   readonly generation: () => number;
   readonly isReady: () => boolean;
@@ -13,13 +15,13 @@ export interface AgentMetricSources {
   /** Servers and backends that wait for removal. */
   readonly pendingRemovals: () => { readonly server: number; readonly backend: number };
   readonly ejectedServers?: () => number;
-  /** Milliseconds between two reloads, as it stands. */
+  /** The current minimum interval between reloads. */
   readonly reloadIntervalMs: () => number;
-  /** Asks HAProxy's master; undefined = it does not answer. */
+  /** Queries HAProxy's master; undefined if it does not respond. */
   readonly oldWorkers: () => Promise<OldWorkers | undefined>;
 }
 
-/** Why an apply was refused, by its answer; undefined = it was taken. */
+/** The `stage` label for a rejected apply; undefined if the apply succeeded. */
 export function rejectionStage({ status, body }: AgentResponse): string | undefined {
   switch (status) {
     case 200:
@@ -103,7 +105,7 @@ export class AgentMetrics {
       gauge(name, help, async (to) => {
         const old = await sources.oldWorkers();
         const value = old === undefined ? undefined : choose(old);
-        // Nothing is said of what is not known.
+        // Omit the sample if the value is unknown.
         if (value === undefined) to.remove();
         else to.set(value);
       });
@@ -115,7 +117,7 @@ export class AgentMetrics {
     );
   }
 
-  /** Adds what is known of this process: the few figures that cost no memory of their own. Once a process. */
+  /** Adds the few process metrics that need no extra memory to collect. Call once per process. */
   addProcess(): void {
     const figures: readonly (readonly [name: string, help: string, read: () => number])[] = [
       ["process_resident_memory_bytes", "Resident memory size in bytes.", () => process.memoryUsage.rss()],

@@ -1,4 +1,4 @@
-/** Sees what the agent does: hears its notes, judges its answers by its rules, and has both counted where metrics are served. */
+/** Logs the agent's internal events, checks invariants, and forwards both to the metrics if they are enabled. */
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "pino";
@@ -11,19 +11,19 @@ import { PRIVATE_DIR } from "../manifest/validate-paths.ts";
 import type { AgentResponse } from "../apply/context.ts";
 
 export class AgentMonitor {
-  /** The rule that was broken last. */
+  /** The most recently violated invariant. */
   broken: Invariant | undefined;
   readonly #log: Logger;
   #metrics: AgentMetrics | undefined;
   #reloads = 0;
-  /** Told before somebody counted. */
+  /** Events buffered until `countWith` is called. */
   #early: AgentNote[] | undefined = [];
 
   constructor(log: Logger) {
     this.#log = log;
   }
 
-  /** From now on `metrics` counts, also what was told before; undefined = nobody ever does. */
+  /** Sets the metrics and replays the buffered events to them. Pass undefined if metrics are disabled. */
   countWith(metrics: AgentMetrics | undefined): void {
     this.#metrics = metrics;
     for (const note of this.#early ?? []) metrics?.note(note);
@@ -55,24 +55,23 @@ export class AgentMonitor {
     return { generation: store.model.generation, worker: store.session?.info, reloads: this.#reloads };
   }
 
-  /** An apply was answered. */
   recordResponse(response: AgentResponse): void {
     this.#metrics?.recordResponse(response);
   }
 
-  /** An apply went through: is it what its answer says? */
+  /** Reports the invariants that a completed apply violated. */
   checkInvariants(result: ApplyResult, before: ObservedState, after: ObservedState): void {
     for (const invariant of findViolations(result, before, after)) this.note({ what: "broken", invariant });
   }
 
-  /** The sets, their staged parts and the links to them must lie in one file system, so that renames and hard links work. */
+  /** Checks that the sets, staged files and links are on one file system, which renames and hard links require. */
   checkMounts(baseDir: string): void {
     const folders = [baseDir, join(baseDir, PRIVATE_DIR, "sets"), join(baseDir, PRIVATE_DIR, "staging")];
     if (new Set(folders.map((folder) => statSync(folder).dev)).size > 1)
       this.note({ what: "broken", invariant: "mount_probe_found_every_mount" });
   }
 
-  /** After `verify=1`: are the files what they shall be, and is the journal as short as it can be? */
+  /** After `verify=1`: reports damaged files, and a journal that should be empty. */
   checkFiles(store: StateStore, damaged: readonly string[]): void {
     if (damaged.length === 0 && this.broken === "disk_is_the_desired_set") this.broken = undefined;
     if (damaged.length > 0) {

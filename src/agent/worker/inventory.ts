@@ -1,4 +1,4 @@
-/** What the worker has loaded, and under which names: a configuration may name files relative or absolute. */
+/** The files that the worker has loaded, and their names there, which may be relative or absolute. */
 import { join } from "node:path";
 import type { OpOutcome, RuntimeSession } from "../../haproxy/index.ts";
 import type { Op, OpKind } from "../../plan/ops.ts";
@@ -47,7 +47,7 @@ export async function readInventory(session: RuntimeSession, generation: number)
   };
 }
 
-/** What a list holds: no headings, nothing of an open transaction; nothing where HAProxy was built without TLS. */
+/** The entries of a `show` reply, without headings and open transactions. Empty if HAProxy was built without TLS. */
 function linesOf(text = ""): string[] {
   if (text.startsWith("Unknown command")) return [];
   return text.split("\n").filter((line) => line !== "" && !/^[#*]/.test(line));
@@ -61,7 +61,7 @@ function patternFiles(text: string | undefined): string[] {
 /** `ca.pem - 2 certificate(s)` → `ca.pem` */
 const withoutCount = (line: string): string => line.replace(/ - \d+ .*$/, "");
 
-/** The worker's names as manifest paths: what the controller compares with. */
+/** Converts the worker's file names to manifest paths, which the controller compares with its plan. */
 function manifestPaths(baseDir: string, names: Iterable<string>): string[] {
   const prefixes = [`${join(baseDir, CURRENT_LINK)}/`, `${baseDir}/`, `${CURRENT_LINK}/`];
   return Array.from(names, (name) => {
@@ -90,7 +90,7 @@ export function recordOps(
     const move = MOVES[kind];
     const outcome = outcomes[i];
     if (move === undefined || outcome?.ok !== true) continue;
-    // A file that is in use stays loaded, and its outcome says so.
+    // A file that is in use stays loaded; its outcome then has a message.
     if (!move.loaded && outcome.output !== "") continue;
     const names = move.list === "certs" ? inventory.certs : inventory.caFiles;
     if (names.has(nameOf(path)) === move.loaded) continue;
@@ -115,7 +115,7 @@ export function reportInventory(
     : { runtime_inventory: inventoryView(baseDir, inventory) };
 }
 
-/** What the wire says of it. */
+/** Converts the inventory to its API form. */
 export function inventoryView(baseDir: string, inventory: Inventory): RuntimeInventory {
   const paths = (names: Iterable<string>): string[] => manifestPaths(baseDir, names);
   return {

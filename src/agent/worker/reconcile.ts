@@ -1,17 +1,16 @@
-/** After a start or a new worker: what does the worker lack of the claimed set, and how does it get it? */
+/** Brings the worker up to the applied plan after the agent starts or the worker is replaced. */
 import type { StateStore } from "../state/state-store.ts";
 import { adoptStarted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";
 
-/** A worker that started within this time after the link was turned may have read either set, in microseconds. */
+/** A worker that started this soon after a checkpoint may have read either the old or the new set. */
 const MARGIN_MICROS = 20_000;
 
 /**
- * Redoes operations so that the worker is what the tail claims; true when only a reload can (also when one is owed).
- *
- * - Same worker: the last entry may lack its operations.
- * - Another worker, started after the last fold: it has the folded set; all later entries are redone.
- * - Another worker, started before: which set it has read is not known.
+ * Replays the operations that the worker lacks. Returns true if a reload is needed or already pending.
+ * - Same worker: the last entry's operations may be missing.
+ * - New worker, started after the last checkpoint: it loaded that set, so all later entries are replayed.
+ * - New worker, started earlier: its file set is unknown.
  */
 export async function reconcile(store: StateStore): Promise<boolean> {
   store.settle();

@@ -39,7 +39,7 @@ const MAX_RETRY_MS = 30_000;
 interface Draining {
   readonly since: number;
   readonly definition: string | undefined;
-  /** It was not taken out of traffic when it was removed. */
+  /** True if it kept serving traffic after its removal, for requests that were already routed to it. */
   readonly lingers: boolean;
   dueAt: number;
 }
