@@ -34,7 +34,7 @@ export function attribute(graph: Graph, id: NodeId): Attribution {
   };
 }
 
-/** Breadth first, so direct publishers come first. */
+/** The source objects of the published values that a node read, transitively. Direct publishers come first. */
 function findPublishers(graph: Graph, id: NodeId): ObjectKey[] {
   const found: ObjectKey[] = [];
   const keys = new Set(graph.node(id)?.reads);
@@ -42,7 +42,7 @@ function findPublishers(graph: Graph, id: NodeId): ObjectKey[] {
     const winner = key.startsWith(Dependency.winner) ? graph.publications.winner(key.slice(1)) : undefined;
     const cell = key.startsWith(Dependency.cell) ? graph.publications.byOwner(key.slice(1)) : NONE;
     for (const { owner } of winner === undefined ? cell : [winner]) {
-      // A projection has no source object; it publishes the object it read.
+      // A `resourceProjection` snippet has no source object; it publishes the object that it read.
       found.push(...(owner.source === undefined ? attribute(graph, owner).reads : [owner.source]));
       for (const next of graph.node(owner)?.reads ?? NONE) keys.add(next);
     }
@@ -65,7 +65,8 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   if (owners === undefined) return [];
   const mounted = owners.filter((owner) => owner !== document.owner);
   if (mounted.length > 0) return mounted;
-  // Profiles, and backends of a snippet that the root took as a string, belong to the nodes that declared them.
+  // Profiles, and backends of a snippet that the root template used as a string, belong to the nodes that declared
+  // them.
   const header = lines.slice(0, index + 1).findLast(({ text }) => sectionKeyword(text) !== undefined);
   const [keyword, name = ""] = header?.text.split(/\s+/) ?? [];
   if (keyword === "backend") return [assembly.backends.first(name)?.owner ?? document.owner];

@@ -1,4 +1,4 @@
-/** The render service: templates and snapshots of stores in, files and a plan out. */
+/** The render service: turns templates and store snapshots into a plan with its files. */
 export { compileProgram, createRenderService, type RenderServiceOptions } from "./service.ts";
 export type { RenderSpec, SettingOrigin } from "./compile/spec.ts";
 export { providedFamilies } from "./globals/reference.ts";

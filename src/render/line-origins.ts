@@ -66,7 +66,7 @@ export async function traceOrigins(
   });
 }
 
-/** The origins of the lines that the alerts in a message of HAProxy name. */
+/** Finds the template line behind each output line that an HAProxy alert names. */
 export function findErrorOrigins(message: string, files: readonly ExplainedFile[]): ErrorOrigin[] {
   const alerts = message.replaceAll(/^\[(WARNING|NOTICE)\].*$/gm, "");
   const found = findLocations(alerts, { files: new Map(files.map((file) => [file.path, file])) }).flatMap(

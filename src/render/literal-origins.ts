@@ -1,6 +1,6 @@
 /**
- * Code that builds a directive from strings leaves no provenance marks, so the line seems to come from where it is finally
- * printed. The string literal that it starts with leads back to that code.
+ * Improves line origins. A directive that code builds from strings has no provenance marks, so it seems to come from
+ * the statement that prints it. Matching its start against string literals finds the code that built it.
  */
 import type { ExplainedLine, LineOrigin, TemplateSource } from "../templating/index.ts";
 
@@ -24,7 +24,10 @@ function* findLiterals({ name, text, origin }: TemplateSource): Generator<Litera
 
 const firstWord = (text: string): string => text.slice(0, text.indexOf(" ") + 1);
 
-/** Moves an origin to the longest matching literal, unless the origin writes the directive itself or templates tie. */
+/**
+ * Points each origin to the longest matching literal, unless its line already has the directive or two templates match
+ * equally.
+ */
 export function refineOrigins(lines: readonly ExplainedLine[], sources: readonly TemplateSource[]): ExplainedLine[] {
   const literals = Map.groupBy(sources.values().flatMap(findLiterals), ({ start }) => firstWord(start));
   const sourceLines = new Map(sources.map(({ name, text }) => [name, text.split("\n")]));

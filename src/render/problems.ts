@@ -1,4 +1,4 @@
-/** Problems that concern a whole template instead of a position in it. */
+/** Builds a problem that concerns a whole template instead of a position in it. */
 import type { TemplateProblem } from "../templating/types.ts";
 
 export function templateProblem(

@@ -15,7 +15,7 @@ import { Graph } from "./state/graph.ts";
 import { type Failure, outputOf } from "./state/nodes.ts";
 import type { ExternalRead, RenderContext, RenderOutcome, RenderResult } from "./types.ts";
 
-/** Attributing a document walks the whole output of its template. */
+/** Limits the reported documents, because tracing each to its object scans the template's whole output. */
 const MAX_INVALID_DOCUMENTS = 16;
 
 export class RenderState {

@@ -29,7 +29,10 @@ export interface RenderServiceOptions extends CompileOptions, Partial<SliceOptio
   readonly wallClock?: () => number;
   /** Profiles templates from the start. Otherwise profiling starts with the first call of `profile()`. */
   readonly profile?: Profile;
-  /** Makes placeholder tokens unguessable (default: random). It is never part of the output. */
+  /**
+   * The secret in placeholder tokens, which keeps watched objects from forging them. Random by default; never in the
+   * output.
+   */
   readonly nonce?: string;
 }
 
@@ -40,7 +43,7 @@ export interface CreatedRenderService extends RenderProgram {
 
 /** Far longer than a slice, so that a busy machine does not stop templates. */
 const WATCHDOG_MS = 1000;
-/** Attempts of a render that gets no CPU time. The watchdog waits 1 s, 4 s and 16 s. */
+/** The number of attempts for a render that is starved of CPU. The watchdog waits 1 s, 4 s and 16 s. */
 const ATTEMPTS = 3;
 /** Profiling continues this long after the last call of `profile()`. */
 const PROFILE_MS = 60_000;

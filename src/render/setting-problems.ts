@@ -1,4 +1,7 @@
-/** Rewrites template problems with what libraries know about settings and about functions that they lack. */
+/**
+ * Improves template errors: points errors about a setting to the user's value, and adds hints for replaced library
+ * functions.
+ */
 import { type JsonMap, settingAt } from "../config/index.ts";
 import { isMap } from "../manifest/index.ts";
 import { sameJson } from "../stores/index.ts";
@@ -20,7 +23,7 @@ export function atSetting(problem: TemplateProblem, options: CompileOptions, set
   const path = /^extraContext\.([-\w]+(?:\.[-\w]+)*)/.exec(problem.message)?.[1];
   const origin = path === undefined ? undefined : options.locateSetting?.(path);
   if (path === undefined || origin === undefined) return problem;
-  // A test may have replaced the value.
+  // A validation test may have overridden the value. The configured one is then not at fault.
   const configured = options.spec.templatingSettings?.extraContext as JsonMap | undefined;
   if (!sameJson(settingAt(settings as JsonMap, path), settingAt(configured, path))) return problem;
   const { code, template, message } = problem;

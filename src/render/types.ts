@@ -1,16 +1,16 @@
-/** Public shapes of the render service. */
+/** The public types of the render service. */
 import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
 import type { TemplateProblem, TemplateSource } from "../templating/types.ts";
 import type { DeployedState } from "./globals/deployed-state.ts";
 
-/** Everything a render reads besides the stores. Equal inputs give equal bytes. */
+/** The inputs of a render. Equal inputs produce identical output. */
 export interface RenderContext {
   readonly snapshot: StoreSnapshot;
-  /** HAProxy pods as `controller.haproxy_pods` shows them. */
+  /** The store behind `controller.haproxy_pods`. */
   readonly haproxyPods: AliasView | undefined;
-  /** snake_case capability → supported; lowest HAProxy version of the fleet. */
+  /** Feature flags of the oldest HAProxy version among the pods, by snake_case name. */
   readonly capabilities: Readonly<Record<string, boolean>>;
   readonly renderMode: "reconcile" | "admission";
   /** `currentConfig` and `currentFiles`; absent before the first deployment. */
@@ -21,15 +21,18 @@ export interface RenderContext {
   readonly external?: Readonly<Record<string, ExternalSource>>;
 }
 
-/** An immutable view of external content. To change content, pass another object: readers of changed answers then rerun. */
+/**
+ * An immutable view of external content. To change the content, pass a new object; templates that read changed values
+ * rerun.
+ */
 export interface ExternalSource {
-  /** A JSON value, or undefined when it must be loaded. */
+  /** Returns a JSON value, or undefined if it must be loaded first. */
   peek(key: string, request: unknown): unknown;
-  /** One answer per read, in order. A rejection rejects the render. */
+  /** Returns one value per read, in order. If it rejects, so does the render. */
   load(reads: readonly ExternalRead[], signal: AbortSignal): Promise<readonly unknown[]>;
 }
 
-/** An Event a template asked for with recordEvent (always Warning). */
+/** A Warning Event from `recordEvent`. */
 export interface TemplateEvent {
   readonly object: {
     readonly apiVersion: string;
@@ -42,7 +45,7 @@ export interface TemplateEvent {
   readonly message: string;
 }
 
-/** A resource that a call speaks of. */
+/** Identifies the object that was passed to `statusPatch` or `recordEvent`. */
 export interface ObjectReference {
   readonly apiVersion: string;
   readonly kind: string;
@@ -107,7 +110,10 @@ export interface RenderResult {
   readonly effects: RenderEffects;
   /** `effects.events` in call order; the same array while none changes. */
   readonly events: readonly TemplateEvent[];
-  /** cold = all components ran; warm = only the affected ones; replay = nothing changed, the former result. */
+  /**
+   * cold: all instances ran. warm: only the affected ones ran. replay: nothing changed, so the result is the previous
+   * one.
+   */
   readonly cacheState: "cold" | "warm" | "replay";
   readonly stats: {
     readonly components: number;
@@ -117,7 +123,7 @@ export interface RenderResult {
   };
 }
 
-/** A bad object harms itself only: the component failed for it, the rest was rendered. */
+/** An incremental snippet that failed for one object. The other objects were still rendered. */
 export interface IsolatedFault {
   readonly source: string;
   readonly id: string;
@@ -127,7 +133,7 @@ export interface IsolatedFault {
 
 export interface RenderOutcome {
   readonly result: RenderResult | undefined;
-  /** Why there is no result: errors of root templates or of the set. */
+  /** The errors that prevented a result. They come from root templates or from assembling the output. */
   readonly problems: readonly TemplateProblem[];
   readonly isolated: readonly IsolatedFault[];
 }
@@ -184,18 +190,21 @@ export interface RenderProgram {
   }) => RenderService;
 }
 
-/** Holds one render state: that of an iteration, or of a validation test. */
+/**
+ * Holds one committed render state. The controller has one service per configuration, and each validation test has its
+ * own.
+ */
 export interface RenderService extends TransactionSource {
   /** Begins a transaction and commits it. */
   render(context: RenderContext, signal: AbortSignal): Promise<RenderOutcome>;
-  /** What was measured of the templates so far. Asking begins it; a minute after the last question it ends. */
+  /** Returns the template timings so far. The first call starts profiling, which stops a minute after the last call. */
   profile(): RenderProfile;
 }
 
 export interface RenderProfile {
-  /** How long templates have been measured, in ms of the service's clock. */
+  /** How long profiling has run, in milliseconds. */
   readonly forMs: number;
-  /** By total time. */
+  /** Sorted by total time, longest first. */
   readonly rows: readonly ProfileRow[];
 }
 

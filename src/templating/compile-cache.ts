@@ -1,4 +1,4 @@
-/** Lets a compilation reuse the units of the previous one that an edit did not affect. For editors; the controller has none. */
+/** Lets a compilation reuse the units that an edit did not affect. Editing tools use it; the controller does not. */
 import type { Symbol_ } from "./check/scope.ts";
 import type { UnitHost } from "./check/unit.ts";
 import type { Unit } from "./runtime/runtime.ts";
@@ -6,7 +6,7 @@ import type { ParsedTemplate } from "./syntax/parser.ts";
 import type { SourceLocation } from "./syntax/problems.ts";
 import type { TemplateSource } from "./types.ts";
 
-/** Where the parts of a unit's emitted text came from. */
+/** A unit's source map: the template location of each offset in its emitted JavaScript. */
 export interface UnitMap {
   readonly key: string;
   readonly text: string;
@@ -23,19 +23,19 @@ export interface CheckedUnit {
 
 export interface PrintedUnit {
   readonly text: string;
-  /** The index of its map. */
+  /** The index of the unit's source map in `Compilation.maps`. */
   readonly number: number;
   compiled?: Unit;
 }
 
-/** What checking a unit read from the compiler, and the calls to repeat when it is reused. */
+/** Records the sources that checking a unit read, and the compiler calls to replay when the unit is reused. */
 export class UnitRecord {
   readonly sources = new Map<string, TemplateSource | undefined>();
   readonly trees: string[] = [];
   readonly renders: Parameters<UnitHost["requireUnit"]>[] = [];
   readonly imports: Parameters<UnitHost["requireImport"]>[] = [];
   readonly warnings: Parameters<UnitHost["warn"]>[] = [];
-  /** A computed snippet name makes the unit depend on every snippet. */
+  /** False if the unit renders a computed name, because it then depends on every snippet. */
   isReusable = true;
   result: { readonly checked: CheckedUnit; readonly printed: PrintedUnit } | undefined;
 
@@ -56,10 +56,10 @@ export class UnitRecord {
   }
 }
 
-/** One compilation without problems. Emitted code refers to `maps` and `pieces` by index, so they only grow. */
+/** A successful compilation. Emitted code refers to `maps` and `pieces` by index, so entries are only appended. */
 export interface Compilation {
   readonly records: ReadonlyMap<string, UnitRecord>;
-  /** By template text. */
+  /** Syntax trees by template text. */
   readonly parsed: ReadonlyMap<string, ParsedTemplate>;
   readonly maps: readonly UnitMap[];
   readonly pieces: readonly SourceLocation[];
@@ -71,10 +71,10 @@ const MAX_COMPILATIONS = 8;
 export class CompileCache {
   readonly #compilations = new Map<string, Compilation>();
 
-  /** `signature` holds everything that all units depend on. */
+  /** `signature` covers the compiler options that every unit depends on. */
   get(signature: string): Compilation | undefined {
     const found = this.#compilations.get(signature);
-    // Starting afresh drops the maps of replaced units.
+    // Source maps of replaced units accumulate. Force a full compilation when there are too many.
     return found !== undefined && found.maps.length < 4 * found.records.size + 100 ? found : undefined;
   }
 
@@ -85,7 +85,7 @@ export class CompileCache {
   }
 }
 
-/** The record of a unit whose sources, and those of its imports, have the same text at the same position. */
+/** Returns a unit's previous record if its sources, and those of its imports, have the same text and origin. */
 export function findUnchanged(
   previous: Compilation | undefined,
   key: string,

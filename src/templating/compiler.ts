@@ -1,7 +1,9 @@
 /**
- * Compiles everything that the entry points reach. Eta is the registry: it asks for the text of a unit, has it compiled by
- * our `compile`, and keeps the result by key. Units are `root:NAME` and `component:NAME` (rendered files, by what they may
- * see) and `root+NAME`, `component+NAME` (imported files).
+ * Compiles every template that the entry points reach. Eta serves only as the registry: it calls our `compile` for a
+ * unit and caches the result by key.
+ *
+ * A unit is one template compiled for one kind of entry point, because the kinds see different globals. Keys are
+ * `root:NAME` and `component:NAME` for rendered templates, and `root+NAME` and `component+NAME` for imported ones.
  */
 import { Eta } from "eta/core";
 import type { Declarations } from "./check/declarations.ts";
@@ -29,7 +31,7 @@ import { type ParsedTemplate, parseInSteps } from "./syntax/parser.ts";
 import type { Statement } from "./syntax/tree.ts";
 import type { EntryPoint, TemplateProblem, TemplateSource } from "./types.ts";
 
-/** A rendered file that waits for its turn. */
+/** A rendered template in the compile queue. */
 interface Waiting {
   readonly key: string;
   readonly name: string;
@@ -37,14 +39,14 @@ interface Waiting {
   readonly from: SourceLocation | undefined;
 }
 
-/** A render from one unit to another, for finding cycles. */
+/** One unit rendering another, for cycle detection. */
 interface Edge {
   readonly from: string;
   readonly to: string;
   readonly location: SourceLocation;
 }
 
-/** Eta's own cache is a plain object, in which "constructor" would be found. */
+/** Replaces Eta's cache, a plain object in which a key such as "constructor" would find a prototype member. */
 class UnitCache {
   readonly #units = new Map<string, unknown>();
 
@@ -81,9 +83,9 @@ export class Compiler extends Eta {
   readonly problems: TemplateProblem[] = [];
   /** Keyed by location, because a snippet may be compiled in several contexts. */
   readonly warnings = new Map<string, TemplateProblem>();
-  /** Emitted units by number: `haptic-unit-N` is the file name that stacks show. */
+  /** Source maps by unit number. Unit N appears in stack traces as the file `haptic-unit-N`. */
   readonly maps: UnitMap[];
-  /** Places of pieces of output, by the numbers that emitted code has for them. */
+  /** For provenance: the location of each piece of output. Emitted code refers to them by index. */
   readonly pieces: SourceLocation[];
   readonly #sources = new Map<string, TemplateSource>();
   readonly #trees = new Map<string, readonly Statement[]>();
@@ -91,11 +93,11 @@ export class Compiler extends Eta {
   readonly #printed = new Map<string, PrintedUnit>();
   readonly #records = new Map<string, UnitRecord>();
   readonly #parsed = new Map<string, ParsedTemplate>();
-  /** Units asked for whose turn has not come, last first; problems come in the order of the text. */
+  /** The stack of units still to compile. It is ordered so that problems are reported in source order. */
   readonly #waiting: Waiting[] = [];
   readonly #requested = new Set<string>();
   readonly #edges: Edge[] = [];
-  /** Units that were only reached by a computed name and have problems: they fail when they are rendered. */
+  /** Invalid units that only a computed name can reach. They fail when they are rendered, not at compile time. */
   readonly #broken = new Map<string, TemplateProblem>();
   #current = "";
   #trial = false;
@@ -125,13 +127,13 @@ export class Compiler extends Eta {
         const printed = this.#printed.get(key)!;
         const name = `haptic-unit-${printed.number}`;
         const unit = (printed.compiled ??= compileInRealm(this.compileToString(key), natives.table, name) as Unit);
-        // Eta calls templates with the data first; ours is the run.
+        // Eta passes the template data as the first argument; here that is the Runtime.
         return (runtime: Parameters<Unit>[0]) => unit(runtime);
       },
     });
   }
 
-  /** Starts (and on first use compiles) a unit: Eta finds it by its key and hands our generator through. */
+  /** Returns the function that starts a unit. Eta loads the unit on first use and passes its generator through. */
   unit(key: string): Unit {
     const problem = this.#broken.get(key);
     if (problem !== undefined && !this.#printed.has(key))
@@ -142,7 +144,7 @@ export class Compiler extends Eta {
     return (runtime) => this.render(key, runtime) as unknown as ReturnType<Unit>;
   }
 
-  /** Compiles what the entry points reach. Stops after each unit and in long ones, so that others can run meanwhile. */
+  /** Compiles everything that the entry points reach. Yields between units and within long ones. */
   *compileAll(): Generator<void, void, void> {
     for (const entry of this.#options.entries) {
       const source = this.#sources.get(entry.template);
@@ -176,7 +178,7 @@ export class Compiler extends Eta {
       try {
         yield* this.#checkUnit(unit, source);
       } catch (error) {
-        // The parser bounds nesting; many bounded things inside each other may still be too much for the stack.
+        // The parser limits each kind of nesting, but several kinds combined can still overflow the stack.
         if (!(error instanceof RangeError)) throw error;
         this.#open.length = 0;
         this.#report(
@@ -185,7 +187,7 @@ export class Compiler extends Eta {
           "split it into snippets and macros",
         );
       }
-      // What this unit asked for comes in the order it was asked.
+      // Reverse the units that this one requested, so that the stack pops them in source order.
       this.#waiting.push(...this.#waiting.splice(waited).reverse());
       yield;
     }
@@ -214,7 +216,7 @@ export class Compiler extends Eta {
     yield* this.#finish(key, unit, step.value, new Map());
   }
 
-  /** Units that render each other in a circle: told once, where the circle closes. */
+  /** Reports each render cycle once, at the render that closes it. */
   #reportCycles(): void {
     const edges = new Map<string, Edge[]>();
     for (const edge of this.#edges) {
@@ -249,7 +251,10 @@ export class Compiler extends Eta {
     );
   }
 
-  /** Keys (or, for incremental snippets, names) that a name computed while running stands for; undefined: no such snippet. */
+  /**
+   * Resolves a snippet name computed at run time to unit keys or incremental snippet names. Undefined if it does not
+   * exist.
+   */
   named(
     path: string,
     directory: string,
@@ -267,7 +272,7 @@ export class Compiler extends Eta {
     return name === undefined ? undefined : [units(name)];
   }
 
-  /** Hands all emitted texts to JavaScript, one a step. Without it each is when it is first run. */
+  /** Has V8 compile every emitted unit, one per step. Otherwise each unit is compiled on its first run. */
   *loadAll(): Generator<void, void, void> {
     if (this.problems.length > 0) return;
     for (const key of this.#printed.keys()) {
@@ -280,7 +285,7 @@ export class Compiler extends Eta {
     return this.#printed.has(`${kind}:${template}`);
   }
 
-  /** Incremental snippets that a unit and what it includes mount, in order of first use. */
+  /** The incremental snippets that a unit renders, directly or through other units, in order of first use. */
   mounts(key: string, into = new Set<string>(), seen = new Set<string>()): Set<string> {
     if (seen.has(key)) return into;
     seen.add(key);
@@ -291,7 +296,7 @@ export class Compiler extends Eta {
   }
 
   #report(location: SourceLocation, message: string, hint?: string): void {
-    // A snippet may be compiled in several contexts; the same fault is told once.
+    // A snippet may be compiled in several contexts. Report each error once.
     const id = `${location.source.name}\0${location.offset}\0${message}`;
     if (this.#seen.has(id)) return;
     this.#seen.add(id);
@@ -364,7 +369,7 @@ export class Compiler extends Eta {
     };
   }
 
-  /** Puts a rendered file on the list of what is compiled, once. */
+  /** Queues a rendered template for compilation, unless it is already queued, and returns its key. */
   #request(name: string, kind: Kind, from: SourceLocation | undefined): string {
     const key = `${kind}:${name}`;
     if (!this.#requested.has(key)) {
@@ -376,12 +381,16 @@ export class Compiler extends Eta {
 
   #requireUnit(name: string, kind: Kind, from: SourceLocation): string {
     const key = this.#request(name, kind, from);
-    // An imported file's macros render on behalf of whoever calls them; a circle through them ends at the depth limit.
+    // Renders in imported macros add no edge, because the caller is unknown. The depth limit stops such cycles at run
+    // time.
     if (this.#open.length === 0) this.#edges.push({ from: this.#current, to: key, location: from });
     return key;
   }
 
-  /** Compiles all snippets on trial: one with problems fails when it is rendered, for it may not be meant at all. */
+  /**
+   * Compiles every snippet for a computed name. An invalid one fails only when rendered, because it may never be
+   * selected.
+   */
   #requireAny(kind: Kind, from: SourceLocation): string[] {
     const names = this.#snippets.filter((name) => !this.#options.incremental(name));
     if (this.#trial) return names.map((name) => `${kind}:${name}`);
@@ -398,7 +407,8 @@ export class Compiler extends Eta {
       const [problem] = this.problems.splice(before.problems);
       if (problem === undefined) continue;
       this.#broken.set(key, problem);
-      // Reached by its name elsewhere, it is compiled again and its problems count.
+      // Forget the trial. If a template also renders the snippet by a literal name, it is compiled again and its errors
+      // count.
       for (const requested of this.#requested) if (!before.requested.has(requested)) this.#forget(requested);
       for (const seen of this.#seen) if (!before.seen.has(seen)) this.#seen.delete(seen);
       this.#trees.clear();
@@ -422,7 +432,7 @@ export class Compiler extends Eta {
     kind: Kind,
     from: SourceLocation,
   ): Steps<{ key: string; exports: ReadonlyMap<string, Symbol_> } | undefined> {
-    // A file of values and types has nothing to call, so the import covers it.
+    // A file with only values and types has nothing to call, so importing it counts as coverage.
     if (this.coverage !== undefined && !/\b(macro\s|func\s*\()/.test(this.#sources.get(name)?.text ?? ""))
       this.coverage.add(name);
     const key = `${kind}+${name}`;
@@ -469,7 +479,7 @@ export class Compiler extends Eta {
     ]);
     const functions = [...unit.natives].map((name) => `var F_${name} = F.${name};\n`);
     const bound = unit.bound.size === 0 ? "" : `let ${[...unit.bound.values()].join(", ")};\n`;
-    // In parentheses V8 compiles it at once, when the set is loaded, and not in the first slice of the first render.
+    // The parentheses make V8 compile the function eagerly at load time, instead of during the first render.
     const head: Code = ['"use strict";\n', functions, "return (function* ($) {\nlet $r;\n"];
     const code: Code = [head, globals, bound, unitEntry(body), imports, body, "});\n"];
     yield* analyse(code);

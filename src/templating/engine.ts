@@ -1,4 +1,4 @@
-/** The template engine: sources in, a compiled set out. */
+/** The template engine's entry point: compiles template sources into a `CompiledSet`. */
 import { TemplateError } from "../common/errors.ts";
 import { Declarations, type GlobalDeclaration } from "./check/declarations.ts";
 import type { ObjectType } from "./check/types.ts";
@@ -21,23 +21,23 @@ import type { HostTypeDeclaration } from "./runtime/host-types.ts";
 
 export interface EngineOptions {
   readonly sources: readonly TemplateSource[];
-  /** What is rendered on its own. Snippets are checked only where an entry point reaches them. */
+  /** The templates that can be started directly. A snippet is checked only if an entry point reaches it. */
   readonly entries: readonly EntryPoint[];
-  /** Whether a snippet is incremental: roots mount its output instead of running it. */
+  /** Whether a snippet is incremental. Root templates insert such a snippet's cached output instead of running it. */
   readonly incremental: (name: string) => boolean;
-  /** Names the two kinds of entry points see, with their types. */
+  /** The globals that each kind of entry point sees, with their types. */
   readonly globals: {
     readonly root: Readonly<Record<string, GlobalDeclaration>>;
     readonly component: Readonly<Record<string, GlobalDeclaration>>;
   };
-  /** Types of host objects, by the name `hostObject` is given. */
+  /** The types of host objects, by the type name that is passed to `hostObject`. */
   readonly hostTypes: Readonly<Record<string, HostTypeDeclaration>>;
   /**
    * Watched resources by alias, with their types where schemas are known (see schema/). `resources.ALIAS.T` is then a type,
    * and the bare alias the list `resources.ALIAS.List()`. Without this option every such type is `any`.
    */
   readonly resources?: ReadonlyMap<string, ObjectType | undefined>;
-  /** Compiles code that tells where each piece of output comes from (provenance.ts). It is slower. */
+  /** Emits slower code that records the template location of each piece of output (see provenance.ts). */
   readonly provenance?: boolean;
   /** Collects the names of the templates that run. */
   readonly coverage?: Set<string> | undefined;
@@ -45,7 +45,7 @@ export interface EngineOptions {
   readonly cache?: CompileCache | undefined;
 }
 
-/** Checks and compiles a set. Never throws for what is in the templates: see `problems`. */
+/** Checks and compiles the templates. Template errors are returned in `problems`, never thrown. */
 export function createEngine(options: EngineOptions): CompiledSet {
   const compiler = compilerOf(options);
   for (const _ of compiler.compileAll());
@@ -53,8 +53,8 @@ export function createEngine(options: EngineOptions): CompiledSet {
 }
 
 /**
- * Like createEngine, in slices: `due` says when one is over, `pause` lets others run. A set of 10,000 lines takes some
- * 100 ms, which would be a stall.
+ * Like `createEngine`, but awaits `pause` whenever `due` reports that the time slice is over. Compiling 10,000 lines
+ * takes about 100 ms, which would otherwise block the event loop.
  */
 export async function createEngineInSlices(
   options: EngineOptions,
@@ -151,7 +151,7 @@ class Engine implements CompiledSet {
     }
   }
 
-  /** Gives an error of a run its place: the frames of emitted code in its stack, innermost first. */
+  /** Converts a run-time error to a TemplateError, by mapping its JavaScript stack frames to template locations. */
   #explain(error: unknown, key: string): unknown {
     if (error instanceof TemplateError) return error;
     const raised = error as Error;
@@ -161,7 +161,7 @@ class Engine implements CompiledSet {
       if (location !== undefined) locations.push(location);
     }
     const known = error instanceof TemplateFault || error instanceof LimitFault;
-    // Errors of the realm are not instances of ours; these two are the template's doing.
+    // A stack overflow or an oversized string. Compare by name, because errors from the VM context fail `instanceof`.
     const tooDeep = raised?.name === "RangeError";
     if (!known && !tooDeep) return error;
     const name = key.slice(key.indexOf(":") + 1);
@@ -176,7 +176,7 @@ class Engine implements CompiledSet {
       limit ? "HAPTIC_E_TEMPLATE_LIMIT" : "HAPTIC_E_TEMPLATE_RUN",
       location ?? { source: { name, text: "" }, offset: 0 },
       message,
-      // What fail() says is for whoever reads it as it is.
+      // A message from fail() is shown as the author wrote it, without a hint.
       error instanceof FailFault ? null : error instanceof TemplateFault ? error.hint : undefined,
       chain(location, callers),
     );
@@ -201,8 +201,8 @@ class Engine implements CompiledSet {
 }
 
 /**
- * The call chain: calls in whose place the innermost was compiled, the frames around it; where there are none, the contexts it
- * was compiled in.
+ * Formats the call chain of an error: inlined macro calls, then the stack's callers. Without callers, it lists the
+ * renders through which the template was compiled.
  */
 function chain(location: SourceLocation | undefined, callers: readonly SourceLocation[]): string[] {
   const steps: string[] = [];

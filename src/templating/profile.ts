@@ -1,16 +1,16 @@
 /**
- * Which template ran how often and how long. Handed to runs that are to be measured; others pay one comparison a rendered
- * snippet. Time in which a run is suspended does not count.
+ * Measures how often and how long each template runs. Time while a run is suspended does not count. A run without a
+ * profile pays only one comparison per rendered snippet.
  */
 
 export interface ProfileRow {
   readonly template: string;
   readonly count: number;
-  /** Milliseconds, with what it rendered in turn. */
+  /** Milliseconds, including the snippets that the template rendered. */
   readonly totalMs: number;
-  /** Milliseconds, without that. */
+  /** Milliseconds, excluding the snippets that the template rendered. */
   readonly selfMs: number;
-  /** Of the longest single run, in milliseconds. */
+  /** The longest single run, in milliseconds. */
   readonly maxMs: number;
 }
 
@@ -34,7 +34,9 @@ export class Profile {
   readonly #open: Frame[] = [];
   #mark = 0;
 
-  /** `now` in milliseconds; `trace` hears `Rendering: NAME` and `Completed: NAME (0.003ms)`, two blanks a level. */
+  /**
+   * `now` returns milliseconds. `trace` receives `Rendering: NAME` and `Completed: NAME (0.003ms)`, indented by depth.
+   */
   constructor(now: () => number, trace?: (line: string) => void) {
     this.#now = now;
     this.#trace = trace;
@@ -53,7 +55,7 @@ export class Profile {
       .sort((a, b) => b.totalMs - a.totalMs || (a.template < b.template ? -1 : 1));
   }
 
-  /** Runs a whole run, in which `measure` stands around each template, and stops the clock while it is suspended. */
+  /** Wraps a whole run, and stops the clock while it is suspended. `measure` wraps each template within it. */
   *run<Suspension>(steps: Generator<Suspension, void, unknown>): Generator<Suspension, void, unknown> {
     let input: unknown;
     try {
@@ -70,7 +72,7 @@ export class Profile {
     }
   }
 
-  /** The steps of one template. */
+  /** Wraps the execution of one template, and records its time. */
   *measure<Suspension, T>(
     template: string,
     steps: Generator<Suspension, T, unknown>,
@@ -86,7 +88,7 @@ export class Profile {
     }
   }
 
-  /** Gives the time since the last look to the innermost template. */
+  /** Adds the time since the last measurement to the innermost template. */
   #lap(): void {
     const now = this.#now();
     const frame = this.#open.at(-1);

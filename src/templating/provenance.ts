@@ -16,7 +16,7 @@ export interface LineOrigin {
   /** Set for templates that were read from files. */
   readonly file?: string;
   readonly fileLine?: number;
-  /** The innermost loop's object, or the one that the run is for. */
+  /** The watched object of the innermost loop, or else the incremental snippet's source object. */
   readonly object?: ObjectName;
 }
 
@@ -32,7 +32,7 @@ export interface ExplainedLine {
   readonly origin: LineOrigin | undefined;
 }
 
-/** Around a mark's number: a character that no text should have. */
+/** Delimits a mark's number. It is a control character that output should not contain. */
 const EDGE = "\u0002";
 const MARK = new RegExp(`${EDGE}(\\d+)${EDGE}`, "g");
 
@@ -64,7 +64,7 @@ function readMarks(marked: string): MarkedLine[] {
 export class Provenance {
   readonly #marks: LineOrigin[] = [];
   readonly #ids = new Map<string, number>();
-  /** Texts that macros and captured snippets made, with marks. */
+  /** Maps the output of macros and captured snippets to the same text with marks. */
   readonly #texts = new Map<string, string>();
   /** The mark of each trimmed line of those texts. The latest one wins. */
   readonly #lines = new Map<string, number>();
@@ -73,20 +73,20 @@ export class Provenance {
   readonly #locations: readonly SourceLocation[];
   #subject: ObjectName | undefined;
 
-  /** `places` = CompiledSet.pieces. */
+  /** `locations` is `CompiledSet.pieces`. */
   constructor(locations: readonly SourceLocation[]) {
     this.#locations = locations;
   }
 
-  /** The object that the next runs are for; undefined: none. */
+  /** Sets the source object of the next run; undefined if it has none. */
   begin(subject: ObjectName | undefined): void {
     this.#subject = subject;
     this.#loops.length = 0;
   }
 
-  // --- as runs call it ---------------------------------------------------------------------------------------------
+  // --- called by running templates ---------------------------------------------------------------------------------
 
-  /** A piece of output with its mark. */
+  /** Prefixes a piece of output with the mark of its location. */
   made(piece: number, text: string): string {
     if (text === "") return text;
     const mark = this.#mark(piece);
@@ -100,7 +100,7 @@ export class Provenance {
     return id === undefined ? otherwise : `${EDGE}${id}${EDGE}`;
   }
 
-  /** What a macro gives, and the same with marks. */
+  /** Remembers the marked form of a macro's output, for when that output is printed. */
   told(text: string, marked: string): void {
     if (text === "") return;
     this.#texts.set(text, marked);
@@ -108,30 +108,30 @@ export class Provenance {
       if (isMarked && id !== undefined) this.#lines.set(line.trim(), id);
   }
 
-  /** Without marks; with them where the text is shown later. */
+  /** Removes the marks from a text, and remembers them for when the text is printed. */
   plain(marked: string): string {
     const text = marked.replace(MARK, "");
     this.told(text, marked);
     return text;
   }
 
-  /** The text with the marks that it was captured with. */
+  /** Restores the marks that a text had when it was captured. */
   marked(text: string): string {
     return this.#texts.get(text) ?? text;
   }
 
-  /** Notes what a store gave. */
+  /** Remembers the alias of the objects that a store returned. */
   read(alias: string, answer: unknown): void {
     for (const item of Array.isArray(answer) ? (answer as unknown[]) : [answer])
       if (typeof item === "object" && item !== null) this.#aliases.set(item, alias);
   }
 
-  /** Loops that are open. */
+  /** The number of loops currently running. */
   get depth(): number {
     return this.#loops.length;
   }
 
-  /** A loop begins a turn with a value; loops inside it are over. */
+  /** Records the value of a new loop iteration, and forgets the loops nested in the previous one. */
   turn(depth: number, value: unknown): void {
     this.#loops.length = depth;
     this.#loops.push(value);
@@ -141,9 +141,9 @@ export class Provenance {
     this.#loops.length = depth;
   }
 
-  // --- for who reads it --------------------------------------------------------------------------------------------
+  // --- reading the result ------------------------------------------------------------------------------------------
 
-  /** The lines of a marked text, without marks and line ends. */
+  /** Splits marked output into lines with their origins. Marks and newlines are removed. */
   linesOf(marked: string): ExplainedLine[] {
     const lines = readMarks(marked).map(({ text, id, isMarked }): ExplainedLine => {
       const known = isMarked || text.trim() === "" ? id : (this.#lines.get(text.trim()) ?? id);

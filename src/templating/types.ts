@@ -1,4 +1,4 @@
-/** Public shapes of the template engine (template language: docs/reference/template-language.md). */
+/** The public types of the template engine. docs/reference/template-language.md describes the language. */
 
 import type { Profile } from "./profile.ts";
 import type { Provenance } from "./provenance.ts";
@@ -7,7 +7,10 @@ import type { TemplateProblem } from "../common/template-source.ts";
 
 export type { TemplateProblem, TemplateSource } from "../common/template-source.ts";
 
-/** What one entry point may see. `root` = haproxy.cfg, maps, files …; `component` = an incremental snippet. */
+/**
+ * Selects an entry point's globals: `root` for haproxy.cfg, maps and other files, `component` for an incremental
+ * snippet.
+ */
 export type EntryKind = "root" | "component";
 
 export interface EntryPoint {
@@ -15,42 +18,39 @@ export interface EntryPoint {
   readonly kind: EntryKind;
 }
 
-/** Where a run's output goes. Text arrives in order; a mount stands for the whole output of an incremental snippet. */
+/** Receives a run's output in order. `mount` marks where the output of an incremental snippet is inserted. */
 export interface Sink {
   text(chunk: string): void;
   mount(snippet: string): void;
 }
 
-/** What a suspended run asks of its driver. */
+/** The value that a run yields when its time slice is over. */
 export type Suspension = { readonly kind: "slice" };
 
 export interface RunEnvironment {
   /** Values of the declared globals, by name. Host objects are made with `hostObject`. */
   readonly globals: Readonly<Record<string, unknown>>;
   readonly sink: Sink;
-  /** Bounds of one run; defaults in runtime/limits.ts. */
+  /** The limits of one run. The defaults are in runtime/limits.ts. */
   readonly limits?: { readonly fuel?: number; readonly outputBytes?: number; readonly depth?: number };
-  /** True once the current slice is used up; asked about every 64 ticks. */
+  /** Returns true when the time slice is over. It is called about every 256 loop iterations. */
   readonly due: () => boolean;
-  /** Text of all instances of an incremental snippet, for where a root needs it as a string (macro, expression). */
+  /** Returns the output of all instances of an incremental snippet, when a root template uses it as a string. */
   readonly renderIncremental?: (snippet: string) => string;
   /** Measures the run's templates. */
   readonly profile?: Profile;
-  /** Marks what the run writes, where the set was compiled for it. */
+  /** Records the origin of the run's output. The templates must be compiled with `provenance`. */
   readonly provenance?: Provenance;
   /**
-   * The instant of the render, in milliseconds, for now() and certificate_info's `expired`. Without it nothing is expired and
-   * now() fails: output that is cached must not depend on the clock.
+   * The render time in milliseconds, for now() and certificate_info's `expired`. Omit it if the output is cached: now()
+   * then fails, and no certificate counts as expired.
    */
   readonly now?: number;
-  /**
-   * The instant of the render where `now` is not given, in milliseconds: for transitionTime, whose answer is kept with the
-   * output. Default 0.
-   */
+  /** The render time in milliseconds for transitionTime, whose result may be cached. Defaults to `now`, or else 0. */
   readonly instant?: number;
   /** Called when the output is valid only until the clock reaches the next multiple of `ms`. */
   readonly onTimeBucket?: (ms: number) => void;
-  /** Random bytes for randBytes; default those of the system. */
+  /** The source of randBytes. Defaults to node:crypto. */
   readonly random?: (n: number) => Uint8Array;
 }
 
@@ -58,16 +58,16 @@ export interface RunEnvironment {
 export type TemplateRun = Generator<Suspension, void, unknown>;
 
 export interface CompiledSet {
-  /** All problems found in everything the entry points reach; empty = usable. */
+  /** The errors in all templates that the entry points reach. The set can run only if there are none. */
   readonly problems: readonly TemplateProblem[];
   /** Constructs that compile here but are invalid in Scriggo and are probably mistakes. */
   readonly warnings: readonly TemplateProblem[];
   /** Starts one entry point. Throws when it was not compiled or has problems. */
   start(template: string, environment: RunEnvironment): TemplateRun;
-  /** What was made of each unit: JavaScript, for people who want to see it. Keys name the kind and the template. */
+  /** The JavaScript emitted for each template, for inspection. A key contains the entry kind and the template name. */
   emitted(): readonly { readonly key: string; readonly text: string }[];
-  /** Places of all pieces of output, where the set was compiled with `provenance`: what a Provenance is made of. */
+  /** The location of each piece of output, for the Provenance constructor. Empty unless compiled with `provenance`. */
   readonly pieces: readonly SourceLocation[];
-  /** Names of incremental snippets that the entry point can mount, in order of first use. */
+  /** The incremental snippets that the entry point can render, in order of first use. */
   mounts(template: string): readonly string[];
 }

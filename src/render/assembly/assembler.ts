@@ -1,4 +1,7 @@
-/** Turns node results into a plan: backend winners, mounted text, files and structure. Each fork applies one set of changes. */
+/**
+ * Turns template results into a plan: picks the winning backends, inserts snippet output, and builds the files and the
+ * configuration structure. Each Assembly is a fork of the previous one and applies one set of changes.
+ */
 import {
   assemblePlan,
   backendDigest,
@@ -54,7 +57,9 @@ export interface GraphChanges {
 }
 
 export class Assembly {
-  /** Declarations by backend name. An instance's count only while haproxy.cfg renders its snippet. */
+  /**
+   * Backend declarations by name. Those of an incremental snippet count only while haproxy.cfg renders that snippet.
+   */
   readonly backends: MultiMap<Contribution<BackendDeclaration>>;
   readonly profiles: Profiles;
   readonly files: FileSet;
@@ -81,13 +86,13 @@ export class Assembly {
     this.#trees = from === undefined ? emptyTrees() : from.#trees;
   }
 
-  /** Returns the output of the `k8sResources` templates that changed. */
+  /** Applies the changed nodes. Returns the output of the `k8sResources` templates that changed. */
   async update({ nodes, winners, causes }: GraphChanges, slices: Slices): Promise<Map<Root, readonly Block[]>> {
     const changes = nodes.filter(({ before, after }) => outputOf(before) !== outputOf(after));
     const cells = Map.groupBy(winners, ({ before, after }) => (after ?? before)!.cell);
     for (const { before, after } of winners) causes.add(sourceName((after ?? before)!.owner));
     this.#origins.begin(causes.describe());
-    // Nodes whose text must be resolved again, by order.
+    // The nodes whose text must be resolved again, by `NodeId.order`.
     const stale = new Map(changes.map(({ id }) => [id.order, id]));
     const structure: StructureChanges = new Map();
 
@@ -155,12 +160,12 @@ export class Assembly {
     return { ...assemblePlan(trees), origins: this.#origins.origins };
   }
 
-  /** The text of a mounted part, keyed by instance or by the order of a publication. */
+  /** The text that fills a slot, keyed by snippet instance or by the published value's sort key. */
   mountedText(slot: MountSlot | FragmentSlot): MountTree {
     return this.#mounts.finalTree(slot);
   }
 
-  /** The instance behind a key of a snippet's mounted text. Its source has no kind. */
+  /** The snippet instance that wrote a key of `mountedText`. The `kind` of its source is left empty. */
   instanceAt(snippet: string, key: string): NodeId {
     const { source } = this.#program.components.get(snippet)!;
     const start = source === undefined ? key.indexOf(" ") + 1 : 0;
@@ -171,7 +176,7 @@ export class Assembly {
     });
   }
 
-  /** The text of a declaration; "" for a backend that lost. */
+  /** The text of a declared section or backend. "" if another declaration of that backend won. */
   readonly slotText = (slot: Slot): string => {
     if (slot.kind === "section") return slot.text;
     return slot.kind === "backend" && this.backends.first(slot.backend.name)?.value === slot.backend
@@ -209,7 +214,10 @@ export class Assembly {
     this.#settings.declare(before, after);
   }
 
-  /** Adds the nodes that won or lost a backend to `stale`. Returns the declarations that replaced one another. */
+  /**
+   * Picks each changed backend's winner and adds the old and new owner to `stale`. Returns the old and new
+   * declarations.
+   */
   async #settleBackends(stale: Map<string, NodeId>, slices: Slices): Promise<Set<BackendDeclaration>> {
     const plans = new Map<string, PlanBackend | undefined>();
     const rivals = new Set<BackendDeclaration>();
@@ -220,7 +228,7 @@ export class Assembly {
         after && (processing?.neutral === false ? await processing.planOf(after.value, slices) : after.value.plan);
       const origin = sourceName((after ?? before)!.owner);
       if (origin === "" && this.#origins.knows) {
-        // A root declares all its backends again whenever it runs.
+        // A root template redeclares all its backends on every run, so record only those that really changed.
         const was = this.#trees.backends.get(name);
         if ((was && backendDigest(was)) !== (plan && backendDigest(plan))) this.#origins.note(`backend ${name}`);
       }
@@ -258,7 +266,7 @@ export class Assembly {
       const { template, source } = id;
       if (source === undefined) continue;
       const { segments } = outputOf(this.#graph.node(id));
-      // Keys are part of a plan's identity. Only a snippet with bindings needs the alias to keep them unique.
+      // These keys affect the plan's ID. Only a snippet with a bindings template needs the alias to keep them unique.
       const prefix = this.#program.components.get(template)!.source === undefined ? `${source.alias} ` : "";
       const key = prefix + source.id.replace("/", "\0");
       const text = resolveText(segments, this.slotText);
@@ -282,7 +290,7 @@ export class Assembly {
     const { roots } = this.#program;
     let changed = false;
     for (const root of roots) {
-      // A root that took a snippet as a string contains that snippet's backends.
+      // A root template that used a snippet's output as a string contains that snippet's backends.
       const contained = this.files.documents.get(root.path)?.backends;
       if (!stale.has(root.id.order) && (contained === undefined || ![...rivals].some((each) => contained.has(each))))
         continue;
@@ -302,7 +310,7 @@ export class Assembly {
     return changed;
   }
 
-  /** Fragments count as haproxy.cfg's own text, so that a new owner of the same lines causes no reload. */
+  /** Fragments count as haproxy.cfg's own text, so that the same lines from another publisher cause no reload. */
   #updateMainStructure(structure: StructureChanges): void {
     const { id, processing } = this.#main;
     const segments = outputOf(this.#graph.node(id)).segments.map((segment) =>
@@ -312,7 +320,7 @@ export class Assembly {
       if (this.#trees.structure.get(key) !== digest) this.#origins.note(key);
       structure.set(key, digest);
     }
-    // The other entries describe the text before post-processing.
+    // The other structure entries describe the text before post-processing, so add the processors' digest.
     if (processing?.neutral === false) structure.set(structureKey(POST_PROCESSING, ""), processing.identity);
   }
 }

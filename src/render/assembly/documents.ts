@@ -1,4 +1,7 @@
-/** A document is a file made of a root's own text and mounted parts. It is rebuilt when either changes. */
+/**
+ * A document is a file made of a template's own text and inserted parts, such as snippet output. It is rebuilt when
+ * either changes.
+ */
 import { cutBytes } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
 import { bytesOfText } from "../../templating/index.ts";
@@ -56,7 +59,7 @@ export function splitParts(segments: readonly Segment[], textOf: (slot: Slot) =>
   return parts;
 }
 
-/** A value that stays identical while the part's text is unchanged. */
+/** A value whose identity changes only when the part's text changes. */
 export function partVersion(part: Part, mounts: Mounts, profiles: Profiles): unknown {
   if (part.kind === "text") return part;
   return part.kind === "profiles" ? profiles.groupBlocks() : mounts.tree(part);

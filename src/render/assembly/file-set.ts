@@ -38,7 +38,7 @@ export class FileSet {
   readonly documents: Map<string, Document>;
   readonly registered: MultiMap<Contribution<OutputFile>>;
   readonly failures: Map<string, Failure>;
-  /** Total size of all files. */
+  /** The total size of all files. */
   bytes: number;
   readonly #roots: readonly Root[];
   readonly #origins: ProvenanceIndex;
@@ -71,7 +71,9 @@ export class FileSet {
     return { files: markSensitiveFiles(files.update(withoutDefault), this.#meta.sensitive), maps };
   }
 
-  /** Takes the declarations of all roots. `MapMeta` overrides a map's `ordered` field. */
+  /**
+   * Applies the file properties that root templates declared. `planRegistry.MapMeta` overrides a map's `ordered` field.
+   */
   declare(declared: readonly Declared[]): void {
     const configured = this.#roots.map(({ path, entry }) => [path, entry.ordered ?? true] as const);
     const before = this.#meta.mapOrder;
@@ -133,7 +135,7 @@ export class FileSet {
   set(path: string, file: PlanFile | undefined, cause = ""): void {
     const was = this.#trees.files.get(path);
     const kind = (file ?? was)?.kind;
-    // Changes of maps and of haproxy.cfg are explained by their content.
+    // Record the cause for reload reasons. Maps and haproxy.cfg need none, because their changes are traced by content.
     if (kind !== "map" && kind !== "config" && was?.digest !== file?.digest) this.#origins.note(`file ${path}`, cause);
     this.#pending.set(path, file);
   }
@@ -161,7 +163,10 @@ export class FileSet {
     });
   }
 
-  /** Roots must agree on a file. Between components the winner order decides, so that no object can block the others. */
+  /**
+   * Root templates that register the same path must agree. Among snippet instances the first wins, so that no object
+   * can block the others.
+   */
   #checkConflict(path: string, first: Contribution<OutputFile> | undefined): void {
     this.failures.delete(path);
     if (first?.owner.kind !== "root") return;

@@ -1,4 +1,4 @@
-/** Makes a file of blocks from parts that may not end at line ends. */
+/** Aligns a file's blocks to line boundaries. */
 import { blockOf } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
 
@@ -6,7 +6,7 @@ const NEWLINE = 0x0a;
 
 export const endsLine = (block: Block): boolean => block.bytes[block.size - 1] === NEWLINE;
 
-/** Joins a block that does not end a line with those that follow, and gives the file its final line end. */
+/** Merges each block that ends in the middle of a line with the following ones, and adds a missing final newline. */
 export function wholeLines(parts: readonly Block[]): readonly Block[] {
   const last = parts.at(-1);
   if (last !== undefined && parts.every(endsLine)) return parts;

@@ -19,7 +19,10 @@ function countLines(chunk: TreeChunk<string>): number {
   return lineCounts.get(chunk)!;
 }
 
-/** With a 1-based `wanted` line, stops there and skips most mounted text before it. `skipped` counts the lines left out. */
+/**
+ * With a 1-based `wanted` line, stops there and skips most snippet output before it. `skipped` counts the skipped
+ * lines.
+ */
 export function readLines(
   graph: Graph,
   assembly: Assembly,
@@ -53,7 +56,7 @@ export function readLines(
     const writers = findWritersByKey(graph, assembly, part);
     for (const chunk of chunks) {
       if (isDone()) break;
-      // The last chunk has the header of the section that the following text continues.
+      // Always read the last chunk: it has the header of the section that the following text continues.
       if (chunk !== chunks.at(-1) && canSkip(chunk)) skipped += countLines(chunk);
       else for (const [i, text] of chunk.values.entries()) append(text, writers(chunk.keys[i]!));
     }

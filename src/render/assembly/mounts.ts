@@ -1,4 +1,7 @@
-/** Text that roots mount without reading it: the output of snippets, and fragments of published strings. */
+/**
+ * Mounts are text that is inserted into a root template's output after it ran: snippet output, and fragments of
+ * published strings.
+ */
 import type { EntryChange } from "../../stores/index.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 import type { Publication } from "../state/nodes.ts";
@@ -9,14 +12,17 @@ import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./sni
 
 interface Mount {
   readonly tree: MountTree;
-  /** Of `tree`, unless `stale`. */
+  /** The blocks of `tree`, or of an earlier tree if `stale` is set. */
   readonly blocks?: MountBlocks | undefined;
   readonly stale: boolean;
 }
 
 const EMPTY: Mount = { tree: emptyMount(), stale: true };
 
-/** A value that is not a string fails the root that mounts it. */
+/**
+ * A value that is not a string can be skipped here, because it already fails the root template that prints the
+ * fragment.
+ */
 function fragmentEntry({ value }: Publication, separator: string): string {
   return (typeof value === "string" ? value : "") + separator;
 }
@@ -24,7 +30,7 @@ function fragmentEntry({ value }: Publication, separator: string): string {
 export class Mounts {
   /** By snippet name or fragment key. */
   readonly #mounts: Map<string, Mount>;
-  /** The fragments in use, by key. Other cells have no text tree. */
+  /** The fragments that templates print, by key. Text is built only for these. */
   #fragments: ReadonlyMap<string, FragmentSlot>;
 
   constructor(from?: Mounts) {
@@ -38,7 +44,7 @@ export class Mounts {
     if (tree !== mount.tree) this.#mounts.set(name, { tree, blocks: mount.blocks, stale: true });
   }
 
-  /** Applies changed winners, given by cell, to the fragments in use. */
+  /** Updates the fragments in use from the changed published values, which are grouped by cell. */
   async updateFragments(
     changes: ReadonlyMap<string, readonly EntryChange<Publication>[]>,
     slices: Slices,
@@ -46,7 +52,7 @@ export class Mounts {
     for (const { key, cell, separator } of this.#fragments.values()) {
       const own = changes.get(cell);
       if (own === undefined) continue;
-      // A key can change in two stages, and another key can take over its position.
+      // Remove all old positions first: a key can change twice in one render, and another key can take its position.
       const texts = new Map<string, string | undefined>();
       for (const { before } of own) if (before !== undefined) texts.set(before.order, undefined);
       for (const winner of new Map(own.map((change) => [change.key, change.after])).values())
@@ -69,12 +75,12 @@ export class Mounts {
     this.#fragments = used;
   }
 
-  /** The same tree while the text is unchanged. */
+  /** Returns the same tree object as long as the text is unchanged. */
   tree(slot: MountSlot | FragmentSlot): MountTree {
     return (this.#mounts.get(nameOf(slot)) ?? EMPTY).tree;
   }
 
-  /** The text as it is written, without a separator at its end. */
+  /** The text as it appears in the file, without the trailing separator. */
   finalTree(slot: MountSlot | FragmentSlot): MountTree {
     return withoutLastSeparator(this.tree(slot), slot.kind === "mount" ? "" : slot.separator);
   }

@@ -1,4 +1,4 @@
-/** Profiles that anything declares, and those that a backend uses though nothing declares them. */
+/** Tracks the declared profiles (shared `defaults` sections), and the undeclared ones that backends refer to. */
 import { ChunkedTree, cutBlocks, profileDigest } from "../../plan/index.ts";
 import type { Block, PlanProfile } from "../../plan/types.ts";
 import { OrderedTree } from "../../stores/index.ts";
@@ -8,7 +8,10 @@ import { inheritBase } from "../registry/base-profile.ts";
 interface Entry {
   readonly profile: PlanProfile;
   readonly declared: number;
-  /** Declarations that put the text in a place of their own. */
+  /**
+   * The number of `planRegistry.Section` declarations, which print the profile themselves instead of in the profile
+   * group.
+   */
   readonly placed: number;
 }
 
@@ -83,13 +86,13 @@ export class Profiles {
     this.tree = next;
   }
 
-  /** Number of profiles that belong into the group. */
+  /** The number of profiles that `planRegistry.ProfileGroup()` prints. */
   get grouped(): number {
     this.#refresh();
     return this.#grouped;
   }
 
-  /** Text of the group: all profiles without a place of their own, by name. */
+  /** The text of `planRegistry.ProfileGroup()`: all profiles that are not printed elsewhere, sorted by name. */
   groupBlocks(): readonly Block[] {
     this.#refresh();
     return this.#blocks;

@@ -1,7 +1,7 @@
-/** Who made the parts of a plan: noted as they change, and told in reasons of reloads. */
+/** Records which watched objects last changed each part of a plan, so that reload reasons can name them. */
 import type { PlanConfiguration, PlanOrigins } from "../../plan/types.ts";
 
-/** The oldest are forgotten first. */
+/** The maximum number of recorded parts. The oldest are evicted first. */
 const MAX_OBJECTS = 1000;
 
 export class ProvenanceIndex {
@@ -9,7 +9,7 @@ export class ProvenanceIndex {
   #changes = new Map<string, string>();
   #by = "";
 
-  /** The first render changes nothing, so it records nothing. */
+  /** False for the first render, which has no earlier plan to differ from and so records nothing. */
   readonly #warm: boolean;
 
   constructor(configuration: PlanConfiguration, from?: ProvenanceIndex) {
@@ -17,12 +17,12 @@ export class ProvenanceIndex {
     this.#warm = from !== undefined;
   }
 
-  /** What is noted from here on was made by these objects; "" = nobody knows. */
+  /** Sets the objects that `note` blames by default; "" if they are unknown. */
   begin(by: string): void {
     this.#by = by;
   }
 
-  /** Whether anything would be told. */
+  /** Whether the objects behind the current changes are known. */
   get knows(): boolean {
     return this.#by !== "";
   }
@@ -31,7 +31,7 @@ export class ProvenanceIndex {
     if (this.#warm) this.#changes.set(part, by === "" ? this.#by : by);
   }
 
-  /** Of all that was noted; the same object as long as nothing was. */
+  /** All recorded origins. Returns the same object until something new is recorded. */
   get origins(): PlanOrigins {
     if (this.#changes.size > 0) {
       const objects = new Map(this.#origins.objects);

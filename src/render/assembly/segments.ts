@@ -1,22 +1,23 @@
 /**
- * A run's output: text, mounts of incremental snippets, and the places of what planRegistry declared. Tokens stand for
- * declarations while a template runs; they are cut out as soon as the run has ended, so cached output holds none.
+ * A run's output as segments: text, and slots that assembly fills with snippet output or declared sections. While a
+ * template runs, a placeholder token stands for each declaration. Tokens become slots when the run ends, so cached
+ * output has none.
  */
 import { TemplateFault } from "../../templating/index.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 
-/** Where the named defaults sections of all profiles go. */
+/** The slot for the `defaults` sections of all profiles. */
 export interface ProfileGroupSlot {
   readonly kind: "profiles";
 }
 
-/** Where the text of a declared backend goes, if that declaration wins. */
+/** The slot for a declared backend. It stays empty if another declaration of that name wins. */
 export interface BackendSlot {
   readonly kind: "backend";
   readonly backend: BackendDeclaration;
 }
 
-/** Text of a declared section of another kind, at the place of its token. */
+/** The slot for a profile that was declared with `planRegistry.Section`. */
 export interface SectionSlot {
   readonly kind: "section";
   readonly text: string;
@@ -27,7 +28,7 @@ export interface MountSlot {
   readonly snippet: string;
 }
 
-/** The winning strings of a cell, in rank order. */
+/** The slot for the strings published in one cell: the winner of each key, in rank order. */
 export interface FragmentSlot {
   readonly kind: "fragment";
   /** Identifies the cell and the separator. */
@@ -41,7 +42,7 @@ export type Segment = string | Slot;
 
 const MARK = "\u0001";
 
-/** Makes and resolves tokens. The nonce keeps text of watched objects from imitating one. */
+/** Creates and resolves placeholder tokens. The nonce keeps text in watched objects from forging one. */
 export class Tokens {
   readonly #head: string;
   readonly #slots: Slot[] = [];
@@ -63,7 +64,7 @@ export class Tokens {
       );
   }
 
-  /** Cuts text at its tokens. */
+  /** Splits text at its tokens, and replaces each token with its slot. */
   split(text: string): Segment[] {
     const segments: Segment[] = [];
     let from = 0;
@@ -83,7 +84,7 @@ export class Tokens {
 
 const NOTHING: readonly Segment[] = [];
 
-/** Gathers what a run writes, in order. */
+/** Collects a run's output as segments. */
 export class OutputSink {
   readonly #tokens: Tokens;
   readonly #segments: Segment[] = [];
@@ -107,7 +108,7 @@ export class OutputSink {
 
   segments(): readonly Segment[] {
     this.#flush();
-    // A copy takes the room of what it holds; a list that grew has room for 17.
+    // Copy to the exact size: in V8, an array that grew by `push` has capacity for at least 17 elements.
     return this.#segments.length === 0 ? NOTHING : this.#segments.slice();
   }
 
@@ -118,8 +119,8 @@ export class OutputSink {
 }
 
 /**
- * Text with declarations in their places. A place that gives nothing takes its line with it, and a text that ends its own
- * line does not leave an empty one behind.
+ * Joins segments, filling each slot with `textOf`. An empty slot on its own line removes that line, and slot text that
+ * ends with a newline leaves no blank line after it.
  */
 export function resolveText(segments: readonly Segment[], textOf: (slot: Slot) => string): string {
   let out = "";

@@ -1,4 +1,4 @@
-/** The map files of settings: for each setting that a profile reads, the values of all backends that have one. */
+/** Builds one map file for each per-backend setting that a profile reads. It maps backend names to values. */
 import { planFile, settingsMapName } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import { updateInSlices } from "./batch-update.ts";
@@ -9,7 +9,7 @@ import type { Declared } from "../registry/plan-registry.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 
 interface Setting {
-  /** Runs that declare it. */
+  /** The number of template runs that declare the setting. */
   runs: number;
   values: MountTree;
   blocks: MountBlocks | undefined;
@@ -19,7 +19,7 @@ interface Setting {
 export class SettingsMaps {
   readonly #paths: PathResolver;
   readonly #settings = new Map<string, Setting>();
-  /** Setting → backend → its line; "" takes it away. */
+  /** Pending map lines by setting and backend. Undefined removes the line. */
   #changes = new Map<string, Map<string, string | undefined>>();
 
   constructor(paths: PathResolver, from?: SettingsMaps) {
@@ -32,14 +32,14 @@ export class SettingsMaps {
     for (const name of after.settings) this.#of(name).runs++;
   }
 
-  /** Another declaration of a backend counts now. */
+  /** Updates a backend's map entries when its winning declaration changes. */
   turn(name: string, before: BackendDeclaration | undefined, after: BackendDeclaration | undefined): void {
     for (const [setting, value] of before?.settings ?? []) if (value !== "") this.#change(setting, name, undefined);
     for (const [setting, value] of after?.settings ?? [])
       if (value !== "") this.#change(setting, name, `${name} ${value}\n`);
   }
 
-  /** Files to set, or to remove. */
+  /** Applies the pending changes, and returns the changed files by path. Undefined removes a file. */
   async settle(slices: Slices): Promise<ReadonlyMap<string, PlanFile | undefined>> {
     const files = new Map<string, PlanFile | undefined>();
     const changes = this.#changes;

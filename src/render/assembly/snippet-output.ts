@@ -1,6 +1,6 @@
 /**
- * The output of one incremental snippet, instance by instance, in the order of namespace and name: a keyed tree whose
- * chunks are the file's blocks, so that one changed instance costs one block.
+ * The output of one incremental snippet, sorted by the namespace and name of each instance. It is stored in a chunked
+ * tree whose chunks become the file's blocks, so that a changed instance rebuilds only one chunk.
  */
 import { bytesOfText } from "../../templating/index.ts";
 import { ChunkedTree, commonEnds, cutBytes } from "../../plan/index.ts";
@@ -8,7 +8,7 @@ import type { Block, TreeChunk } from "../../plan/types.ts";
 import { endsLine } from "./line-blocks.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 
-/** Values are text. Nobody asks such a tree for its digest: two texts are told apart by themselves. */
+/** Text by instance key. The tree's digest is never used, so each text serves as its own digest. */
 export type MountTree = ChunkedTree<string>;
 
 export function emptyMount(): MountTree {
@@ -19,13 +19,16 @@ export function emptyMount(): MountTree {
 export interface MountBlocks {
   readonly tree: MountTree;
   readonly blocks: readonly Block[];
-  /** Index of the first block of each chunk, and behind them the number of blocks. */
+  /** The index of each chunk's first block, followed by the total number of blocks. */
   readonly starts: readonly number[];
-  /** Whether each block ends a line. */
+  /** Whether every block ends with a newline. */
   readonly whole: boolean;
 }
 
-/** `before` = those of a former tree of the same snippet: of chunks that both have nothing is looked at. */
+/**
+ * Builds a tree's blocks. `before` is the previous result; the blocks of unchanged leading and trailing chunks are
+ * reused.
+ */
 export async function mountBlocks(
   tree: MountTree,
   before: MountBlocks | undefined,
@@ -51,7 +54,7 @@ export async function mountBlocks(
     blocks = blocks.concat(before.blocks.slice(from));
   }
   starts.push(blocks.length);
-  // What did not end a line may be among those that went.
+  // Check again if an earlier block lacked its newline, because that block may have been replaced.
   return { tree, blocks, starts, whole: before?.whole === false ? blocks.every(endsLine) : whole };
 }
 

@@ -1,6 +1,6 @@
 /**
- * The structure of haproxy.cfg: what only a reload changes. Its own text by section, and what mounted snippets write
- * outside declared backends, each under the section that the mount stands in.
+ * Digests the structure of haproxy.cfg, which only a reload can change: the template's own text by section, and the
+ * text that incremental snippets write outside declared backends, under the section in which they are rendered.
  */
 import {
   mountDiscriminator,
@@ -15,13 +15,13 @@ import type { Digest } from "../../plan/types.ts";
 import { OrderedTree } from "../../stores/index.ts";
 import { type Slot, resolveText, type Segment } from "./segments.ts";
 
-/** Where haproxy.cfg mounts a snippet. */
+/** An incremental snippet that haproxy.cfg renders, and the header of the enclosing section. */
 interface Mount {
   readonly snippet: string;
   readonly header: string;
 }
 
-/** Keys of the structure tree to set, or to remove. */
+/** Changes to the structure tree. Undefined removes a key. */
 export type StructureChanges = Map<string, Digest | undefined>;
 
 const NOTHING: readonly string[] = [];
@@ -39,7 +39,10 @@ export class ConfigStructure {
     this.#mounts = from.#mounts;
   }
 
-  /** Takes an instance's text without its backends; "" when it has none, or left. Gives the keys that it has changed. */
+  /**
+   * Records an instance's text outside its backends; "" if it has none or was removed. Returns the changed structure
+   * keys.
+   */
   setResidue(snippet: string, key: string, text: string, changes: StructureChanges): readonly string[] {
     const id = `${snippet}\0${key}`;
     const pieces = text.trim() === "" ? [] : structurePieces(text, "").pieces;
@@ -53,7 +56,7 @@ export class ConfigStructure {
     return changed;
   }
 
-  /** Takes the output of haproxy.cfg's own template. */
+  /** Records the output of the haproxy.cfg template, and returns the changes to the structure tree. */
   setMain(segments: readonly Segment[]): StructureChanges {
     const { own, mounts } = readMain(segments);
     const changes: StructureChanges = new Map(own);

@@ -1,4 +1,4 @@
-/** The declaration graph of incremental snippets: components, their groups, and the order in which groups run. */
+/** Validates the declarations of incremental snippets (components), and orders their groups by dependency. */
 import { type JsonPath, parseJsonPath } from "../../stores/index.ts";
 import type { NodeId } from "../state/nodes.ts";
 import type { IncrementalSpec, RenderSpec } from "./spec.ts";
@@ -14,9 +14,11 @@ export interface Component {
   readonly effects: ReadonlySet<string>;
   /** `consumes` and `optionalConsumes`. */
   readonly consumes: ReadonlySet<string>;
-  /** `whenAnyPathExists`; empty = always active. */
+  /** The paths of `whenAnyPathExists`. If there are none, the snippet runs for every object. */
   readonly triggers: readonly JsonPath[];
-  /** It also has instances for the closed forms of rejected objects. */
+  /**
+   * The snippet also runs for the closed form of a rejected object: the stand-in that keeps its routes failing closed.
+   */
   readonly runsWhenRejected: boolean;
 }
 
@@ -90,7 +92,7 @@ export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlyS
 
 function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Component {
   const effects = new Set(spec.effects);
-  // A library function that registers a file for its caller must be able to warn about that file.
+  // `registerFile` implies `recordEvent`, so that a library function that registers a file can warn about it.
   if (effects.has("registerFile")) effects.add("recordEvent");
   const forbid = (fields: readonly Exclude<keyof IncrementalSpec, "runsWhenRejected">[], other: string): void => {
     for (const field of fields)
@@ -105,7 +107,7 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
   // Predicates and publishers see derived objects, so derivation cannot depend on them.
   if (effects.has("deriveResource"))
     forbid(["whenAnyPathExists", "consumes", "optionalConsumes"], "the deriveResource effect");
-  // A derived copy of a closed form would be visible to every reader.
+  // Rejected objects are hidden from other templates, but a derived copy of one would be visible to all of them.
   if (effects.has("deriveResource") && spec.runsWhenRejected === true)
     reject(name, "runsWhenRejected", "cannot be combined with the deriveResource effect", "remove runsWhenRejected");
   const triggers = (spec.whenAnyPathExists ?? []).flatMap((path, index) => {

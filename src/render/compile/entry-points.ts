@@ -19,7 +19,10 @@ export interface Root {
   readonly processing: PostProcessing | undefined;
 }
 
-/** haproxy.cfg first, then maps, files, certificates and Kubernetes resources, each by name. */
+/**
+ * Lists the root templates: haproxy.cfg first, then maps, files, certificates and Kubernetes resources, each sorted by
+ * name.
+ */
 export function listRoots({ spec, sources }: CompileOptions, paths: PathResolver): Root[] {
   const roots: Root[] = [];
   const add = (template: string, name: string, path: string, kind: Root["kind"], entry: RootEntry): void => {

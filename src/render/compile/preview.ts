@@ -1,4 +1,4 @@
-/** A root template that shows one snippet on its own. */
+/** Builds a root template that previews one snippet. */
 import { declareGroups, publishes } from "./components.ts";
 import type { RenderSpec } from "./spec.ts";
 

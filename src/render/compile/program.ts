@@ -75,7 +75,7 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const components = membersByName(groups);
   // As with ordinary snippets, an error in a component that nothing renders does not count.
   if (components.size < declared.size && templates.problems.length > 0) templates = yield engineOptions(components);
-  // A root that does not compile seems to render less than it does.
+  // Report missing renders only if everything compiled, because the renders of an invalid template are incomplete.
   if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
   warnings.push(...templates.warnings);
   // Not an error: existing configurations may declare the effect without using it.

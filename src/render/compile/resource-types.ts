@@ -2,7 +2,10 @@
 import type { ObjectType, Schemas } from "../../templating/index.ts";
 import type { RenderSpec } from "./spec.ts";
 
-/** Watched resources in order, with the types of their objects where schemas are known and templates can name them. */
+/**
+ * Maps each alias, in sorted order, to its object type. Undefined without a schema, or if the alias is not an
+ * identifier.
+ */
 export function resourceTypes(
   spec: RenderSpec,
   schemas: Schemas | undefined,

@@ -29,7 +29,7 @@ export class ConfigurationSource implements PlanConfiguration {
 
   constructor(spec: unknown, sources: readonly RenderSource[]) {
     this.#spec = spec;
-    // Maps, files and objects have a prefix, and write nothing to haproxy.cfg.
+    // Skip the templates of maps, files, certificates and Kubernetes objects, which write nothing to haproxy.cfg.
     this.#sources = sources.filter(({ name }) => !/^(map|file|cert|k8s):/.test(name));
     this.#main = sources.find(({ name }) => name === MAIN);
     this.#all = sources;
@@ -51,7 +51,7 @@ export class ConfigurationSource implements PlanConfiguration {
     const own = start < 0 ? [] : main.slice(start, end < 0 ? undefined : end);
     const snippets = this.#sources.filter((source) => source !== this.#main).flatMap(linesOf);
     const found = line === undefined ? undefined : findWriter([...own, ...snippets], line, own);
-    // A line that consists of expressions is probably the work of the only template that was edited.
+    // No literal text matches. If only one template was edited, it probably wrote the line.
     if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source))
       return { ...placeOf(edited[0]!.source, edited[0]!.number), isEdited: true };
     if (found !== undefined) return { ...placeOf(found.source, found.number), isExact: true };
@@ -87,14 +87,14 @@ function overlap(template: string, line: string): number {
   if (parts.length > 1 && line.startsWith(first)) {
     let at = 0;
     let length = 0;
-    // Parts in a condition may be missing.
+    // Literal parts inside a conditional may be missing from the line.
     for (const literal of literals) {
       const index = line.indexOf(literal, at);
       if (index >= 0) [at, length] = [index + literal.length, length + literal.length];
     }
     if (length > 0) return length;
   }
-  // Code may build the line from a string.
+  // The template may also build the line from a string literal in code.
   const starts = [...template.matchAll(STRING_LITERAL)].map((match) => (match[1] ?? match[2]!).split("%")[0]!.trim());
   return Math.max(0, ...starts.filter((start) => line.startsWith(start)).map(({ length }) => length - 1));
 }

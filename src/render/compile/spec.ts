@@ -1,4 +1,4 @@
-/** The input of the compiler. */
+/** The parts of a configuration that `buildProgram` compiles. */
 import type { CompileCache, Schemas, TemplateSource } from "../../templating/index.ts";
 import type { Folders } from "../globals/path-resolver.ts";
 import type { ProcessorSpec } from "../postprocess/pipeline.ts";

@@ -1,4 +1,7 @@
-/** Combines the effects of all nodes. Each is stored by owner, so a changed node costs only its own effects. */
+/**
+ * Merges the effects (Events, status patches, external reads) of all nodes. They are stored by node, so an update costs
+ * only the changed node's effects.
+ */
 import { compareKeys } from "../../plan/index.ts";
 import { sameJson } from "../../stores/index.ts";
 import { CONTEXT } from "../graph/inputs.ts";
@@ -13,7 +16,10 @@ import { resourceKey } from "./validate.ts";
 interface EffectKind<T> {
   readonly of: (node: GraphNode) => readonly T[];
   readonly key: (effect: T) => string;
-  /** Combines the effects of one key, components before roots. Without it the first effect counts. */
+  /**
+   * Merges two effects with the same key; those of snippets come before those of root templates. Without it, the first
+   * wins.
+   */
   readonly merge?: (earlier: T, later: T) => T;
 }
 
@@ -32,7 +38,8 @@ const STATUS_PATCHES: EffectKind<StatusPatch> = {
   key: ({ object }) => resourceKey(object),
   merge(earlier, later) {
     const variants = { ...earlier.variants };
-    // The later call wins, although `enforced` is laid over `deployed`.
+    // `enforced` normally overrides `deployed`. Drop earlier `enforced` fields that a later call sets in `deployed`, so
+    // that it wins.
     const isReplaced = ([field]: [string, unknown]): boolean => Object.hasOwn(later.variants.deployed ?? {}, field);
     if (variants.enforced !== undefined)
       variants.enforced = Object.fromEntries(Object.entries(variants.enforced).filter((entry) => !isReplaced(entry)));
@@ -59,7 +66,7 @@ const EXTERNAL_READS: EffectKind<ExternalRead> = {
   key: externalKey,
 };
 
-/** Keys merged between two looks at the clock. */
+/** The number of keys to merge between two checks of the time slice. */
 const BATCH = 256;
 
 class OwnedEffects<T> {

@@ -65,7 +65,7 @@ export class Recorder {
     return publication;
   }
 
-  /** Declares a backend that counts only while this node wins one of these publication keys. */
+  /** Declares a backend that is used only while this node's published value wins at least one of the keys. */
   conditionalBackend(record: unknown, text: string, keys: readonly string[]): string {
     const token = this.plan.backend(record, text);
     const [slot] = this.tokens.split(token);
@@ -73,7 +73,7 @@ export class Recorder {
     return token;
   }
 
-  /** Throws TemplateFault when the run as a whole breaks a rule. */
+  /** Builds the run's result. Throws TemplateFault if it misused `shared.Unique` or `BackendWhenAny`. */
   result(segments: readonly Segment[], usage?: SnippetUsage): RunResult {
     if (this.uniques.length > 0 && segments.length > 0)
       throw new TemplateFault(

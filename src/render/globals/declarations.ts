@@ -1,10 +1,10 @@
-/** What templates may use besides the language's own functions: types of host objects, and globals by kind of entry point. */
+/** The type declarations of the host objects and globals that templates can use. */
 import type { GlobalDeclaration, HostTypeDeclaration, ObjectType } from "../../templating/index.ts";
 
-/** Name of the host type of a store whose objects have a type of their own. */
+/** The host type name of a store whose objects have a schema. */
 export const storeTypeName = (alias: string): string => `Store_${alias}`;
 
-/** Host types for a configuration that watches these resources; without a type a resource's objects are any. */
+/** The host types for a configuration that watches these resources. Objects without a schema have the type `any`. */
 export function hostTypes(
   resources: ReadonlyMap<string, ObjectType | undefined>,
 ): Readonly<Record<string, HostTypeDeclaration>> {

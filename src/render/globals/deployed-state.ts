@@ -11,12 +11,15 @@ interface CurrentServer {
 
 type ServerIndex = Readonly<Record<string, Readonly<Record<string, CurrentServer>>>>;
 
-/** The values are computed on first read. Compare them by identity: walking them costs the whole configuration. */
+/**
+ * Values are computed on first read. Compare them by identity, because a deep comparison would parse the whole
+ * configuration.
+ */
 export interface DeployedState {
   readonly currentConfig: { readonly ServerIndex: ServerIndex } | null;
   /** Maps, general files and crt-lists by base name. Secret files are left out. */
   readonly currentFiles: Readonly<Record<string, string>>;
-  /** The secret files of those kinds. */
+  /** Like `currentFiles`, but only the secret files. */
   readonly currentSensitiveFiles?: Readonly<Record<string, string>>;
 }
 

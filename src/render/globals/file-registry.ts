@@ -1,4 +1,4 @@
-/** fileRegistry: files that a template makes beside its own output, gathered for one run. */
+/** Implements `fileRegistry`: collects the additional files that one template run registers. */
 import type { FileKind } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { HttpBody } from "./http-request.ts";
@@ -42,7 +42,10 @@ export class FileRecorder {
     return BLOB_PREFIX + body.digest;
   }
 
-  /** Registers a file and gives its path. The same file twice is one; other content under one path is an error. */
+  /**
+   * Registers a file and returns its path. Repeating a registration is allowed; different content for one path is an
+   * error.
+   */
   register(kind: string, name: string, content: string, reloadOnPush?: boolean): string {
     if (!Object.hasOwn(KINDS, kind))
       throw new TemplateFault(

@@ -11,7 +11,10 @@ const SERIES = [
   ["supports_crt_list", "3.2"],
 ] as const;
 
-/** Templates that never mention the key get the settings as they are. Equal versions give the same object. */
+/**
+ * Returns a function that adds `haproxyVersion` to the settings, if any template mentions it. Its result is cached per
+ * version.
+ */
 export function withHaproxyVersion(
   { options }: Program,
   settings: Settings,

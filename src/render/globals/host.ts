@@ -28,7 +28,7 @@ export class Host {
     const shared = sharedMethods(() => current().shared);
     const plans = planRegistries(program, current);
     const common = {
-      // A write to one of these would leak into other runs and transactions.
+      // Frozen, because a write would leak into other runs and transactions.
       ...deepFreeze({
         dataplane: options.dataplane,
         templateSnippets: Object.keys(options.spec.templateSnippets ?? {}).sort(),
@@ -74,11 +74,11 @@ export class Host {
       return { ...this.#forComponents, capabilities, extraContext, ...subject };
     }
     let ownExtraContext: unknown;
-    // A root depends only on the context fields that its templates mention.
+    // The getters make a root template depend only on the context fields that it mentions.
     return {
       ...this.#forRoots,
       capabilities,
-      // A root may write to it, for example to fill in defaults.
+      // Each root template gets its own copy, because it may write to it, for example to fill in defaults.
       get extraContext() {
         return (ownExtraContext ??= structuredClone(extraContext));
       },

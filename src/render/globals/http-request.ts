@@ -17,14 +17,17 @@ interface Caller {
 }
 
 export interface HttpRequest extends Caller {
-  /** A digest of what determines the content. It covers the credentials, so that nobody reads what another's fetched. */
+  /**
+   * A digest of the request. It includes the credentials, so that callers with different credentials never share
+   * content.
+   */
   readonly source: string;
-  /** The source and the remaining options. */
+  /** The cache key: `source` and the remaining options. */
   readonly key: string;
-  /** Time between two refreshes; 0 = fetched once. */
+  /** The refresh interval, or 0 to fetch only once. */
   readonly intervalMs: number;
   readonly timeoutMs: number;
-  /** Attempts beside the first. */
+  /** The number of attempts after the first. */
   readonly retries: number;
   readonly critical: boolean;
   /** Status codes whose body is content, in addition to 2xx. */
@@ -60,7 +63,7 @@ function statuses(value: unknown): readonly number[] {
   return [...(list as readonly number[])];
 }
 
-/** Credentials of a request: in requests, never in what is written or logged. */
+/** A request's credentials. They are in a private field, so that they are never serialized or logged. */
 class HttpAuth {
   readonly type: "bearer" | "basic" | "header";
   readonly #headers: Readonly<Record<string, string>>;
@@ -70,7 +73,7 @@ class HttpAuth {
     this.#headers = headers;
   }
 
-  /** Headers that the request carries. */
+  /** The authentication headers to send. */
   headers(): Readonly<Record<string, string>> {
     return this.#headers;
   }
@@ -188,7 +191,7 @@ function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller 
 const declaration = (request: HttpRequest): string =>
   [request.source, request.intervalMs, request.timeoutMs, request.retries].join(" ");
 
-/** The requests of one run. Two for the same URL must agree. */
+/** The requests of one run. Requests for the same URL must have the same options. */
 export class HttpRequests {
   readonly #byUrl = new Map<string, HttpRequest>();
 

@@ -1,4 +1,7 @@
-/** `http` and `blob`. They read `RenderContext.external`: `http` answers with a body or null, `httpPending` with a boolean. */
+/**
+ * The globals `http` and `blob`. They read from `RenderContext.external`: the source `http` returns a body or null, and
+ * `httpPending` a boolean.
+ */
 import { hostObject, type HostObject, TemplateFault } from "../../templating/index.ts";
 import type { Run } from "../graph/run.ts";
 import { checkUrl, type HttpBody, type HttpRequest, parseRequest, redactUrl } from "./http-request.ts";
@@ -7,7 +10,7 @@ function read(run: Run, call: HttpRequest["call"], url: string, rest: readonly u
   const isAdmission = run.scope.inputs.context.renderMode === "admission";
   const request = parseRequest({ call, url, isAdmission, reader: run.job.id.order }, rest);
   run.recorder.requests.add(request);
-  // The run has seen the stub of an on-demand object, so the request may be wrong. It will run again.
+  // The run read an on-demand object that is not loaded yet, so the request may be wrong. The run will be repeated.
   if (run.suspended) return null;
   const body = run.external("http", request.key, request) as HttpBody | null;
   // Admission does not fetch, so failing there would deny the first user of a source forever.

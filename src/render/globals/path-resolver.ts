@@ -1,4 +1,4 @@
-/** pathResolver: where rendered files are, relative to `default-path origin` (template reference, pathResolver). */
+/** Implements `pathResolver`: the paths of rendered files, relative to HAProxy's `default-path origin`. */
 import { posix } from "node:path";
 import { TemplateFault } from "../../templating/index.ts";
 
@@ -9,7 +9,7 @@ export interface Folders {
   readonly secretsDir?: string;
 }
 
-/** Runs of characters outside `[A-Za-z0-9_-]` in the name before its extension become one `_`; the extension stays. */
+/** Replaces each run of characters outside `[A-Za-z0-9_-]` with one `_`. The extension is left unchanged. */
 export function sanitizeName(name: string): string {
   const dot = name.lastIndexOf(".");
   const base = dot > 0 ? name.slice(0, dot) : name;
@@ -17,7 +17,10 @@ export function sanitizeName(name: string): string {
   return base.replace(/[^A-Za-z0-9_-]+/g, "_") + extension;
 }
 
-/** Paths of one configuration: the last parts of its directories, below the directory that holds `mapsDir`. */
+/**
+ * Resolves file names to paths relative to the parent of `mapsDir`. Only the base name of each configured directory is
+ * used.
+ */
 export class PathResolver {
   readonly baseDir: string;
   readonly #folders: ReadonlyMap<string, string>;
@@ -45,7 +48,10 @@ export class PathResolver {
     return this.resolve(name.startsWith(prefix) ? name.slice(prefix.length) : name, type);
   }
 
-  /** `maps/host.map`, `general/503.http`, `ssl/example_com.pem`; an empty name gives the folder. Throws TemplateFault. */
+  /**
+   * Returns a path such as `maps/host.map` or `ssl/example_com.pem`, or the directory for an empty name. Throws
+   * TemplateFault.
+   */
   resolve(name: string, type: string): string {
     const folder = this.#folders.get(type);
     if (folder === undefined)

@@ -1,4 +1,7 @@
-/** The template functions that publish values and read them: `shared.*` in components, `incremental_*` in roots. */
+/**
+ * The template functions that publish and read values: `shared.*` in incremental snippets, `incremental_*` in root
+ * templates. A cell is a named key-value table in a snippet group.
+ */
 import { deepFreeze } from "../../stores/index.ts";
 import { bytesOfText, type HostMethod, plainJson, TemplateFault } from "../../templating/index.ts";
 import { publishes } from "../compile/components.ts";

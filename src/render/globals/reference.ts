@@ -1,18 +1,24 @@
-/** What a render provides, for the page of functions: each name with what it does and an example that a test renders. */
+/** The documentation of the render's globals, for docs/reference/functions.md. Tests render every example. */
 import { type FunctionPageFamily, type HostTypeDeclaration } from "../../templating/index.ts";
 import { GLOBALS, hostTypes } from "./declarations.ts";
 
-/** Where a name is known: roots, incremental snippets, or both. */
+/** The templates in which a name is available: root templates, incremental snippets, or both. */
 type Where = "both" | "root" | "component";
 
 interface Provided {
-  /** `resources`, `http.Fetch`. */
+  /** For example `resources` or `http.Fetch`. */
   readonly name: string;
   readonly where: Where;
   readonly doc: string;
-  /** A template and its output; of an incremental snippet where the name is known there only. The test's fixture has a route `default/web`. */
+  /**
+   * Templates and their output. They run as incremental snippets if `where` is "component". The fixture has a route
+   * `default/web`.
+   */
   readonly examples?: readonly (readonly [template: string, output: string])[];
-  /** Its examples stand in haproxy.cfg, as other roots may not use the name; the output is what haproxy.cfg says. */
+  /**
+   * The examples run as haproxy.cfg, because other root templates cannot use the name. Their output is the resulting
+   * file.
+   */
   readonly inConfiguration?: boolean;
 }
 
@@ -477,7 +483,7 @@ const CONFIGURATION_ONLY: Readonly<Record<Where, string>> = {
   root: " Only in haproxy.cfg.",
 };
 
-/** Families for the page; the tests render their examples. */
+/** The sections of the reference page for render globals. */
 export const providedFamilies: readonly FunctionPageFamily[] = FAMILIES.map(([title, entries]) => ({
   title,
   functions: entries.map((entry) => {

@@ -1,4 +1,4 @@
-/** `fileRegistry` and `planRegistry`. */
+/** The template globals `fileRegistry` and `planRegistry`. */
 import { hostObject, type HostObject, TemplateFault } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import type { Run } from "../graph/run.ts";

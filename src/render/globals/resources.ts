@@ -1,4 +1,4 @@
-/** `resources`, `controller`, `resource()` and `deriveResource()`. */
+/** The template globals `resources`, `controller`, `resource()` and `deriveResource()`. */
 import { findRenamedResources } from "../../config/index.ts";
 import { deepFreeze, firstValue, type JsonPath, type KubeObject, parseJsonPath } from "../../stores/index.ts";
 import { hostObject, type HostObject, plainJson, setAtPath, TemplateFault } from "../../templating/index.ts";

@@ -1,4 +1,4 @@
-/** `shared.Get`, `shared.ComputeIfAbsent` and `first_seen`. */
+/** The template functions `shared.Get`, `shared.ComputeIfAbsent` and `first_seen`. */
 import { callFunction, type HostMethod, type Suspension, textOf } from "../../templating/index.ts";
 import type { Tokens } from "../assembly/segments.ts";
 
@@ -18,7 +18,7 @@ export function sharedMethods(current: () => SharedValues): Readonly<Record<stri
 export class SharedValues {
   readonly values = new Map<string, unknown>();
   readonly #seen = new Set<string>();
-  /** Shared too, because one root may print a placeholder that another stored. */
+  /** Root templates share placeholder tokens too, because one may print a placeholder that another stored. */
   tokens: Tokens | undefined;
 
   /** True the first time that these parts are seen. */

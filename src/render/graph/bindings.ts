@@ -1,4 +1,7 @@
-/** Interprets the output of binding templates. */
+/**
+ * Interprets the output of a `bindingsTemplate`, which selects the watched resources that an incremental snippet runs
+ * for.
+ */
 import { deepFreeze } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Component } from "../compile/components.ts";
@@ -10,7 +13,7 @@ import type { Run } from "./run.ts";
 
 const NO_PROPS = Object.freeze({});
 
-/** The sources that a component has instances for. */
+/** The aliases that an incremental snippet runs for, with the props of each. */
 export function activeBindings(graph: Graph, { source, bindings }: Component): Bindings {
   if (bindings === undefined) return new Map([[source!, NO_PROPS]]);
   return outputOf(graph.node(bindings)).bindings ?? new Map();
@@ -21,7 +24,10 @@ export function findDerivers(graph: Graph, components: Iterable<Component>, alia
   return [...components].filter((each) => each.effects.has("deriveResource") && activeBindings(graph, each).has(alias));
 }
 
-/** A projection has no instances: the run of its binding template publishes the selected objects. */
+/**
+ * Builds the result of a bindings template. For a `resourceProjection` snippet, which has no instances, it publishes
+ * the selected objects.
+ */
 export function bindingsResult(run: Run, text: string): RunResult {
   const bindings = parseBindings(text, [...run.scope.program.types.keys()]);
   if (!run.job.component!.projection) return { ...run.recorder.result(NONE), bindings };

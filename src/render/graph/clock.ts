@@ -1,4 +1,7 @@
-/** The clock of incremental snippets. A run depends on the hours that it asked about, so time reruns only the runs whose answer changes. */
+/**
+ * Implements `timeHasPassed`. A run depends on the hours of the timestamps that it tested, so it reruns only when a
+ * result changes.
+ */
 import { TemplateFault } from "../../templating/index.ts";
 import { Dependency } from "../state/dependency-index.ts";
 import type { Graph } from "../state/graph.ts";

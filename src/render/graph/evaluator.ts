@@ -43,7 +43,7 @@ export class Evaluator {
   readonly #slices: Slices;
   /** The context that the graph was last evaluated with. */
   readonly #previous: RenderContext | undefined;
-  /** Instances whose output may depend on winners that changed. */
+  /** Instances whose output may change because they won or lost a published key. */
   readonly #contested = new Map<string, NodeId>();
 
   constructor(scope: RunScope, executor: Executor, slices: Slices, previous: RenderContext | undefined) {
@@ -107,7 +107,7 @@ export class Evaluator {
 
   async #invalidateStores(before: Views, views: Views, raw: boolean): Promise<StageInputs> {
     const changed = new Map<string, NonNullable<NodeId["source"]>[]>();
-    // A cold graph has no readers, and lists its sources itself.
+    // On the first render there is nothing to invalidate, and `#addAll` queues every object.
     if (this.#previous === undefined) return { views, changed };
     const note = ({ alias, id }: Pick<StoreChange, "alias" | "id">): string => {
       const kind = (views.get(alias)?.get(id) ?? before.get(alias)?.get(id))?.kind ?? alias;
@@ -184,7 +184,7 @@ export class Evaluator {
     }
   }
 
-  /** Returns the jobs of the active instances, and removes the others from the graph. */
+  /** Returns jobs for the pending instances that should run, and removes the others from the graph. */
   async #prepare(component: Component, pending: Iterable<NodeId>, views: Views): Promise<Job[]> {
     const { graph, inputs } = this.#scope;
     const { triggers, runsWhenRejected } = component;

@@ -1,4 +1,7 @@
-/** Runs templates in time slices under the watchdog. Only templates run under it, so a kill never leaves state half written. */
+/**
+ * Runs templates in time slices under the watchdog. No other code runs under it, so a kill never leaves state half
+ * written.
+ */
 import { TemplateError } from "../../common/errors.ts";
 import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -11,10 +14,16 @@ import { bindingsResult } from "./bindings.ts";
 import { type Job, Run, type RunScope } from "./run.ts";
 import type { Slices } from "./time-slicer.ts";
 
-/** Work limits. A root that walks 10,000 objects and writes 5 MB uses less than 1% of its limit. */
+/**
+ * Fuel limits, in about one unit per loop iteration. A root template that loops over 10,000 objects and writes 5 MB
+ * uses less than 1%.
+ */
 const ROOT_FUEL = 50_000_000;
 const INSTANCE_FUEL = 5_000_000;
-/** Up to this many instances of a warm render start without the watchdog, which costs as much to arm as several of them. */
+/**
+ * Up to this many instances of an incremental render start without the watchdog, because arming it costs as much as
+ * running several.
+ */
 const UNWATCHED_JOBS = 64;
 
 export interface Completion {
@@ -106,7 +115,7 @@ export class Executor {
       renderIncremental: (snippet: string): string => run.snippetText(snippet),
       onTimeBucket: (ms: number): void => void run.context("timeBucket", String(ms)),
       limits: { fuel: id.kind === "root" ? ROOT_FUEL : INSTANCE_FUEL },
-      // A component's output is cached, so it sees the clock only through functions meant for that.
+      // An incremental snippet's output is cached, so it gets no `now`. Only transitionTime reads `instant`.
       ...(id.kind === "root" ? { now: inputs.instant } : { instant: inputs.instant }),
       ...(profile !== undefined && { profile }),
       ...(provenance !== undefined && { provenance }),

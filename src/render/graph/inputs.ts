@@ -1,6 +1,7 @@
 /**
- * Inputs of one transaction that may have to be loaded: objects of on-demand stores and external content. A run that
- * misses one is discarded. The misses of all runs are then loaded in one batch, and those runs start again.
+ * The inputs of one transaction that may need loading: objects of on-demand stores, and external content. A run that
+ * reads an unloaded input is discarded. The missing inputs of all runs are then loaded in one batch, and those runs
+ * restart.
  */
 import { type AliasView, deepFreeze, type KubeObject, sameJson } from "../../stores/index.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
@@ -8,18 +9,21 @@ import { externalKey } from "../state/dependency-index.ts";
 import type { ObservedRead } from "../state/nodes.ts";
 import type { ExternalRead, RenderContext } from "../types.ts";
 
-/** The external source that serves fields of the render context. Its answers are compared by identity. */
+/** The pseudo external source for fields of the render context. Its values are compared by identity. */
 export const CONTEXT = "\u0002context";
 
 const NO_SUBJECT = Object.freeze({});
-/** Rounds of loading after which a template is assumed to stop at every stub it meets. */
+/** From this round of loading on, read ahead: the template probably fails at each object that is not loaded yet. */
 const READ_AHEAD_ROUND = 6;
 
 export class Inputs {
   readonly context: RenderContext;
   /** Milliseconds since 1970. */
   readonly instant: number;
-  /** Pinned, so that a cache smaller than the render cannot keep it from finishing. Null = deleted meanwhile. */
+  /**
+   * Loaded objects by stub. Holding them lets a render finish even if it needs more than the store's cache holds. Null
+   * if deleted.
+   */
   readonly #objects = new Map<KubeObject, KubeObject | null>();
   readonly #answers = new Map<string, unknown>();
   readonly #missingObjects = new Map<KubeObject, AliasView>();
@@ -37,7 +41,7 @@ export class Inputs {
     return this.#subjects.size > 0 && this.#subjects.has(`${alias}\0${id}`) ? this.context.renderMode : "reconcile";
   }
 
-  /** The whole object; null when it no longer exists; undefined when it is now queued for `load`. */
+  /** Returns the full object for a stub, or null if it was deleted. Returns undefined after queuing it for `load`. */
   object(view: AliasView, stub: KubeObject): KubeObject | null | undefined {
     if (view.loader === undefined) return stub;
     const object = this.#objects.has(stub) ? this.#objects.get(stub) : view.loader.peek(stub);
@@ -46,7 +50,7 @@ export class Inputs {
     return object;
   }
 
-  /** Null when the context has no such source; undefined when the answer must be loaded. */
+  /** Returns the value of an external read: null if there is no such source, undefined if it must be loaded. */
   peek(read: ExternalRead): unknown {
     const key = externalKey(read);
     if (!this.#answers.has(key)) {
@@ -88,7 +92,9 @@ export class Inputs {
     ]);
   }
 
-  /** A loop that fails on each stub would otherwise need one round per object. */
+  /**
+   * Queues the objects after the missed one. A loop that fails on each stub would otherwise need one round per object.
+   */
   #readAhead(count: number): void {
     const limit = this.#missingObjects.size + count;
     const lastMisses = new Map([...this.#missingObjects].map(([stub, view]) => [view, stub]));

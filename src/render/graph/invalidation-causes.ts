@@ -12,7 +12,7 @@ export class Causes {
     if (this.#objects.size < MAX_OBJECTS) this.#objects.add(object);
   }
 
-  /** "" when the cause is unknown. */
+  /** Names a few of the objects, or returns "" if the cause is unknown. */
   describe(): string {
     return this.unknown ? "" : fewObjects(this.#objects);
   }

@@ -1,4 +1,4 @@
-/** Runs the pending root templates in order. Roots that use `shared` values run together, all or none. */
+/** Runs the pending root templates in order. If one that uses `shared` values must run, all that use them run. */
 import { sameJson } from "../../stores/index.ts";
 import { SharedValues } from "../globals/shared.ts";
 import { Dependency, sameList } from "../state/dependency-index.ts";
@@ -8,7 +8,7 @@ import type { Completion, Executor } from "./executor.ts";
 import type { RunScope } from "./run.ts";
 import type { Worklist } from "./worklist.ts";
 
-/** One pass. Roots stay pending when they wait for an input, or when the pass must be repeated. */
+/** Makes one pass over the root templates. A template stays pending if it waits for an input or must run again. */
 export async function runRoots({ program, graph }: RunScope, work: Worklist, executor: Executor): Promise<void> {
   const roots = program.roots.map(({ id }) => id);
   const pending = work.templates;
@@ -26,7 +26,7 @@ export async function runRoots({ program, graph }: RunScope, work: Worklist, exe
       const incomplete = suspended || (usesShared && skippedSharer);
       if (usesShared || before?.usesShared === true)
         for (const other of sharers()) if (incomplete || other.order > id.order) pending.add(other);
-      // Independent roots go on, so that their misses are loaded in the same batch.
+      // Continue with the independent root templates, so that their missing inputs are loaded in the same batch.
       if (suspended && index > 0 && !usesShared && before?.usesShared !== true) continue;
       if (incomplete) return;
       pending.delete(id);

@@ -27,7 +27,7 @@ export interface RunScope {
 export interface Job {
   readonly id: NodeId;
   readonly views: Views;
-  /** Absent for a root. */
+  /** Absent for a root template. */
   readonly component?: Component;
   readonly item?: KubeObject;
   readonly props?: Readonly<Record<string, unknown>>;
@@ -76,7 +76,7 @@ export class Run {
     return this.#shared !== undefined;
   }
 
-  /** Throws when a component has not declared the effect. Roots may use every effect. */
+  /** Throws if an incremental snippet has not declared the effect. Root templates may use every effect. */
   require(effect: string, call = effect): void {
     const { component } = this.job;
     if (component?.effects.has(effect) === false)
@@ -95,19 +95,22 @@ export class Run {
     this.reads.add(storeDependency(this.job.component?.effects.has("deriveResource") === true, alias, keys));
     const view = this.view(alias);
     if (view === undefined) return [];
-    // The view caches its list, and a template may sort its result in place.
+    // `filter` also copies the view's cached list, which a template could otherwise sort in place.
     const found = (keys.length === 0 ? view.list() : view.fetch(keys)).filter((object) => !isClosedForm(object));
     if (view.loader === undefined) return found;
     return found.flatMap((stub) => {
       const object = this.scope.inputs.object(view, stub);
       if (object !== undefined) return object ?? NONE;
-      // Continuing with the stub finds the run's other misses, so that they are loaded in the same batch.
+      // Continue with the stub to find the run's other unloaded objects, so that all are loaded in one batch.
       this.suspended = true;
       return stub;
     });
   }
 
-  /** Throws TemplateFault when the run as a whole breaks a rule. */
+  /**
+   * Builds the run's result. Throws TemplateFault for errors that show only at the end, such as an incomplete snippet
+   * group.
+   */
   finish(segments: readonly Segment[]): RunResult {
     const result = this.recorder.result(segments, this.sequence?.finish());
     for (const { path } of result.files) {
@@ -133,7 +136,7 @@ export class Run {
     const read = { source, key, request, template: this.job.id.template };
     const answer = this.scope.inputs.peek(read);
     if (answer === undefined) {
-      // A suspended run may have built this request from a stub, so it must not be sent.
+      // A suspended run may have built this request from an object that is not loaded yet, so do not send it.
       if (!this.suspended) this.scope.inputs.queue(read);
       this.suspended = true;
       throw new Error(`waiting for ${source} content`);
@@ -147,7 +150,7 @@ export class Run {
     return this.external(CONTEXT, `${field}:${argument}`, argument);
   }
 
-  /** The text of all instances of a snippet. Declarations become tokens of this run. */
+  /** The output of all instances of a snippet as one string. Their backends become placeholder tokens of this run. */
   snippetText(snippet: string): string {
     this.sequence?.mount(snippet);
     this.reads.add(Dependency.snippetText + snippet);

@@ -1,4 +1,7 @@
-/** Checks that a root renders each group completely, in name order, and after the groups it consumes. */
+/**
+ * Checks that a root template renders each snippet group completely, in name order, and after the groups that it
+ * consumes.
+ */
 import { TemplateFault } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
 import type { SnippetUsage } from "../state/nodes.ts";
@@ -6,7 +9,7 @@ import type { SnippetUsage } from "../state/nodes.ts";
 export class GroupSequence {
   readonly #program: Program;
   readonly #completedInMain: (group: string) => boolean;
-  /** The number of members rendered so far, for groups in mid-sequence. */
+  /** The number of members rendered so far, for each group that is partly rendered. */
   readonly #open = new Map<string, number>();
   readonly #usage = { mounted: new Set<string>(), completedGroups: new Set<string>(), readGroups: new Set<string>() };
 

@@ -1,26 +1,26 @@
-/** Cuts a render's work into slices, between which the event loop serves everything else. */
+/** Splits a render into time slices, and lets the event loop run between them. */
 
 import { isWatchdogTimeout, watched } from "../../templating/index.ts";
 
 export interface SliceOptions {
   /** Length of a slice, in ms. */
   readonly sliceMs: number;
-  /** Milliseconds, monotonic. */
+  /** A monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Lets other work run. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
-  /** Kills work that has not come back after this many ms; without it nothing does. */
+  /** Kills a slice that runs longer than this many ms. Without it, there is no watchdog. */
   readonly watchdogMs?: number | undefined;
-  /** The processor's time that this thread has had, in ms (default: the system's). */
+  /** Returns this thread's CPU time in ms. Defaults to `process.threadCpuUsage`. */
   readonly processorMs?: (() => number) | undefined;
 }
 
-/** The watchdog killed work that had the processor for a small part of its time: others had it, and nothing is wrong with the work. */
+/** The watchdog killed a slice that got little CPU time. The cause is CPU starvation, not the template. */
 export class StarvedError extends Error {}
 
-/** Part of the watchdog's time that work must have had before it counts as work that does not come back. */
+/** A killed slice that used less than this fraction of the watchdog timeout in CPU time counts as starved. */
 const OWN_PART = 0.5;
-/** Watchdog's time of the next attempt, as a multiple. */
+/** Each retry multiplies the watchdog timeout by this factor. */
 const TIMEOUT_MULTIPLIER = 4;
 
 // oxlint-disable-next-line haptic/no-ambient-time -- only the default of `now`; what is rendered does not depend on it
@@ -48,7 +48,7 @@ export class Slices {
     return this.#options.watchdogMs;
   }
 
-  /** Does the work of one slice under the watchdog. Throws StarvedError when it was killed for what others did. */
+  /** Runs one slice under the watchdog. Throws StarvedError if it timed out for lack of CPU time. */
   watch<T>(work: () => T): T {
     const { watchdogMs, processorMs = systemProcessor } = this.#options;
     if (watchdogMs === undefined) return work();
@@ -64,15 +64,15 @@ export class Slices {
     }
   }
 
-  /** The watchdog waits longer from now on. */
+  /** Extends the watchdog timeout for the next attempt. */
   waitLonger(): void {
     this.#timeoutFactor *= TIMEOUT_MULTIPLIER;
   }
 
-  /** True once the present slice is used up. */
+  /** Whether the current slice is over. */
   readonly due = (): boolean => this.#options.now() - this.#started >= this.#options.sliceMs;
 
-  /** Ends the slice; rejects with the signal's reason when the render is abandoned. */
+  /** Ends the slice and yields to the event loop. Rejects with the signal's reason if the render is aborted. */
   turn(): Promise<void> {
     return this.wait(() => this.#options.pause());
   }

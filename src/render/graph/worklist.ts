@@ -16,7 +16,7 @@ import { Causes } from "./invalidation-causes.ts";
 export class Worklist {
   /** Grows with every change. */
   revision = 0;
-  /** By node order. */
+  /** By `NodeId.order`. */
   readonly changes = new Map<string, NodeChange>();
   /** The objects whose changes made roots run. */
   readonly causes = new Causes();
@@ -24,7 +24,9 @@ export class Worklist {
   readonly templates = new Set<NodeId>();
   /** Pending instances by snippet, then by node order. */
   readonly #instances = new Map<string, Map<string, NodeId>>();
-  /** Keys with many readers that were already queued. All writers of a key run before its readers. */
+  /**
+   * Keys whose many readers are already queued. Once is enough, because all writers of a key run before its readers.
+   */
   readonly #invalidated = new Set<string>();
   readonly #graph: Graph;
 
@@ -65,7 +67,8 @@ export class Worklist {
       reads: run.reads.size === 0 ? NONE : [...run.reads],
       externalReads: run.externalReads === undefined ? NONE : [...run.externalReads.values()],
       result: result ?? before?.result ?? EMPTY_RESULT,
-      // Unique text is known only after the group's winners are.
+      // `shared.Unique` text is known only after the group's winners are picked, so keep the previous output until
+      // then.
       output: result === undefined || result.uniques.length > 0 ? outputOf(before) : result,
       problem,
       item: problem && id.source && views.get(id.source.alias)?.get(id.source.id),

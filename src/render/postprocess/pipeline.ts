@@ -12,13 +12,13 @@ import { type LineRule, lineProcessor, replaceLines } from "./regex-replace.ts";
 import { cutSections, type SectionCut } from "./sections.ts";
 import type { Slices } from "../graph/time-slicer.ts";
 
-/** As the specification has it. */
+/** One entry of `postProcessing` in the configuration. */
 export interface ProcessorSpec {
   readonly type: string;
   readonly params: Readonly<Record<string, string>>;
 }
 
-/** Neighbouring line rules are one step. */
+/** Adjacent `regex_replace` processors are merged into one step. */
 type Step =
   | { readonly kind: "lines"; readonly rules: LineRule[]; done: Map<Digest, readonly Block[]> }
   | {
@@ -29,14 +29,14 @@ type Step =
       done: Map<string, readonly Block[]>;
     };
 
-/** A place that a problem of processor `index` of a root belongs to. */
+/** Returns the source location of a post-processor or one of its parameters, for errors. */
 export type ProcessorLocator = (index: number, parameter?: string) => TemplateSource;
 
 export class PostProcessing {
   readonly problems: TemplateProblem[] = [];
-  /** Changes nothing but blanks at the borders of lines. */
+  /** The processors change only leading and trailing whitespace, so the configuration's meaning stays the same. */
   readonly neutral: boolean;
-  /** Of what is done; "" when nothing is. */
+  /** A digest of the processors, or "" if there are none. */
   readonly identity: Digest;
   readonly #steps: Step[] = [];
   readonly #set: CompiledSet | undefined;
@@ -113,12 +113,12 @@ export class PostProcessing {
   }
 
   /**
-   * What the plan holds of a declared backend. One whose section comes out with another meaning is what its text says, and
-   * not what its record says: only a reload changes it.
+   * The plan entry of a declared backend. If post-processing changes its meaning, the declared record no longer
+   * describes it, so it becomes structural: any change needs a reload.
    */
   async planOf({ plan, text, name }: BackendDeclaration, slices: Slices): Promise<PlanBackend> {
     if (this.neutral) return plan;
-    // The processor's effect on one backend cannot be told from the others.
+    // A whole-file processor cannot be applied to one backend, so assume that it changes every backend.
     if (this.#steps.some((step) => step.kind === "template" && !step.bySection))
       return planBackend(
         { name, servers: [], shape: "structural", shapeReason: "postProcessing has scope file" },
@@ -130,7 +130,7 @@ export class PostProcessing {
         after = step.kind === "lines" ? replaceLines(after, step.rules) : await this.#run(step.template, after, slices);
       }
     } catch (error) {
-      // The whole file fails with it, and says so.
+      // Processing the whole file fails too, and reports the error.
       if (!(error instanceof TemplateError)) throw error;
       return plan;
     }
@@ -157,7 +157,10 @@ export class PostProcessing {
     return out;
   }
 
-  /** Sections that lie within one block are done with it; what reaches over a border is done with the block that ends it. */
+  /**
+   * Applies a template to each section, caching by block. A section that spans blocks is cached with the block in which
+   * it ends.
+   */
   async #sections(
     step: Step & { kind: "template" },
     blocks: readonly Block[],
@@ -202,7 +205,7 @@ export class PostProcessing {
     return made;
   }
 
-  /** The template's output, with a line end where it has none. */
+  /** Runs a processor template, and adds a missing final newline to its output. */
   async #run(template: string, input: string, slices: Slices): Promise<string> {
     let out = "";
     const run = this.#set!.start(template, {

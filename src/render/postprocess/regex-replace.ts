@@ -1,22 +1,22 @@
 /**
- * The `regex_replace` processor: RE2, one line at a time, replacements expanded as Go does ($1, ${name}, $$). Rules that
- * only touch blanks at a line's borders, and patterns of plain text, need no regular expression engine.
+ * The `regex_replace` processor: RE2, one line at a time, with Go's replacement syntax ($1, ${name}, $$). Literal
+ * patterns, and patterns for leading or trailing whitespace, bypass the regex engine.
  */
 import { RE2JS } from "re2js";
 
-/** Gives the line itself when nothing was replaced. */
+/** Rewrites one line. Returns it unchanged if nothing matches. */
 export type LineRule = (line: string) => string;
 
 export interface LineProcessor {
   readonly rule: LineRule;
-  /** Whether it can change nothing but blanks: HAProxy reads the same then. */
+  /** Whether the rule can change only whitespace that HAProxy ignores. */
   readonly blanksOnly: boolean;
 }
 
 /** A piece of a replacement: text, or a group by number or name. */
 type Piece = { readonly text: string } | { readonly group: number | string };
 
-/** Throws what re2js throws when the pattern is not RE2. */
+/** Compiles a rule. Throws re2js's error if the pattern is not valid RE2. */
 export function lineProcessor(pattern: string, replacement: string): LineProcessor {
   const expression = RE2JS.compile(pattern);
   const pieces = parseReplacement(replacement);
@@ -28,7 +28,7 @@ export function lineProcessor(pattern: string, replacement: string): LineProcess
   return { rule: (line) => replaceAll(expression, pieces, line), blanksOnly: false };
 }
 
-/** Applies rules to each line of a text, as a reader of lines sees them: without a carriage return at their end. */
+/** Applies the rules to each line. A trailing carriage return is removed first. */
 export function replaceLines(text: string, rules: readonly LineRule[]): string {
   let out = "";
   let kept = 0;
@@ -49,7 +49,7 @@ export function replaceLines(text: string, rules: readonly LineRule[]): string {
 
 // --- fast paths ------------------------------------------------------------------------------------------------------
 
-/** How RE2 patterns write a set of blanks; the values are all characters of the set. */
+/** Maps RE2 whitespace classes to the characters that they match. */
 const BLANKS: ReadonlyMap<string, string> = new Map([
   [" ", " "],
   ["[ ]", " "],
@@ -63,7 +63,7 @@ const BLANKS: ReadonlyMap<string, string> = new Map([
   ["[[:space:]]", " \t\n\v\f\r"],
 ]);
 
-/** `^BLANKS+`, `BLANKS+$` and `^BLANKS+$`, each also with `*`, and `^$`. */
+/** The fast path for `^BLANKS+`, `BLANKS+$`, `^BLANKS+$`, the same with `*`, and `^$`. */
 function borderRule(pattern: string, text: string): LineProcessor | undefined {
   const bare = pattern.replace(/^\(\?m\)/, "");
   const blanksOnly = /^[ \t]*$/.test(text);
@@ -107,7 +107,7 @@ function leading(line: string, set: string): number {
 const replaced = (line: string, from: number, to: number, text: string): string =>
   to - from === text.length && line.startsWith(text, from) ? line : line.slice(0, from) + text + line.slice(to);
 
-/** A pattern without any operator is looked for as it stands. */
+/** The fast path for a pattern without operators: a plain string search. */
 function plainRule(pattern: string, text: string): LineProcessor | undefined {
   if (pattern === "" || !/^(?:[^\\.+*?()|[\]{}^$]|\\[.+*?()|[\]{}^$\\/_-])*$/.test(pattern)) return undefined;
   const wanted = pattern.replace(/\\(.)/g, "$1");
@@ -116,7 +116,7 @@ function plainRule(pattern: string, text: string): LineProcessor | undefined {
 
 // --- the general case --------------------------------------------------------------------------------------------------
 
-/** `$name` takes the longest name there is, `${name}` says where it ends, `$$` is a dollar sign; others stay as they are. */
+/** Parses `$name` (greedy), `${name}` and `$$`. Any other `$` is literal. */
 function parseReplacement(replacement: string): Piece[] {
   const pieces: Piece[] = [];
   let text = "";
@@ -137,7 +137,7 @@ function parseReplacement(replacement: string): Piece[] {
   return pieces;
 }
 
-/** All matches from left to right; an empty match right after another one does not count (Go's ReplaceAllString). */
+/** Replaces all matches like Go's ReplaceAllString, which ignores an empty match directly after another match. */
 function replaceAll(expression: RE2JS, pieces: readonly Piece[], line: string): string {
   const matcher = expression.matcher(line);
   if (!matcher.find(0)) return line;
@@ -157,7 +157,7 @@ function replaceAll(expression: RE2JS, pieces: readonly Piece[], line: string): 
   }
 }
 
-/** "" for a group that took no part in the match, and for one that the pattern does not have. */
+/** A group's text, or "" if the group did not participate in the match or does not exist. */
 function groupText(expression: RE2JS, matcher: ReturnType<RE2JS["matcher"]>, group: number | string): string {
   if (typeof group === "number") return group > matcher.groupCount() ? "" : (matcher.group(group) ?? "");
   return Object.hasOwn(expression.namedGroups(), group) ? (matcher.group(group) ?? "") : "";

@@ -1,22 +1,25 @@
-/** Cuts text of haproxy.cfg at its section headers, so that a processor can work section by section. */
+/** Splits haproxy.cfg text at section headers, so that a processor can work section by section. */
 import { sectionKeyword } from "../../plan/index.ts";
 
 export interface SectionCut {
-  /** What belongs to the section that began before this text (or to none). */
+  /** The text before the first section header. */
   readonly head: string;
-  /** The last section that begins in this text, and may go on after it; "" when none begins. */
+  /** The last section, which may continue in the next text. "" if the text has no section header. */
   readonly last: string;
-  /** The sections between them; asked of the same text again, so that a cut holds none of them. */
+  /**
+   * The complete sections between `head` and `last`. It takes the same text again, so that cached cuts do not retain
+   * them.
+   */
   whole(text: string): readonly string[];
 }
 
-/** The text begins at a line's beginning. */
+/** `text` must start at the beginning of a line. */
 export function cutSections(text: string): SectionCut {
   const starts: number[] = [];
   for (let at = 0; at < text.length;) {
     const newline = text.indexOf("\n", at);
     const first = text.charCodeAt(at);
-    // Headers begin with a small letter: most lines are indented and need no further look.
+    // Headers start with a lowercase letter. Most lines are indented and can be skipped at once.
     if (
       first >= 0x61 &&
       first <= 0x7a &&

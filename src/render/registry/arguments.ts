@@ -1,4 +1,4 @@
-/** Records that templates hand to planRegistry, checked key by key: an unknown key is a mistake, not something to ignore. */
+/** Validates the maps that templates pass to `planRegistry`. Unknown keys are errors. */
 import type { BackendRecord, ServerRecord } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
@@ -36,9 +36,9 @@ export interface ProfileRecord {
   readonly hashType?: string;
   readonly defaultServer?: string;
   readonly body: string;
-  /** The backend that the settings are those of. */
+  /** The name of the backend that `settings` apply to. */
   readonly backend?: string;
-  /** As the template gives them. */
+  /** Not validated yet; see `settleSettings`. */
   readonly settings: unknown;
 }
 
@@ -136,7 +136,7 @@ function required(record: Plain, key: string, where: string): string {
   return value;
 }
 
-/** "" counts as absent: that is what an unset variable of a template holds. */
+/** Reads an optional string. "" counts as absent, because it is the value of an unset template variable. */
 function text(record: Plain, key: string, where: string): string | undefined {
   const given = record[key];
   const value = Array.isArray(given) ? joinList(key, given, where) : given;

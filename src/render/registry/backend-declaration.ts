@@ -4,7 +4,7 @@ import type { BackendRecord, PlanBackend } from "../../plan/types.ts";
 
 export class BackendDeclaration {
   readonly text: string;
-  /** Its values of settings that are read from maps, by setting; "" = none. */
+  /** The backend's values for settings that HAProxy reads from maps, by setting name. "" means unset. */
   readonly settings: ReadonlyMap<string, string>;
   readonly #record: BackendRecord;
   #plan: PlanBackend | undefined;
@@ -19,7 +19,9 @@ export class BackendDeclaration {
     return this.#record.name;
   }
 
-  /** Made when it is asked for: of all Ingresses that declare one Service's backend only one declaration counts. */
+  /**
+   * Computed lazily: many Ingresses may declare the same Service's backend, but only the winning declaration is used.
+   */
   get plan(): PlanBackend {
     return (this.#plan ??= planBackend(this.#record, this.text));
   }

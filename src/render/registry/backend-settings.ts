@@ -1,34 +1,35 @@
 /**
- * Settings of one backend as its profile declares them. What a rule can say is read at run time from a map whose key is the backend's
- * name, so that another value is another map entry; what no rule can say becomes text of a profile, which other values do not share.
+ * Per-backend settings, such as timeouts. If an HAProxy rule can apply a setting, the rule reads the value from a map
+ * keyed by backend name, so changing it is a map update. Otherwise the value goes into the profile's text, and each
+ * value needs its own profile.
  */
 import { isPayloadSafe } from "../../plan/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
-/** What settings add to a profile, and what they put into maps. */
+/** The profile lines and map values that a backend's settings produce. */
 export interface SettledSettings {
-  /** Lines before the profile's own: they read the maps. */
+  /** Rules that read the maps. They go before the profile's own lines. */
   readonly rules: readonly string[];
-  /** Lines after the profile's own: they hold values. */
+  /** Directives with literal values. They go after the profile's own lines. */
   readonly text: readonly string[];
-  /** By the name of the setting's map: the backend's value; "" = it has none. */
+  /** The backend's value for each setting's map. "" means unset. */
   readonly values: ReadonlyMap<string, string>;
 }
 
 export interface SettingsContext {
   readonly mode: string;
-  /** HAProxy has what came with 3.4. */
+  /** HAProxy is version 3.4 or later. */
   readonly latest: boolean;
-  /** Path of a setting's map in haproxy.cfg. */
+  /** Returns the path of a setting's map, as haproxy.cfg refers to it. */
   readonly mapPath: (setting: string) => string;
-  /** What has been found out of settings before; kept by the caller. */
+  /** A cache that the caller keeps between calls. */
   readonly known: KnownSettings;
 }
 
-/** How a setting is read, by its name, its rules and where it stands. */
+/** Cached readers, by proxy mode, HAProxy version, setting name and rules. */
 export type KnownSettings = Map<string, Reader>;
 
-/** A setting that is read from a map; without lines it is text. */
+/** How to apply a setting. `lines` read it from a map; if there are none, the value is written into the profile. */
 interface Reader {
   readonly key: string;
   readonly lines: readonly string[];
@@ -36,17 +37,17 @@ interface Reader {
 }
 
 const NOTHING: SettledSettings = { rules: [], text: [], values: new Map() };
-/** Bound of what is kept; a configuration has a handful. */
+/** Bounds the reader cache. A typical configuration needs only a few entries. */
 const MAX_KNOWN = 1024;
 
 interface Rule {
   readonly text: string;
   readonly latest?: boolean;
-  /** The value as the rule takes it. */
+  /** Validates a value and converts it to the rule's format. */
   readonly value: (value: string, name: string) => string;
 }
 
-/** Directives that a rule can stand in for (configuration manual, `http-request set-timeout`; measured on 3.0, 3.2 and 3.4). */
+/** Directives that an `http-request set-timeout` rule can replace (tested on HAProxy 3.0, 3.2 and 3.4). */
 const RULES: Readonly<Record<string, Rule>> = {
   "timeout server": { text: "http-request set-timeout server $value", value: milliseconds },
   "timeout tunnel": { text: "http-request set-timeout tunnel $value", value: milliseconds },
@@ -55,10 +56,10 @@ const RULES: Readonly<Record<string, Rule>> = {
 };
 
 const UNITS: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-/** HAProxy's largest time. */
+/** The largest timeout that HAProxy accepts. */
 const MAX_MS = 2_147_483_647;
 
-/** A time as HAProxy writes it, `30s`; without a unit it is milliseconds. */
+/** Converts an HAProxy duration such as `30s` to milliseconds. A value without a unit is already in milliseconds. */
 function milliseconds(text: string, name: string): string {
   const match = /^(\d{1,10})(us|ms|s|m|h|d)?$/.exec(text);
   const value = match === null ? 0 : Math.ceil(Number(match[1]) * (UNITS[match[2] ?? "ms"] as number));
@@ -70,7 +71,7 @@ function milliseconds(text: string, name: string): string {
   return String(value);
 }
 
-/** Reads the settings of a profile. Throws TemplateFault. */
+/** Converts a profile's settings to profile lines and map values. Throws TemplateFault for an invalid setting. */
 export function settleSettings(value: unknown, context: SettingsContext): SettledSettings {
   const settings = settingsOf(value);
   if (settings.length === 0) return NOTHING;
@@ -122,7 +123,7 @@ function settingsOf(value: unknown): readonly (readonly [string, unknown])[] {
   return byName(Object.entries(value));
 }
 
-/** Equal settings make an equal profile, however the template lists them. */
+/** Sorts the settings, so that the profile does not depend on the order in which the template lists them. */
 function byName<V>(entries: readonly (readonly [string, V])[]): readonly (readonly [string, V])[] {
   return [...entries].sort(([a], [b]) => (a < b ? -1 : 1));
 }
@@ -147,13 +148,13 @@ function readSetting(name: string, given: unknown): { readonly value: string; re
   return { value: value.trim(), rules };
 }
 
-/** The rule of a directive that HAProxy can read from a map here; undefined where only text can say it. */
+/** The rule that replaces a directive, or undefined if there is none for this proxy mode and HAProxy version. */
 function knownRule(name: string, { mode, latest }: SettingsContext): string | undefined {
   const rule = Object.hasOwn(RULES, name) ? RULES[name] : undefined;
   return rule !== undefined && mode === "http" && (latest || rule.latest !== true) ? rule.text : undefined;
 }
 
-/** Each line speaks of the setting only where the backend has it. */
+/** Substitutes `$value` in each rule. A rule without its own condition runs only if the backend has a value. */
 function ruleLines(rules: string, variable: string): string[] {
   return rules
     .split("\n")

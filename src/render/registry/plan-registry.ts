@@ -1,4 +1,4 @@
-/** planRegistry: what templates declare of the configuration's structure, gathered for one run. */
+/** Implements `planRegistry`: collects the backends, profiles and file properties that one template run declares. */
 import { planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
 import type { BackendRecord, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
@@ -8,11 +8,11 @@ import { rejectUnsafeDirectives } from "./unsafe-directives.ts";
 import { backendRecord, type ProfileRecord, profileRecord } from "./arguments.ts";
 import { type KnownSettings, type SettledSettings, settleSettings } from "./backend-settings.ts";
 
-/** What one run declared. */
+/** The `planRegistry` declarations of one run. */
 export interface Declared {
   readonly backends: readonly BackendDeclaration[];
   readonly profiles: ReadonlyMap<string, PlanProfile>;
-  /** Profiles whose text stands where the template put it, not in the group. */
+  /** Profiles that the template prints itself with `planRegistry.Section`, instead of in the profile group. */
   readonly placedProfiles: ReadonlySet<string>;
   readonly mapOrder: ReadonlyMap<string, boolean>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
@@ -37,31 +37,31 @@ export const NOTHING_DECLARED: Declared = {
 
 const NO_SETTINGS: ReadonlyMap<string, string> = new Map();
 
-/** What a recorder has to know of the configuration. */
+/** The state that all recorders of one render share. */
 export interface PlanContext {
   readonly profiles: ProfileCache;
-  /** Path of a setting's map in haproxy.cfg. */
+  /** Returns the path of a setting's map, as haproxy.cfg refers to it. */
   readonly mapPath: (setting: string) => string;
-  /** HAProxy has what came with 3.4. */
+  /** HAProxy is version 3.4 or later. */
   readonly latest: boolean;
 }
 
-/** Settings of one name each, as thousands of backends declare them. */
+/** A set of setting names, shared by all backends that declare the same ones. */
 interface SettingNames {
   readonly names: ReadonlySet<string>;
-  /** None of them has a value. */
+  /** The same names, each mapped to "". */
   readonly unset: ReadonlyMap<string, string>;
 }
 
-/** Profiles by what they are declared from: thousands of backends declare the same few. */
+/** Caches profiles by their declaration, because thousands of backends declare the same few. */
 export class ProfileCache {
   readonly settings: KnownSettings = new Map();
   readonly #profiles = new Map<string, PlanProfile>();
-  /** What a run declares that declares one profile, by that profile. */
+  /** The cache of `alone`. */
   readonly #alone = new WeakMap<PlanProfile, ReadonlyMap<string, PlanProfile>>();
   readonly #names = new Map<string, SettingNames>();
 
-  /** @throws TemplateFault where the text is not to be used. */
+  /** @throws TemplateFault if the profile contains a directive that crashes HAProxy. */
   profile(record: ProfileRecord, settled: SettledSettings): PlanProfile {
     const { mode, balance, hashType, defaultServer, body } = record;
     const key = [mode, balance, hashType, defaultServer, body, ...settled.rules, "", ...settled.text].join("\u0001");
@@ -74,7 +74,7 @@ export class ProfileCache {
     return profile;
   }
 
-  /** The same for all that declare these settings. */
+  /** Returns a shared object for these setting names, to save memory. */
   names(values: ReadonlyMap<string, string>): SettingNames {
     const key = [...values.keys()].join("\u0001");
     let known = this.#names.get(key);
@@ -86,7 +86,7 @@ export class ProfileCache {
     return known;
   }
 
-  /** The same map for all that declare the same one profile. */
+  /** Returns a shared map that contains only this profile, to save memory. */
   alone(profile: PlanProfile): ReadonlyMap<string, PlanProfile> {
     let map = this.#alone.get(profile);
     if (map === undefined) this.#alone.set(profile, (map = new Map([[profile.name, profile]])));
@@ -108,19 +108,19 @@ function profileOf(record: ProfileRecord, { rules, text }: SettledSettings): Pla
   return planProfile(name, `defaults ${name}\n${body}`);
 }
 
-/** The registry of one run. Its methods are what templates call; they throw TemplateFault. */
+/** The `planRegistry` of one run. Templates call its methods, which throw TemplateFault for invalid arguments. */
 export class PlanRecorder {
   readonly #tokens: Tokens;
   readonly #context: PlanContext;
   readonly #backends: BackendDeclaration[] = [];
   readonly #profiles = new Map<string, PlanProfile>();
-  // Most runs declare one backend and one profile: what is empty is not made, and what is the same is shared.
+  // Allocated on first use, because most runs declare only one backend and one profile.
   #placed: Set<string> | undefined;
   #sensitive: Set<string> | undefined;
   #sections: Map<string, { readonly text: string; readonly token: string }> | undefined;
   #mapOrder: Map<string, boolean> | undefined;
   #crtLists: Map<string, boolean> | undefined;
-  /** Settings by the backend that they were declared for. */
+  /** Setting values by backend name. */
   #settingsOf: Map<string, ReadonlyMap<string, string>> | undefined;
   #settings: ReadonlySet<string> = NOTHING_DECLARED.settings;
   #groups = 0;
@@ -143,7 +143,7 @@ export class PlanRecorder {
     if (nothing.every((count) => count === 0)) return NOTHING_DECLARED;
     const [profile] = profiles.values();
     return {
-      // A copy takes the room of what it holds; a list that grew has room for 17.
+      // Copy to the exact size: in V8, an array that grew by `push` has capacity for at least 17 elements.
       backends: backends.slice(),
       profiles: profile !== undefined && profiles.size === 1 ? this.#context.profiles.alone(profile) : profiles,
       placedProfiles: this.#placed ?? NOTHING_DECLARED.placedProfiles,
@@ -155,7 +155,7 @@ export class PlanRecorder {
     };
   }
 
-  /** Declares a backend; the token stands where its text belongs. */
+  /** Declares a backend, and returns the placeholder token for its text. */
   backend(value: unknown, text: string): string {
     let record = backendRecord(value);
     if (!beginsSection(text, `backend ${record.name}`)) {
@@ -171,8 +171,8 @@ export class PlanRecorder {
   }
 
   /**
-   * Declares the named defaults section that backends inherit from; its name depends on its content alone. Settings of one backend
-   * come in by rules that read maps, where a rule can say them.
+   * Declares a `defaults` section for backends to inherit from, and returns its name, which is a hash of its content.
+   * Where possible, per-backend settings become rules that read maps, so that backends can share the section.
    */
   profile(value: unknown): string {
     const record = profileRecord(value);
@@ -184,7 +184,10 @@ export class PlanRecorder {
     return profile.name;
   }
 
-  /** Declares a section by its text: kind `backend` or `profile`. The same declaration twice is one. */
+  /**
+   * Declares a section of kind `backend` or `profile` by its text. Repeating an identical declaration returns the same
+   * token.
+   */
   section(kind: string, name: string, text: string): string {
     if (kind !== "backend" && kind !== "profile")
       throw new TemplateFault(`section kind ${JSON.stringify(kind)} is unknown`, "use backend or profile");
@@ -207,7 +210,7 @@ export class PlanRecorder {
     return token;
   }
 
-  /** Where all profiles go. Exactly once in haproxy.cfg. */
+  /** Returns the placeholder token for all profiles. haproxy.cfg must print it exactly once. */
   profileGroup(): string {
     this.#groups++;
     return this.#tokens.make({ kind: "profiles" });
@@ -217,7 +220,7 @@ export class PlanRecorder {
     (this.#sensitive ??= new Set()).add(path);
   }
 
-  /** Says whether the order of a map's entries matters. */
+  /** Declares whether the order of a map's entries matters. */
   mapMeta(path: string, ordered: boolean): void {
     const known = this.#mapOrder?.get(path);
     if (known !== undefined && known !== ordered)
@@ -225,7 +228,7 @@ export class PlanRecorder {
     (this.#mapOrder ??= new Map()).set(path, ordered);
   }
 
-  /** Says whether the first entry of a crt-list is the default certificate; it is none where the bind line has strict-sni. */
+  /** Declares whether the first entry of a crt-list is the default certificate. With `strict-sni` it is not. */
   crtListMeta(path: string, defaultFirst: boolean): void {
     const known = this.#crtLists?.get(path);
     if (known !== undefined && known !== defaultFirst)
@@ -251,7 +254,7 @@ export class PlanRecorder {
   }
 }
 
-/** Whether a line of the text is this header, alone or with more words. */
+/** Whether a line of the text starts with this section header. */
 function beginsSection(text: string, header: string): boolean {
   for (let at = text.indexOf(header); at >= 0; at = text.indexOf(header, at + 1)) {
     const after = text[at + header.length];
@@ -264,7 +267,10 @@ function beginsSection(text: string, header: string): boolean {
   return false;
 }
 
-/** Why a backend that says it is dynamic is not: HAProxy builds it from profile, mode, guid and servers alone. */
+/**
+ * Returns why a backend declared as dynamic cannot be added at runtime. That allows only a profile, mode, guid and
+ * servers.
+ */
 function dynamicObstacle(record: BackendRecord, text: string): string | undefined {
   if (record.profile === undefined) return "it has no profile";
   for (const key of ["body", "balance", "hashType", "defaultServer"] as const) {

@@ -1,7 +1,7 @@
 /**
- * Directives that end HAProxy's worker, and with it the master, when they stand in a defaults section: `errorfiles` as soon as a
- * backend is added from it at run time, `http-request cache-use` at the first request of any backend (measured on 3.0, 3.2 and 3.4).
- * `haproxy -c` accepts them, so the declared text is looked through line by line.
+ * Rejects directives that crash HAProxy's worker, and with it the master, when they are in a `defaults` section.
+ * `errorfiles` crashes when a backend is added from that section at runtime, and `http-request cache-use` at the first
+ * request (tested on 3.0, 3.2 and 3.4). `haproxy -c` accepts both, so the profile's text is scanned here.
  */
 import { TemplateFault } from "../../templating/index.ts";
 
@@ -14,12 +14,12 @@ const UNSAFE_DIRECTIVES: readonly {
   { words: ["http-request", "cache-use"], when: "at the first request", hint: "put the cache into the frontend" },
 ];
 
-/** @throws TemplateFault that names the line. */
+/** @throws TemplateFault with the line number of the directive. */
 export function rejectUnsafeDirectives(what: string, text: string): void {
   let line = "";
   text.split("\n").forEach((raw, index) => {
     line += raw;
-    // A backslash at its end continues a line.
+    // A trailing backslash continues the line.
     if (/(^|[^\\])(\\\\)*\\$/.test(raw)) return void (line = `${line.slice(0, -1)} `);
     const words = wordsOf(line);
     line = "";
@@ -32,7 +32,7 @@ export function rejectUnsafeDirectives(what: string, text: string): void {
   });
 }
 
-/** The first words as HAProxy reads them: quotes and backslashes are no part of a word. */
+/** The first two words of a line, without the quotes and backslashes that HAProxy would remove. */
 function wordsOf(line: string): string[] {
   return line
     .replace(/["'\\]/g, "")

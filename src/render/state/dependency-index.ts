@@ -20,7 +20,7 @@ export const Dependency = {
   snippetText: "t",
   /** The groups that haproxy.cfg renders. */
   mainGroups: "g",
-  /** Whether an hour, counted from 1970, is over. */
+  /** Whether an hour, counted from 1970, has passed. */
   hour: "h",
 } as const;
 
@@ -73,7 +73,7 @@ export class DependencyIndex {
     return this.#readers.all(key);
   }
 
-  /** Nodes that read a key of this source whose answer is out of date. */
+  /** The nodes that read an external value from this source that has since changed. */
   staleReaders(source: string, isStale: (read: ObservedRead) => boolean): NodeId[] {
     return this.#external
       .winners(`${source}\0`)

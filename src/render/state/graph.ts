@@ -52,7 +52,7 @@ export class Graph {
     return this.#texts.withPrefix(`${snippet}\0`).flat();
   }
 
-  /** Nodes whose last run failed, in winner order. */
+  /** The nodes whose last run failed, sorted by `NodeId.order`. */
   failed(): readonly GraphNode[] {
     return this.#failed.values();
   }

@@ -1,4 +1,7 @@
-/** Nodes of the render graph: root templates, binding templates, and instances of components. All are immutable. */
+/**
+ * The immutable nodes of the render graph: root templates, bindings templates, and instances. An instance is one
+ * incremental snippet rendered for one object.
+ */
 import { objectName } from "../../plan/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -10,7 +13,9 @@ import type { ExternalRead, StatusPatch, TemplateEvent } from "../types.ts";
 
 export interface NodeId {
   readonly kind: "root" | "bindings" | "instance";
-  /** Unique, and the winner order: roots first, then by snippet, source, namespace and name. */
+  /**
+   * A unique sort key that also decides conflicts: root templates first, then by snippet, alias, namespace and name.
+   */
   readonly order: string;
   /** The root template or the snippet. */
   readonly template: string;
@@ -23,7 +28,7 @@ export function instanceId(template: string, source: NonNullable<NodeId["source"
   return { kind: "instance", order, template, source };
 }
 
-/** `Ingress default/web`; "" for a node without a source object. */
+/** Formats a node's source object as `Ingress default/web`. "" if it has none. */
 export function sourceName({ source }: NodeId): string {
   return source === undefined ? "" : objectName(source.kind, source.id);
 }
@@ -39,7 +44,7 @@ export function contribution<T>(owner: NodeId, value: T): Contribution<T> {
   return { order: owner.order, owner, value };
 }
 
-/** Its `order` is rank, then owner, then `index`. */
+/** A value from `shared.Publish`, `PublishRanked` or `Unique`. Its `order` sorts by rank, then owner, then `index`. */
 export interface Publication extends Contribution<unknown> {
   /** See `cellKey`. */
   readonly cell: string;
@@ -109,14 +114,14 @@ export interface GraphNode {
   /** Dependency keys of the last run, even if it failed. */
   readonly reads: readonly string[];
   readonly externalReads: readonly ObservedRead[];
-  /** Of the last successful run. */
+  /** The result of the last successful run. */
   readonly result: RunResult;
-  /** `result` without the unique texts and conditional backends that lost. */
+  /** `result` without the `shared.Unique` texts and `BackendWhenAny` backends that another node won. */
   readonly output: RunResult;
   readonly problem: TemplateProblem | undefined;
   /** The source object of a failed instance. */
   readonly item: KubeObject | undefined;
-  /** The root used values that roots share. */
+  /** The run used `shared` values or `first_seen`. */
   readonly usesShared: boolean;
 }
 

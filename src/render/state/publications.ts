@@ -1,4 +1,4 @@
-/** Values that components publish, with the winner of each key. */
+/** The values that incremental snippets publish. If several publish the same key, the first in sort order wins. */
 import { compareKeys } from "../../plan/index.ts";
 import { encodePart, type EntryChange, OrderedTree, sameJson } from "../../stores/index.ts";
 import { templateProblem } from "../problems.ts";

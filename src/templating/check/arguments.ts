@@ -17,14 +17,17 @@ export abstract class Arguments extends Rendering {
     this.fail(at, `${few ? "not enough" : "too many"} arguments in call to ${name}: have ${got}, want ${expected}`);
   }
 
-  /** Arguments converted to the parameter types. `plain`: the callee is a native function or the host. */
+  /** Emits the arguments, converted to the parameter types. `plain` is set for a native function or a host method. */
   protected args(name: string, type: FunctionType, x: Call, plain = false): Code[] {
     return this.eachArgument(name, type, x, (arg, to) =>
       this.argument(name, this.expression(arg, to), to, arg.at, plain),
     );
   }
 
-  /** Checks the number of arguments and expands `list...` and `g(f())`. `lower` handles each ordinary argument. */
+  /**
+   * Checks the number of arguments and expands `list...` and `g(f())`. `lower` emits the code of each ordinary
+   * argument.
+   */
   protected eachArgument(
     name: string,
     type: FunctionType,
@@ -80,7 +83,10 @@ export abstract class Arguments extends Rendering {
     return this.convert(value, to, at, `argument to ${name}`);
   }
 
-  /** What a call with these results gives where `wanted` values are taken. */
+  /**
+   * The value of a call whose context expects `wanted` values. `single` emits the call for one value, `pair` for
+   * several.
+   */
   protected outcome(
     results: readonly Type[],
     wanted: number,

@@ -1,4 +1,4 @@
-/** Variables: declarations, definitions, assignments. */
+/** Checks variable declarations and assignments, and emits their code. */
 import { commas, literal, type Code } from "../emit/code.ts";
 import type { Expression, Statement } from "../syntax/tree.ts";
 import { Calls } from "./calls.ts";
@@ -65,7 +65,7 @@ export abstract class Assignments extends Calls {
         : { code: this.convert(value, type, n.values[i]!.at, "assignment"), type },
     );
 
-    // All right sides are read before a name becomes visible.
+    // Evaluate all initializers before any of the new names is in scope.
     if (n.names.length === 1) return this.bindValue(n.names[0]!.name, settled[0]!, n.names[0]!.at);
     const temporaries = settled.map(() => this.fresh("t"));
     return [
@@ -94,7 +94,7 @@ export abstract class Assignments extends Calls {
     return to === undefined ? value.code : this.convert(value, to, at, "assignment");
   }
 
-  /** An expression that gives `count` values: comma-ok forms and calls. The code yields an array. */
+  /** Checks an expression that yields `count` values: a comma-ok form or a call. The emitted code yields an array. */
   protected multiple(x: Expression, count: number): { code: Code; results: readonly Type[] } {
     let inner = x;
     while (inner.kind === "paren") inner = inner.x;
@@ -216,7 +216,7 @@ export abstract class Assignments extends Calls {
   }
 
   /**
-   * Places of an assignment whose parts are evaluated once and before anything is assigned: `l[f()] += 1`, and in
+   * Evaluates the operands of assignment targets once, before anything is assigned. `l[f()] += 1` calls f once, and in
    * `i, l[i] = 1, 2` the index is the old i.
    */
   protected evaluatedOnce(
@@ -252,7 +252,7 @@ export abstract class Assignments extends Calls {
     });
   }
 
-  /** A name that no template can write, for a value as it is (a struct is not copied). */
+  /** Declares a temporary variable under a name that templates cannot spell. A struct is not copied into it. */
   private hold(name: string, value: Value): Symbol_ {
     const symbol: Symbol_ = {
       name,
@@ -266,12 +266,15 @@ export abstract class Assignments extends Calls {
     return symbol;
   }
 
-  /** Type of the place an assignment goes to, for literals without a type of their own. */
+  /** The type of the assignment target, as a hint for literals that have no type of their own. */
   protected targetType(left: Expression): Type | undefined {
     return left.kind === "name" ? this.scope.lookup(left.name)?.type : undefined;
   }
 
-  /** `x = append(x, …)` pushes in place while nothing else holds the slice: accumulating stays linear. */
+  /**
+   * Compiles `x = append(x, …)` to a push while x is the slice's only reference, so that appending in a loop stays
+   * linear.
+   */
   protected selfAppend(left: Expression, right: Expression): Code | undefined {
     if (
       left.kind !== "name" ||
@@ -408,7 +411,7 @@ export abstract class Assignments extends Calls {
   }
 }
 
-/** Reading it twice gives the same, and does nothing. */
+/** Whether the expression has no side effects, so that it can safely be evaluated twice. */
 function steady(x: Expression): boolean {
   switch (x.kind) {
     case "name":

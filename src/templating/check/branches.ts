@@ -1,4 +1,4 @@
-/** Loops, switches and the jumps that leave them. */
+/** Checks loops, switches, `break` and `continue`, and emits their code. */
 import { literal, type Code } from "../emit/code.ts";
 import type { Case, Expression, Statement } from "../syntax/tree.ts";
 import { Output } from "./output.ts";
@@ -10,7 +10,7 @@ export abstract class Branches extends Output {
   protected abstract list(statements: readonly Statement[]): Steps<Code[]>;
   protected abstract statement(n: Statement): Code;
 
-  /** A condition whose own problem does not hide those of the block. */
+  /** Checks a condition. An error in it is reported instead of thrown, so that the block is still checked. */
   protected guarded(x: Expression): Code {
     if (x.kind === "default")
       this.host.warn(
@@ -76,7 +76,7 @@ export abstract class Branches extends Output {
       const condition = n.condition === undefined ? undefined : this.guarded(n.condition);
       const post = n.post === undefined ? undefined : this.statement(n.post);
       const body = yield* this.inLoop(n.label, true, js, this.block(n.body));
-      // Loop variables are fresh in each turn: JavaScript copies those of the `let` in the loop's head.
+      // Each iteration gets its own loop variables, because JavaScript copies the `let` bindings of a for header.
       const again = this.fresh("again");
       const copies = variables.map((symbol): Code => [
         `, ${symbol.js} = ${symbol.js}$0`,
@@ -131,7 +131,7 @@ export abstract class Branches extends Output {
     const named = (x: Expression | undefined): boolean => x !== undefined && !(x.kind === "name" && x.name === "_");
     const forIn = n.key === undefined;
     if ((type.kind === "map" && !forIn) || isString(type) || (type.kind === "any" && named(n.key))) {
-      // Both lists come from one helper: sorted keys of a map, byte offsets and runes of a string.
+      // `$.pairs` returns keys and values: the sorted keys of a map, or the byte offsets and runes of a string.
       [keyType, valueType] = type.kind === "map" ? [type.key, type.element] : isString(type) ? [INT, RUNE] : [ANY, ANY];
       source = [this.site(n.subject.at), "$.pairs(", subject.code, ")"];
       key = `$.keyAt(${list}, ${i})`;
@@ -139,7 +139,7 @@ export abstract class Branches extends Output {
     } else {
       if (type.kind === "slice" || type.kind === "array") valueType = type.element;
       else if (type.kind === "map") valueType = type.key;
-      // The range of an array goes over a copy.
+      // As in Go, ranging over an array iterates over a copy.
       const copied: Code = type.kind === "array" && named(n.value) ? ["$.copy(", subject.code, ")"] : subject.code;
       source = copied;
       checked = [
@@ -149,7 +149,7 @@ export abstract class Branches extends Output {
       ];
     }
     const length = key === i ? `${list}.length` : `${list}.values.length`;
-    // The variables of the loop are not those of its else.
+    // The loop variables are not in scope in the else block.
     const otherwise = n.otherwise === undefined ? undefined : yield* this.block(n.otherwise);
     const outer = this.enterScope();
     try {
@@ -200,7 +200,7 @@ export abstract class Branches extends Output {
       }
       const defaults = n.cases.filter((c) => c.values === undefined && c.types === undefined);
       if (defaults.length > 1) this.fail(defaults[1]!.at, "multiple defaults in switch");
-      // The case is chosen first, so that fallthrough is JavaScript's own.
+      // Compute the index of the matching case first, so that JavaScript's switch can implement fallthrough.
       const choice: Code[] = [];
       const bodies: Code[] = [];
       for (const [index, c] of n.cases.entries()) {

@@ -1,4 +1,4 @@
-/** Checks calls: builtins, conversions, macros, natives, methods of host objects, function values. */
+/** Checks calls of builtins, conversions, macros, native functions, host methods and function values. */
 import { commas, literal, type Code } from "../emit/code.ts";
 import { byteLength } from "../runtime/text.ts";
 import { namedType } from "../syntax/expressions.ts";
@@ -26,10 +26,10 @@ import type { Call } from "./arguments.ts";
 import { NativeCalls } from "./native-calls.ts";
 
 export abstract class Calls extends NativeCalls {
-  /** The text that `{{ x }}` writes. */
+  /** Emits the string that `{{ x }}` writes. */
   protected abstract shownText(x: Expression): Code;
 
-  /** `wanted` = how many values the place takes; 0 = a statement. */
+  /** `wanted` is the number of values that the context expects: 0 for a statement. */
   protected call(x: Call, wanted: number, hint?: Type): Value {
     let { fn } = x;
     while (fn.kind === "paren" && fn.x.kind !== "func") fn = fn.x;
@@ -117,7 +117,7 @@ export abstract class Calls extends NativeCalls {
     const target: Code = [named, ", [", commas(args), "]"];
     const plain = this.methodOf(object, fn.name, named, args, x.at);
     const invocation: Code = method.suspends ? { node: "delegate", code: plain } : plain;
-    // A store is a member of a global object; its name is the alias of what it gives.
+    // A store is called as `resources.ALIAS.Method()`. Provenance records that alias for the returned objects.
     const alias = this.host.piece === undefined ? undefined : /\.(\w+)$/.exec(object.path ?? "")?.[1];
     const traced: Code = alias === undefined ? invocation : [`$.noted(${literal(alias)}, `, invocation, ")"];
     const code: Code = ["(", traced, " ?? null)"];
@@ -134,7 +134,7 @@ export abstract class Calls extends NativeCalls {
     );
   }
 
-  /** A call of a host's method. Where the object is always the same, its method is looked up once a run. */
+  /** Emits a call of a host method. If the receiver is constant during a run, the method is looked up only once. */
   private methodOf(object: Value, name: string, named: Code, args: readonly Code[], at: number): Code {
     const site = this.site(at);
     if (object.path === undefined) return [site, "$.method(", named, ", [", commas(args), "])"];
@@ -157,7 +157,7 @@ export abstract class Calls extends NativeCalls {
     };
   }
 
-  /** A small macro in the place of its call, where all arguments are variables or texts: nothing is evaluated twice. */
+  /** Inlines a small macro. Every argument must be a variable or a string literal, so that none is evaluated twice. */
   private inlineCall(macro: MacroInfo, { source, parts }: InlineMacro, x: Call): Code | undefined {
     const texts = new Map<string, string>();
     const scope = new Scope(undefined);
@@ -182,7 +182,7 @@ export abstract class Calls extends NativeCalls {
       );
       return ['R_charged($, "" + ', codes.flatMap((code, i) => (i === 0 ? [code] : [" + ", code])), ")"];
     } catch (fault) {
-      // What is wrong with these arguments is told when the macro runs.
+      // Fall back to a normal call, which reports the bad argument at run time.
       if (fault instanceof CheckFault) return undefined;
       throw fault;
     } finally {
@@ -321,19 +321,19 @@ export abstract class Calls extends NativeCalls {
     }
   }
 
-  /** A type that stands where an argument does: `make([]int, 3)`, `new(T)`. */
+  /** Resolves a type that is passed as an argument: `make([]int, 3)`, `new(T)`. */
   private typeArgument(x: Expression, problem: string): Type {
     const node = x.kind === "type" ? x.type : namedType(x);
     if (node === undefined) this.fail(x.at, problem);
     return this.type(node);
   }
 
-  /** The argument of `$.append` that records the result's type, where it is known. */
+  /** The extra argument of `$.append` that tags the result with its type, if the type is known. */
   protected appendTag(list: Type): string {
     return list.kind === "slice" ? `, ${literal(typeKey(list))}` : "";
   }
 
-  /** The type an append gives: a slice keeps its own; anything else becomes []any. */
+  /** The result type of append: the slice's own type, or []any for nil and `any`. */
   protected appendTypes(list: Type, at: number): { type: Type & { kind: "slice" } } {
     if (list.kind === "slice") return { type: list };
     if (list.kind !== "any" && !isNil(list))

@@ -1,4 +1,4 @@
-/** Literals of lists, maps and structs; pointers to variables and parts of values. */
+/** Checks list, map and struct literals, and the pointer operators `&` and `*`. */
 import { commas, literal, type Code } from "../emit/code.ts";
 import { nearestName } from "../../common/spelling.ts";
 import type { Expression } from "../syntax/tree.ts";
@@ -7,7 +7,10 @@ import { Operators } from "./operators.ts";
 import type { Symbol_, Value } from "./scope.ts";
 import { ANY, INT, isFloat, isInteger, isString, isValueType, typeName, type StructType, type Type } from "./types.ts";
 
-/** A property of an object literal. A computed name costs a call; only __proto__, or a name that is none, needs it. */
+/**
+ * Emits a property name of an object literal. A computed name is slower, so only `__proto__` and non-literal keys get
+ * one.
+ */
 function property(key: Code): Code {
   const name = typeof key === "string" && /^"(?:[^"\\]|\\.)*"$/.test(key) && key !== '"__proto__"';
   return name ? [key, ": "] : ["[", key, "]: "];
@@ -29,7 +32,7 @@ export abstract class Composites extends Operators {
 
   // --- pointers ----------------------------------------------------------------------------------------------------
 
-  /** `*p`. Objects of resources, and maps and slices, are references already: `*x` is x. */
+  /** Emits `*p`. Resource objects, maps and slices are already references, so `*x` is x for them. */
   protected dereference(p: Value, at: number): Value {
     if (p.nullable !== undefined) return { code: [this.site(at), "$.present(", p.nullable, ")"], type: p.type };
     if (p.type.kind === "pointer") return { code: [this.site(at), "$.deref(", p.code, ")"], type: p.type.element };
@@ -38,7 +41,7 @@ export abstract class Composites extends Operators {
     this.fail(at, `invalid operation: cannot indirect a value of type ${typeName(p.type)}`);
   }
 
-  /** `&x`, `&T{…}`, `&list[i]`, `&s.field`. */
+  /** Emits `&x`, `&T{…}`, `&list[i]` or `&s.field`. */
   protected address(x: Expression & { kind: "unary" }, hint: Type | undefined): Value {
     let inner = x.x;
     while (inner.kind === "paren") inner = inner.x;
@@ -88,7 +91,7 @@ export abstract class Composites extends Operators {
     };
   }
 
-  /** What a selector or index looks into: the struct or array itself where a pointer to it is given. */
+  /** Dereferences a pointer to a struct or array, so that selectors and indexes work through it. */
   protected structOf(object: Value, at: number): Value {
     return object.type.kind === "pointer" && isValueType(object.type.element) ? this.dereference(object, at) : object;
   }
@@ -100,7 +103,7 @@ export abstract class Composites extends Operators {
     this.fail(at, `${type.name} has no field ${name}`, near === undefined ? undefined : `did you mean "${near}"?`);
   }
 
-  /** A constant index: a whole number, not negative. */
+  /** Checks that a constant index is a non-negative integer, and returns it. */
   protected fitIndex(index: Value, at: number): bigint {
     if (!isInteger(index.type) && !isFloat(index.type))
       this.fail(at, `invalid index: must be an integer, not ${typeName(index.type)}`);
@@ -118,7 +121,7 @@ export abstract class Composites extends Operators {
       const element = this.type(x.type.element);
       type = { kind: "array", length: this.items(x, element, Infinity).length, element };
     } else if (x.type !== undefined) type = this.type(x.type);
-    // In a list of pointers the elements are written without &.
+    // In a list of pointers, `{…}` is short for `&T{…}`.
     if (x.type === undefined && type?.kind === "pointer" && isValueType(type.element)) {
       const value = this.composite(x, type.element);
       return { code: ["$.cell(", value.code, ")"], type };
@@ -158,7 +161,9 @@ export abstract class Composites extends Operators {
     );
   }
 
-  /** Elements of a slice or array literal in order; keys are positions, and gaps hold zero values. */
+  /**
+   * Emits the elements of a slice or array literal in order. Keys are indexes, and gaps are filled with zero values.
+   */
   private items(x: Expression & { kind: "composite" }, element: Type, length: number): Code[] {
     const items: Code[] = [];
     const seen = new Set<number>();

@@ -1,8 +1,8 @@
-/** Untyped constants are exact: whole numbers of any size, and fractions of two whole numbers. */
+/** Exact arithmetic for untyped constants, as in Go: big integers, and fractions of two big integers. */
 
 export type Constant = string | bigint | Fraction | boolean;
 
-/** Numerators and denominators of more bits than this are refused. */
+/** A constant whose numerator or denominator has more bits is rejected. */
 const MAX_BITS = 4096;
 
 /** A floating-point constant. The denominator is positive and the fraction reduced. */
@@ -47,7 +47,8 @@ export class Fraction {
   toNumber(): number {
     if (this.n === 0n) return 0;
     const n = this.n < 0n ? -this.n : this.n;
-    // A quotient of more than 64 bits whose last bit stands for the rest rounds as the exact value does.
+    // Keep more than 64 bits of the quotient and set the last one if there is a remainder (a sticky bit). The result
+    // then rounds like the exact value.
     const shift = Math.max(0, 66 - (bits(n) - bits(this.d)));
     const quotient = (n << BigInt(shift)) / this.d;
     const exact = quotient * this.d === n << BigInt(shift);
@@ -62,13 +63,13 @@ function bits(v: bigint): number {
   return v === 0n ? 0 : (v < 0n ? -v : v).toString(16).length * 4;
 }
 
-/** A literal's whole number. */
+/** Parses an integer literal, including underscores and legacy octal such as 0755. */
 export function parseInteger(text: string): bigint {
   const digits = text.replaceAll("_", "");
   return /^0[0-7]+$/.test(digits) ? BigInt(`0o${digits.slice(1)}`) : BigInt(digits);
 }
 
-/** A literal's fraction; undefined when its exponent is beyond all reason. */
+/** Parses a float literal exactly. Returns undefined if the exponent is out of range. */
 export function parseFloat_(text: string): Fraction | undefined {
   const [, whole = "", fraction = "", exponent = "0"] =
     /^(\d*)(?:\.(\d*))?(?:[eE]([+-]?\d+))?$/.exec(text.replaceAll("_", "")) ?? [];
@@ -78,7 +79,9 @@ export function parseFloat_(text: string): Fraction | undefined {
   return scale >= 0 ? new Fraction(digits * 10n ** BigInt(scale)) : new Fraction(digits, 10n ** BigInt(-scale));
 }
 
-/** The value of an operation on two numeric constants; undefined where the operator has none, "large" beyond all bounds. */
+/**
+ * Applies an operator to two numeric constants. Returns undefined if the operation is invalid, and "large" on overflow.
+ */
 export function foldNumbers(op: string, a: Constant, b: Constant): bigint | Fraction | undefined | "large" {
   if (typeof a === "bigint" && typeof b === "bigint") {
     if ((op === "<<" || op === ">>") && (b < 0n || b > 1000n)) return b < 0n ? undefined : "large";
@@ -126,7 +129,7 @@ function foldIntegers(op: string, a: bigint, b: bigint): bigint | undefined {
   }
 }
 
-/** -1, 0 or 1. */
+/** Returns -1 if a is less than b, 0 if they are equal, and 1 otherwise. */
 export function compareNumbers(a: bigint | Fraction, b: bigint | Fraction): number {
   const x = Fraction.of(a);
   const y = Fraction.of(b);

@@ -1,4 +1,4 @@
-/** What a template may see besides its own names: declared globals, host types and functions. */
+/** The globals, host types and host functions that the embedding code declares for templates. */
 import { valueTypes } from "../functions/objects.ts";
 import { ANY, parseType, typeName, type FunctionType, type ObjectType, type Type } from "./types.ts";
 import type { HostTypeDeclaration, MethodDeclaration } from "../runtime/host-types.ts";
@@ -6,7 +6,7 @@ import type { HostTypeDeclaration, MethodDeclaration } from "../runtime/host-typ
 export interface GlobalDeclaration {
   /** A type, a host type's name, or a signature: `map[string]any`, `Stores`, `func(resource any, reason string) string`. */
   readonly type: string;
-  /** For functions: calling it as a statement makes sense. Default true. */
+  /** For functions: whether it has a side effect, so that it may be called as a statement. Default true. */
   readonly effect?: boolean;
 }
 
@@ -31,11 +31,14 @@ export class Declarations {
     component: new Map(),
   };
 
-  /** Watched resources by alias, with their types where there is a schema. Each alias is a name too: the list of its objects. */
+  /**
+   * Watched resources by alias, with their type if a schema is known. In templates, a bare alias is the list of
+   * objects.
+   */
   readonly resources: ReadonlyMap<string, ObjectType | undefined>;
   readonly #anyResource: boolean;
 
-  /** Host functions without an effect: calling one as a statement is a mistake. */
+  /** Host functions without side effects. Calling one as a statement is a compile error. */
   readonly pure = new Set<string>();
 
   constructor(
@@ -78,7 +81,9 @@ export class Declarations {
     }
   }
 
-  /** `resources.ALIAS.T` or `resources.ALIAS.NESTED`: any without a schema, undefined when there is no such thing. */
+  /**
+   * Resolves `resources.ALIAS.T` or `resources.ALIAS.NESTED`: `any` without a schema, undefined for an unknown name.
+   */
   readonly resource = (alias: string, nested: string): Type | undefined => {
     if (this.#anyResource) return ANY;
     if (!this.resources.has(alias)) return undefined;

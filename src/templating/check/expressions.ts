@@ -1,4 +1,4 @@
-/** Checks expressions and lowers them to code. */
+/** Checks expressions and emits their JavaScript. */
 import { literal, type Code } from "../emit/code.ts";
 import { hostileNames } from "../runtime/guards.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -24,17 +24,20 @@ import {
   assignable,
 } from "./types.ts";
 
-/** Whether `x["name"]` may be read in place: no built-in prototype knows the name, and no array or string index is like it. */
+/**
+ * Whether emitted code can read `x["name"]` directly: the name is neither a built-in prototype member nor like an
+ * index.
+ */
 function plainName(name: string): boolean {
   return !hostileNames.has(name) && !/^\d/.test(name);
 }
 
-/** Functions of the language itself: no values. */
+/** Builtin functions of the language. They can be called, but not used as values. */
 export const BUILTINS: ReadonlySet<string> = new Set(
   "len cap append copy delete make new panic recover print println complex real imag".split(" "),
 );
 
-/** The list of a watched resource, which its bare alias stands for: `resources.ALIAS.List()`. */
+/** Builds the syntax tree of `resources.ALIAS.List()`, which a bare alias stands for. */
 function listOf(alias: string, at: number): Expression & { kind: "call" } {
   const store: Expression = { kind: "selector", x: { kind: "name", name: "resources", at }, name: alias, at };
   return {
@@ -48,7 +51,7 @@ function listOf(alias: string, at: number): Expression & { kind: "call" } {
 }
 
 export abstract class Expressions extends Composites {
-  /** Row of the constant group being declared. */
+  /** The value of `iota`: the row of the `const` group that is being declared. */
   protected iota: number | undefined;
   protected abstract call(x: Expression & { kind: "call" }, wanted: number, hint?: Type): Value;
   protected abstract functionLiteral(
@@ -58,7 +61,7 @@ export abstract class Expressions extends Composites {
     resultNames?: readonly Named[],
   ): Code;
 
-  /** Checks one expression. `hint` is the type of the place it goes to, for literals without one and lambdas. */
+  /** Checks one expression. `hint` is the expected type, which lambdas and literals without a type use. */
   protected expression(x: Expression, hint?: Type): Value {
     switch (x.kind) {
       case "bad":
@@ -147,7 +150,10 @@ export abstract class Expressions extends Composites {
       : value.nullable;
   }
 
-  /** A name read as a value. `aliases`: the value may be kept somewhere, so that the variable no longer owns its slice. */
+  /**
+   * Emits a read of a name. `aliases` means that the value may be stored, so a later append must copy the variable's
+   * slice.
+   */
   protected name(name: string, at: number, aliases: boolean): Value {
     const symbol = this.scope.lookup(name);
     if (symbol !== undefined) {
@@ -169,7 +175,7 @@ export abstract class Expressions extends Composites {
     const type = this.host.declarations.globals[this.kind].get(name);
     if (type === undefined && !this.host.natives.has(name) && this.host.declarations.resources.has(name))
       return this.call(listOf(name, at), 1);
-    // A function of the host is no value: it is called with arguments that were checked here.
+    // A host function cannot be used as a value, because its arguments are checked only at compile time.
     if (type?.kind === "func") this.fail(at, `${name} must be called`, `write ${name}(…), or a lambda that calls it`);
     if (type !== undefined) return { code: this.global(name), type, path: this.global(name) };
     const native = this.host.natives.get(name);
@@ -178,7 +184,7 @@ export abstract class Expressions extends Composites {
     return this.undefinedName(name, at);
   }
 
-  /** A variable's value; where it may be kept, the variable no longer owns its slice. */
+  /** Emits a read of a variable. With `aliases` the value may be stored, so a later append must copy the slice. */
   protected variable(symbol: Symbol_, aliases: boolean): Value {
     if (symbol.lazy !== undefined) return { code: [`(${symbol.js} ??= `, symbol.lazy, ")"], type: symbol.type };
     if (symbol.optional === true)
@@ -200,7 +206,10 @@ export abstract class Expressions extends Composites {
     return { code: { node: "reference", fn: macro.node, target: macro.target }, type };
   }
 
-  /** Reads an expression that is only looked into, never kept. */
+  /**
+   * Checks an expression whose value is read but not stored, so that a slice variable can still be appended to in
+   * place.
+   */
   protected borrowed(x: Expression): Value {
     if (x.kind === "paren") return this.borrowed(x.x);
     return x.kind === "name" ? this.name(x.name, x.at, false) : this.expression(x);
@@ -280,11 +289,11 @@ export abstract class Expressions extends Composites {
     );
   }
 
-  /** A field of a resource, by its JSON name or Go-style name; what is absent gives the zero value. */
+  /** Emits a read of a resource field, by its JSON name or Go-style name. An absent field yields the zero value. */
   private objectField(object: Value, type: ObjectType, name: string, at: number): Value {
     const field = type.field(name);
     if (field !== undefined) {
-      // A schema is a promise about data from elsewhere: values are checked where they come in.
+      // Objects may not match their schema, so the field's type is checked at run time.
       const { code } = this.member(object, field.json, ANY, at, true);
       const json = name === field.json;
       // Optional numbers and bools are pointers in HAPTIC's Go types; optional strings are not.
@@ -307,7 +316,7 @@ export abstract class Expressions extends Composites {
     };
   }
 
-  /** `object[name]` for a host object that is a map of stores; nil if there is no such member. */
+  /** Emits `object[name]` for an indexable host object such as `resources`. An unknown member yields nil. */
   protected hostEntry({ code, type }: Value, x: Expression & { kind: "index" }): Value | undefined {
     const host = type.kind === "host" ? this.host.declarations.hostTypes.get(type.name) : undefined;
     if (host?.element === undefined) return undefined;
@@ -319,7 +328,7 @@ export abstract class Expressions extends Composites {
     };
   }
 
-  /** `m.name`: a missing link gives nil, or the zero value of a typed map. */
+  /** Emits `m.name`. A nil map or missing key yields nil, or the zero value for a typed map. */
   private member(object: Value, name: string, element: Type, at: number, plainObject: boolean): Value {
     const zero = isValueType(element) ? "null" : this.zero(element);
     if (isValueType(element) && object.type.kind === "map") {
@@ -337,7 +346,7 @@ export abstract class Expressions extends Composites {
     return { code: [this.site(at), "$.get(", object.code, `, ${literal(name)}, `, zero, ")"], type: element };
   }
 
-  /** Read in place; only where nothing is found is it asked whether there was something to read from. */
+  /** Reads the property directly. Only a miss calls `$.get`, which checks that the object is a map. */
   private plainMember(object: Code, name: string, zero: Code, at: number): Code {
     const again = typeof object === "string" && /^[\w$]+$/.test(object) ? object : "$r";
     const first: Code = again === "$r" ? ["($r = ", object, ")"] : object;
@@ -397,7 +406,7 @@ export abstract class Expressions extends Composites {
   }
 
   private sliced(x: Expression & { kind: "slice" }): Value {
-    // The variable gives up its slice: a later append to it must not be seen through this part.
+    // The result shares elements with the variable, so a later append to the variable must copy the slice.
     const object = this.structOf(this.listed(this.expression(x.x), x.at), x.at);
     const bound = (part: Expression | undefined): Code => {
       if (part === undefined) return "null";

@@ -1,4 +1,4 @@
-/** Macros, function literals and return. */
+/** Checks macros, function literals and `return`, and emits their code. */
 import { commas, type Code, type FunctionNode } from "../emit/code.ts";
 import type { MacroStatement, Named, Statement } from "../syntax/tree.ts";
 import { Branches } from "./branches.ts";
@@ -7,7 +7,7 @@ import type { MacroInfo, Symbol_ } from "./scope.ts";
 import { finish, type Steps } from "./unit.ts";
 import { ANY, VOID, type FunctionType, type Type } from "./types.ts";
 
-/** Most results are short: told in place. */
+/** Returns a macro's output. `R_charged` handles short output, the common case, without calling the runtime. */
 const LEAF_END = "return R_charged($, o);\n";
 
 export abstract class Functions extends Branches {

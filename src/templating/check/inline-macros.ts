@@ -1,11 +1,12 @@
 /**
- * Macros that are nothing but texts and simple values of their parameters: calls of them are compiled in place. V8 inlines
- * few of many calls; and a name that is put together of texts, such as an annotation's, is then known when it is compiled.
+ * Finds macros that consist only of text and simple expressions over their parameters. The compiler inlines their
+ * calls, for two reasons: V8 inlines only some calls in a large function, and a key built from string literals, such as
+ * an annotation name, becomes a compile-time constant.
  */
 import type { Expression, MacroStatement } from "../syntax/tree.ts";
 import type { TemplateSource } from "../types.ts";
 
-/** What such a macro writes, in order: text as it stands, or a value of its parameters. */
+/** The output of an inlinable macro, in order: literal text and expressions over its parameters. */
 export interface InlineMacro {
   readonly source: TemplateSource;
   readonly parts: readonly (string | Expression)[];
@@ -13,10 +14,12 @@ export interface InlineMacro {
 
 const MAX_VALUES = 4;
 const MAX_NODES = 24;
-/** Others may hold bytes that become a character where they meet. */
+/** Only ASCII literals are merged. Others may contain raw bytes that form a UTF-8 character when concatenated. */
 const PLAIN = /^[\x20-\x7e]*$/;
 
-/** The parts of a macro; undefined where it is more than those. `native` = the name is that of a function, and hidden by nothing. */
+/**
+ * Returns undefined if the macro is too complex to inline. `native` tells whether a name refers to a native function.
+ */
 export function parseInlineMacro(
   n: MacroStatement,
   source: TemplateSource,
@@ -56,7 +59,7 @@ export function parseInlineMacro(
   return values > 0 && values <= MAX_VALUES ? { source, parts } : undefined;
 }
 
-/** The expression with texts in the place of parameters; texts that are put together become one. */
+/** Replaces parameters with the given string literals, and folds concatenations of literals. */
 export function substituteLiterals(x: Expression, texts: ReadonlyMap<string, string>): Expression {
   switch (x.kind) {
     case "name": {

@@ -1,4 +1,4 @@
-/** Checks calls of the functions in functions/, and inlines the most frequent ones. */
+/** Checks calls of native functions (those implemented in functions/), and inlines the most frequent ones. */
 import { Arguments, type Call } from "./arguments.ts";
 import { commas, literal, type Code } from "../emit/code.ts";
 import { hostileNames } from "../runtime/guards.ts";
@@ -20,7 +20,7 @@ import { rootName, visitNodes } from "../syntax/names.ts";
 import { describeShape } from "../functions/codecs/unmarshal.ts";
 import { IN_PLACE_SUFFIX } from "../functions/define.ts";
 
-/** Evaluating it has no effect and cannot fail. */
+/** Whether evaluating the expression has no side effects and cannot fail. */
 function evident(x: Expression): boolean {
   if (x.kind === "paren") return evident(x.x);
   if (x.kind === "composite")
@@ -29,26 +29,26 @@ function evident(x: Expression): boolean {
 }
 
 const IS_LIST = "R_isArray($r = ";
-/** Functions that give most arguments as they are, and how that is told. */
+/** Functions with an inlined fast path, and the start of the JavaScript test for "the argument needs no conversion". */
 const IN_PLACE: ReadonlyMap<string, string> = new Map([
   ["dig", ""],
   ["toSlice", IS_LIST],
   ["tostring", "typeof ($r = "],
   ["toint", "typeof ($r = "],
 ]);
-/** What follows the argument in that test. */
+/** The end of each test that `IN_PLACE` starts. */
 const TESTS: Readonly<Record<string, string>> = {
   toSlice: ")",
   tostring: ') === "string"',
-  // Of numbers, those of 32 bits: they are whole, and no negative zero is among them that would show.
+  // Only 32-bit integers take the fast path.
   toint: ') === "number" && ($r | 0) === $r',
 };
 
-/** A key that emitted code may read in place. */
+/** Whether emitted code can read the key as a plain JavaScript property. */
 const plainKey = (key: string): boolean => !hostileNames.has(key) && !/^\d/.test(key);
 
 export abstract class NativeCalls extends Arguments {
-  /** dig into a resource with a schema: an optional string or object that is empty counts as absent. */
+  /** Inlines `dig` on a resource with a schema. An empty optional string or object counts as absent. */
   private digTyped(object: Value, type: ObjectType, keys: readonly string[]): Value {
     let { code } = object;
     let at: Type = type;
@@ -64,7 +64,7 @@ export abstract class NativeCalls extends Arguments {
     return { code: zeroable ? ["$.nonZero(", code, ")"] : ["(", code, " ?? null)"], type: ANY };
   }
 
-  /** dig in place, key by key; only keys that are computed, or hostile, need a helper. */
+  /** Inlines `dig` as optional chaining. Only computed keys and prototype member names need a helper call. */
   private dug(x: Call, args: readonly Code[]): Code {
     const [, first] = x.args;
     let code: Code = first?.kind === "string" && plainKey(first.text) ? args[0]! : ["$.plain(", args[0]!, ")"];
@@ -152,14 +152,14 @@ export abstract class NativeCalls extends Arguments {
         `${name} is not available in an incremental snippet`,
         "its output is cached, so it cannot depend on time or randomness",
       );
-    // `??` would not evaluate its right side: in place only where that shows nowhere.
+    // `??` skips its right operand, so inline fallback() only if that operand has no side effects.
     const passes =
       (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && evident(x.args[1]!);
     const [only] = x.args;
     if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render")
       return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
     const { args, types } = this.nativeArguments(name, x, !passes && (x.spread || !IN_PLACE.has(name)));
-    // jsonpathSet also works in place where its result can be a success flag: not when it is passed on as a value.
+    // jsonpathSet on a variable modifies it and returns a success flag, unless the context expects another type.
     const setsVariable =
       name === "jsonpathSet" && !x.piped && rootName(only) !== undefined && (hint === undefined || isBool(hint));
     if (fn.runInPlace !== undefined && (wanted === 0 || setsVariable)) {
@@ -182,7 +182,7 @@ export abstract class NativeCalls extends Arguments {
     this.natives.add(name);
     const known = IN_PLACE.get(name);
     if (known !== undefined && !x.spread) {
-      // What most values are is told in place: V8 does not inline every call of a large function.
+      // Inline the test for the common case, because V8 does not inline every call in a large function.
       const site = this.site(x.at);
       return this.outcome(
         type.results,

@@ -1,4 +1,7 @@
-/** Operators, conversions and truth. All integer arithmetic is emitted here, so that its range is decided in one place. */
+/**
+ * Checks operators, conversions and conditions. All integer arithmetic is emitted here, so overflow is handled in one
+ * file.
+ */
 import { literal, type Code } from "../emit/code.ts";
 import { compareNumbers, foldNumbers, Fraction, type Constant } from "./constants.ts";
 import type { Value } from "./scope.ts";
@@ -42,10 +45,7 @@ const RANGES: ReadonlyMap<string, readonly [bigint, bigint]> = new Map([
   ["uint8", [0n, 255n]],
 ]);
 
-/**
- * JavaScript text of a constant. Whole numbers that a double does not hold exactly are BigInts; the runtime keeps integers
- * the same way.
- */
+/** The JavaScript source of a constant. As in the runtime, integers beyond 2^53 are BigInts. */
 export function constantCode(value: Constant): string {
   if (typeof value === "string") return literal(value);
   if (typeof value === "bigint") {
@@ -81,7 +81,7 @@ export abstract class Operators extends UnitContext {
     return { code: ["$.typed(", code, `, ${literal(typeKey(type))})`], type };
   }
 
-  /** Converts a value for a place that wants `to`. `what` completes "cannot use … as type … in …". */
+  /** Converts a value to the type `to`. `what` names the context in the error "cannot use … as type … in WHAT". */
   protected convert(given: Value, to: Type, at: number, what: string): Code {
     const value = to.kind === "any" || to.kind === "slice" ? this.listed(given, at) : given;
     const { type, nullable } = value;
@@ -121,7 +121,7 @@ export abstract class Operators extends UnitContext {
       if (typeof constant === "bigint" && to.kind === "any") this.fitConstant(constant, defaultType(type), at);
     }
     if (how === "check") return this.checked(coerced(value, to).code, to, at);
-    // In an any, a whole float64 would look like an int.
+    // Box the float: in an `any`, a whole float64 would look like an int.
     if (to.kind === "any" && isFloat(type)) return ["$.float(", value.code, ")"];
     return isValueType(type) ? ["$.copy(", value.code, ")"] : value.code;
   }
@@ -133,7 +133,7 @@ export abstract class Operators extends UnitContext {
     return undefined;
   }
 
-  /** A check while running that an `any` holds the wanted type; nil gives the zero value. */
+  /** Emits a run-time check that an `any` holds the type `to`. Nil becomes the zero value. */
   protected checked(code: Code, to: Type, at: number): Code {
     const site = this.site(at);
     if (isString(to)) return [site, "$.asString(", code, ")"];
@@ -160,7 +160,7 @@ export abstract class Operators extends UnitContext {
     return value;
   }
 
-  /** The double nearest to a constant, as a constant. */
+  /** Rounds a constant to the precision of a float type. */
   private fitFloat(value: bigint | Fraction, to: Type, at: number): Fraction {
     const number = Fraction.of(value).toNumber();
     const single = to.kind === "basic" && to.name === "float32" ? Math.fround(number) : number;
@@ -169,14 +169,14 @@ export abstract class Operators extends UnitContext {
     return rounded;
   }
 
-  /** A constant of a numeric type: typed ones have their type's range and precision. */
+  /** Gives a constant a type, checking the type's range and rounding to its precision. */
   protected typedConstant(value: Constant, type: Type, at: number): Value {
     if (type.kind !== "basic" || typeof value === "string" || typeof value === "boolean")
       return this.constantValue(value, type);
     return this.constantValue(isFloat(type) ? this.fitFloat(value, type, at) : this.fitConstant(value, type, at), type);
   }
 
-  /** JavaScript condition with the language's truth rules. */
+  /** Emits a JavaScript condition that follows the template language's truthiness rules. */
   protected condition(value: Value, at: number): Code {
     if (isBool(value.type)) return value.code;
     if (isNil(value.type)) this.fail(at, "use of untyped nil as a condition");
@@ -297,7 +297,7 @@ export abstract class Operators extends UnitContext {
     this.mismatch(op, left, right, at);
   }
 
-  /** An operand next to one whose type is only known while running. */
+  /** Emits an operand of an operation whose other operand is an `any`. Numbers are converted to `any` too. */
   private plainOperand(value: Value, at: number): Code {
     return isNumber(value.type) ? this.convert(value, ANY, at, "operation") : value.code;
   }
@@ -350,7 +350,7 @@ export abstract class Operators extends UnitContext {
     }
     if (shift && typeof b === "bigint" && b < 0n) this.fail(at, "invalid operation: negative shift count");
     if (a !== undefined && b !== undefined) {
-      // Numbers that are written as fractions but are whole behave as integers where the type is one.
+      // A whole float constant such as 2.0 acts as an integer if the result type is an integer.
       const whole = (c: Constant): Constant => (c instanceof Fraction && isInteger(type) ? (c.whole ?? c) : c);
       const exact = (c: Constant): Constant => (isFloat(type) && typeof c === "bigint" ? Fraction.of(c) : c);
       const folded = foldNumbers(op, exact(whole(a)), exact(whole(b)));
@@ -450,7 +450,7 @@ export abstract class Operators extends UnitContext {
     return { code: ["(", this.site(at), "$.compare(", left.code, ", ", right.code, `) ${op} 0)`], type: BOOL };
   }
 
-  /** Code of one side of a comparison: constants that are whole are written as such. */
+  /** Emits one side of a comparison with a number. A float constant is rounded to its type first. */
   private plainNumber(value: Value, at: number): Code {
     return isFloat(value.type) && value.constant !== undefined
       ? this.convert(value, defaultType(value.type), at, "comparison")
@@ -498,7 +498,7 @@ export abstract class Operators extends UnitContext {
     return { code: [this.site(at), "$.contains(", container.code, ", ", item.code, ")"], type: BOOL };
   }
 
-  /** `T(x)`. */
+  /** Emits the conversion `T(x)`. */
   protected conversion(to: Type, x: Value, at: number): Value {
     const { constant } = x;
     if (isDuration(x.type) && isNumber(to)) return this.conversion(to, asNanoseconds(x), at);
@@ -535,7 +535,10 @@ export abstract class Operators extends UnitContext {
     return { code: this.convert(x, to, at, "conversion"), type: to };
   }
 
-  /** Default type of a value that is stored in a variable, with its code. */
+  /**
+   * Prepares a value for storing in a variable: untyped constants get their default type, and structs and arrays are
+   * copied.
+   */
   protected settled(value: Value, at: number): Value {
     if (value.type.kind === "void") this.fail(at, "expression has no value");
     if (isNil(value.type)) return { code: "null", type: ANY };
@@ -551,8 +554,8 @@ export abstract class Operators extends UnitContext {
 }
 
 /**
- * Length of a constant text whose first or last character is no byte of a part of a character, which might belong together
- * with what the text is put to.
+ * The length of a string constant that can be concatenated directly. Returns undefined if its first (0) or last (-1)
+ * code unit is a surrogate, which may be a raw byte that forms a UTF-8 character with the other operand.
  */
 function whole(constant: Constant | undefined, at: 0 | -1): number | undefined {
   if (typeof constant !== "string" || constant === "") return undefined;
@@ -560,7 +563,7 @@ function whole(constant: Constant | undefined, at: 0 | -1): number | undefined {
   return unit >= 0xd800 && unit <= 0xdfff ? undefined : constant.length;
 }
 
-/** int and int64: what the runtime's plain operators work on. */
+/** Whether the type is int or int64, which have dedicated runtime operators. */
 const isWord = (t: Type): boolean => t.kind === "basic" && (t.name === "int" || t.name === "int64");
 
 const WORD_OPERATORS: ReadonlyMap<string, string> = new Map([

@@ -1,4 +1,4 @@
-/** What writes to the output: show, render, snippets compiled in their caller's context. */
+/** Emits the statements that write output: `show`, `render`, and snippets inlined with `inherit_context`. */
 import { literal, type Code } from "../emit/code.ts";
 import type { Expression, RenderExpression, Statement } from "../syntax/tree.ts";
 import { constantText } from "./operators.ts";
@@ -14,18 +14,18 @@ export interface Jump {
 }
 
 export abstract class Output extends Assignments {
-  /** Loops and switches around the statement, outermost first. */
+  /** The enclosing loops and switches, outermost first. */
   protected jumps: Jump[] = [];
   private readonly inlining: string[] = [];
 
   protected abstract block(statements: readonly Statement[]): Steps<Code[]>;
 
-  /** Records the origins of the text that a macro or a capture returns. */
+  /** Code that records the provenance of the text that a macro or capture returns. Empty without provenance. */
   protected get recordOrigins(): string {
     return this.host.piece === undefined ? "" : "$.told(o, q); ";
   }
 
-  /** Writes the text that an expression gives. */
+  /** Emits code that appends a string expression to the output. */
   protected piece(code: Code, at: number): Code {
     const { kind } = this.frame;
     const number =
@@ -35,10 +35,10 @@ export abstract class Output extends Assignments {
     return ["o += $m = ", code, `;\nq += $.made(${number}, $m);\n`];
   }
 
-  /** Text as it stands in the template. */
+  /** Emits code that writes literal template text. */
   protected literalText(text: string, at: number): Code {
     if (this.host.piece === undefined) return this.piece(literal(text), at);
-    // Line by line, each with its place; white space before it may have been trimmed.
+    // Provenance needs a location for each line. Search for the text, because leading whitespace may have been trimmed.
     let from = Math.max(at, this.source.text.indexOf(text, at));
     return text.split(/(?<=\n)/).map((line) => {
       const code = this.piece(literal(line), from + ((line.length - line.trimStart().length) % (line.length || 1)));
@@ -101,7 +101,7 @@ export abstract class Output extends Assignments {
       this.fail(x.at, `cannot show value of type ${typeName(type)}`, hint);
     }
     const code = isFloat(type) ? this.convert(value, defaultType(type), x.at, "show") : value.code;
-    // Most values are texts: told in place, as V8 does not inline every call of a large function.
+    // `R_show` returns strings, the common case, without calling the runtime.
     return [this.site(x.at), "R_show($, ", code, ")"];
   }
 
@@ -136,7 +136,7 @@ export abstract class Output extends Assignments {
     return this.piece({ node: "delegate", code: [this.site(x.at), `$.renderText(${literal(key)})`] }, x.at);
   }
 
-  /** `inherit_context`: the snippet is compiled in the scope of the call; its own names stay inside. */
+  /** Compiles an `inherit_context` snippet in the caller's scope. Names that it declares stay local to it. */
   protected *inline(name: string, x: RenderExpression): Steps<Code> {
     const source = this.host.source(name)!;
     if (this.inlining.includes(name)) this.fail(x.pathAt, `render cycle: ${[...this.inlining, name].join(" → ")}`);
@@ -150,7 +150,7 @@ export abstract class Output extends Assignments {
       this.source = source;
       this.from = from;
       this.inlineEnd = end;
-      // Loops of the caller cannot be left from here.
+      // The snippet cannot break out of the caller's loops.
       this.jumps = [];
       const tree = yield* this.host.tree(source);
       // The snippet gets copies of the caller's variables. Only those that it assigns need one.
@@ -172,7 +172,7 @@ export abstract class Output extends Assignments {
     return finish(this.captured(this.inline(name, x)));
   }
 
-  /** An expression that is the text its statements write. */
+  /** Wraps statements in an expression that evaluates to their output. */
   protected *captured(steps: Steps<Code>): Steps<Code> {
     const outer = [this.frame, this.jumps, this.inlineEnd] as const;
     this.frame = { kind: "capture", results: [] };

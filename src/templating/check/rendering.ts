@@ -1,4 +1,4 @@
-/** Snippets in expressions: render, render_glob, and what `default` stands for. */
+/** Checks `render`, `render_glob` and `default` when they are used as expressions. */
 import { literal, type Code } from "../emit/code.ts";
 import { globMatches } from "../runtime/glob.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -10,7 +10,7 @@ import { isString, STRING, typeName } from "./types.ts";
 import { finish } from "./unit.ts";
 
 export abstract class Rendering extends Expressions {
-  /** The text of a snippet that is compiled in the scope of the call. */
+  /** Emits the output of an `inherit_context` snippet as a string. */
   protected abstract inlineText(name: string, x: RenderExpression): Code;
 
   protected defaulted(x: Expression & { kind: "default" }): Value {
@@ -61,7 +61,7 @@ export abstract class Rendering extends Expressions {
     }
   }
 
-  /** The literal path of a render, or the value its name is computed from. */
+  /** The path of a render: a string if it is constant, otherwise the expression that computes it. */
   protected renderPath(x: RenderExpression): string | Value {
     if (x.path !== undefined) return x.path;
     const value = this.expression(x.dynamic!);
@@ -77,7 +77,7 @@ export abstract class Rendering extends Expressions {
     return { code: this.convert(value, STRING, x.pathAt, "render"), type: STRING };
   }
 
-  /** Names a render stands for, in order; undefined when a literal path does not exist. */
+  /** The names of the snippets that a render refers to, in order. Undefined if a path without a glob does not exist. */
   protected rendered(x: RenderExpression, path: string): string[] | undefined {
     if (x.glob) {
       const names = globMatches(path, this.host.snippetNames());
@@ -92,7 +92,7 @@ export abstract class Rendering extends Expressions {
     return this.source.name.slice(0, this.source.name.lastIndexOf("/") + 1);
   }
 
-  /** A path is rooted with `/`, relative to the current name's directory, or a plain name. */
+  /** Resolves a path to a template name. Without a leading `/`, the current template's directory is tried first. */
   protected resolvePath(path: string): string | undefined {
     if (path.startsWith("/")) return this.host.source(path.slice(1)) === undefined ? undefined : path.slice(1);
     const { directory } = this;
@@ -109,7 +109,7 @@ export abstract class Rendering extends Expressions {
     );
   }
 
-  /** Arguments of the runtime's helpers for a name that is only known while running. */
+  /** Emits the arguments of the runtime helpers that render a snippet whose name is computed at run time. */
   protected named(x: RenderExpression, path: Value): Code {
     for (const key of this.host.requireAny(this.location(x.at))) this.includes.add(key);
     if (this.kind === "root") for (const name of this.host.incrementalNames()) this.mounts.add(name);
@@ -139,7 +139,7 @@ export abstract class Rendering extends Expressions {
     return parts.length === 1 ? parts[0]! : ["(", parts.flatMap((part, i) => (i === 0 ? [part] : [" + ", part])), ")"];
   }
 
-  /** The texts of the snippets a render stands for, as the items of an array literal. */
+  /** Emits the output of each snippet that a render refers to, as the items of an array literal. */
   protected renderedParts(x: RenderExpression): Code[] {
     const path = this.renderPath(x);
     if (typeof path !== "string")
@@ -159,7 +159,9 @@ export abstract class Rendering extends Expressions {
     });
   }
 
-  /** A root mounts an incremental snippet even with `inherit_context`: its instances run on their own. */
+  /**
+   * Whether to inline the snippet. An incremental snippet ignores `inherit_context`, because it is rendered separately.
+   */
   protected inheritsContext(name: string, x: RenderExpression): boolean {
     return x.inheritContext && !(this.kind === "root" && this.host.isIncremental(name));
   }

@@ -1,4 +1,4 @@
-/** Names of a template and what is known of them. Tables are Maps: `constructor` is a name like any other. */
+/** The checker's symbol tables. They are Maps, so that names such as `constructor` need no special handling. */
 import type { Code, FunctionNode } from "../emit/code.ts";
 import type { Constant } from "./constants.ts";
 import type { InlineMacro } from "./inline-macros.ts";
@@ -13,28 +13,31 @@ export interface MacroParam {
 export interface MacroInfo {
   readonly node: FunctionNode;
   readonly params: readonly MacroParam[];
-  /** How the emitted code names it: `M_3` or, imported, `i_1.M_3`. */
+  /** The macro's name in emitted code: `M_3`, or `i_1.M_3` if it is imported. */
   readonly target: Code;
-  /** Set once its body was checked, where calls of it may be compiled in place. */
+  /** Set after the body was checked, if calls of the macro can be inlined. */
   inline?: InlineMacro | undefined;
 }
 
 export interface Symbol_ {
   readonly name: string;
   readonly kind: "var" | "const" | "macro" | "module" | "type";
-  /** How the emitted code names it: `v_x_3` or, imported, `i_1.v_x_3`. */
+  /** The name in emitted code: `v_x_3`, or `i_1.v_x_3` if it is imported. */
   readonly js: string;
   readonly type: Type;
   readonly constant?: Constant;
   readonly macro?: MacroInfo;
   readonly exports?: ReadonlyMap<string, Symbol_>;
-  /** Declared in another file: it has no ownership flag. */
+  /** Declared in another file, so `x = append(x, …)` never pushes in place. */
   readonly imported?: boolean;
   /** Initialized from an optional field: the JavaScript variable is null when the field is absent. */
   readonly optional?: boolean;
   /** Computes the value on first read. */
   readonly lazy?: Code;
-  /** Set once an `x = append(x, …)` was seen: the variable then carries an ownership flag `js$o`. */
+  /**
+   * Set when `x = append(x, …)` is seen. A flag `NAME$o` in emitted code then tracks whether x is the slice's only
+   * reference.
+   */
   appended: boolean;
 }
 
@@ -65,8 +68,8 @@ export interface Value {
   readonly code: Code;
   readonly type: Type;
   readonly constant?: Constant;
-  /** Types of all results when the code yields an array of several. */
+  /** For a call with several results: their types. The code then yields an array. */
   readonly results?: readonly Type[];
-  /** Of host objects that are the same all through a run: what leads to them. */
+  /** For a host object that is constant during a run: its access path, which is the key for caching its methods. */
   readonly path?: string;
 }

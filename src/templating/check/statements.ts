@@ -1,4 +1,4 @@
-/** Checks statements and lowers them to code. */
+/** Checks statements and whole files, and emits their JavaScript. */
 import type { Code } from "../emit/code.ts";
 import type { Expression, MacroStatement, Statement } from "../syntax/tree.ts";
 import { Functions } from "./functions.ts";
@@ -31,7 +31,7 @@ export class Statements extends Functions {
     }
   }
 
-  /** A statement with a problem is recorded and left out, so that the rest is checked too. */
+  /** Checks a statement. An error is reported and the statement skipped, so that the rest is still checked. */
   protected statement(n: Statement): Code {
     try {
       return this.lower(n);
@@ -40,7 +40,7 @@ export class Statements extends Functions {
     }
   }
 
-  /** Likewise, of one that may have others inside. */
+  /** Like `statement`, but a generator, so that a statement with a long body can yield. */
   protected *steps(n: Statement): Steps<Code> {
     try {
       return yield* this.lowerInSteps(n);
@@ -56,7 +56,7 @@ export class Statements extends Functions {
     return "";
   }
 
-  /** Names a faulty statement would have declared, so that their uses are not reported as well. */
+  /** Declares the names of a statement that failed, so that their uses cause no follow-up errors. */
   private declareAfterFault(n: Statement): void {
     const names =
       n.kind === "var"
@@ -167,7 +167,10 @@ export class Statements extends Functions {
     );
   }
 
-  /** `{% show itea; using %}…{% end %}`: itea is a name of this statement only; what the statement declares stays. */
+  /**
+   * `{% show itea; using %}…{% end %}`: `itea` is in scope only in this statement, but the statement's own declarations
+   * remain.
+   */
   private *using(n: Statement & { kind: "using" }): Steps<Code> {
     const { names } = this.scope;
     const outer = names.get("itea");
@@ -207,7 +210,7 @@ export class Statements extends Functions {
     return "";
   }
 
-  /** A struct's name comes before its fields, so that they can point to it. */
+  /** Declares a struct's name before its fields are resolved, so that they can refer to it. */
   private structName(n: TypeStatement): StructType {
     const id = `${n.name}@${this.source.name.replace(/[<>]/g, "_")}:${n.at}`;
     const type: StructType = { kind: "struct", name: n.name, id, fields: new Map(), tags: new Map() };
@@ -243,7 +246,7 @@ export class Statements extends Functions {
     return [value.code, ";\n"];
   }
 
-  // --- loops and branches ------------------------------------------------------------------------------------------
+  // --- imports -----------------------------------------------------------------------------------------------------
 
   private *importStatement(n: Statement & { kind: "import" }): Steps<Code> {
     const path = this.resolvePath(n.path) ?? this.missingTemplate("import", n.path, n.pathAt);
@@ -310,7 +313,10 @@ export class Statements extends Functions {
   private extending = false;
   private readonly layouts: string[] = [];
 
-  /** A rendered file: output goes to the sink. Stops between two statements, so that a long file need not be one slice. */
+  /**
+   * Checks a rendered template, which writes to the sink. Yields between statements, so that a long file does not
+   * block.
+   */
   *checkTemplate(statements: readonly Statement[]): Generator<void, Code, void> {
     this.scope = new Scope(undefined);
     const code: Code[] = ['let o = "";\n'];
@@ -336,7 +342,7 @@ export class Statements extends Functions {
     yield* this.layout(first, own.exports, code);
   }
 
-  /** The file that is extended runs with the exported names of the one that extends it in scope. */
+  /** Checks the layout that `extends` names, with the exports of the extending file in scope. */
   private *layout(
     n: Statement & { kind: "extends" },
     exports: ReadonlyMap<string, Symbol_>,
@@ -354,7 +360,7 @@ export class Statements extends Functions {
     }
     this.layouts.push(name);
     const given = new Scope(undefined);
-    // Names of the file at the bottom of a chain of layouts stand before those of the files it extends.
+    // In a chain of layouts, the extending file's names override those of the files that it extends.
     const all = new Map([...exports, ...this.inherited]);
     for (const [exported, symbol] of all) given.names.set(exported, symbol);
     this.inherited = all;
@@ -366,7 +372,7 @@ export class Statements extends Functions {
 
   private inherited: ReadonlyMap<string, Symbol_> = new Map();
 
-  /** An imported file: gives what it exports. */
+  /** Checks an imported file and returns its exports. */
   *checkImported(statements: readonly Statement[]): Steps<{ code: Code; exports: Map<string, Symbol_> }> {
     this.scope = new Scope(undefined);
     const { code, exports } = yield* this.declarations(statements);
@@ -378,7 +384,7 @@ export class Statements extends Functions {
     return { code: [code, `return { ${members.filter((member) => member !== undefined).join(", ")} };\n`], exports };
   }
 
-  /** Declarations that may refer to each other in any order; gives the names with an upper-case first letter. */
+  /** Checks top-level declarations, which may refer to each other in any order. Capitalized names are exported. */
   private *declarations(statements: readonly Statement[]): Steps<{ code: Code; exports: Map<string, Symbol_> }> {
     const flat = statements.flatMap(flatten);
     const code: Code[] = [];
@@ -407,7 +413,7 @@ export class Statements extends Functions {
         }
       }
     }
-    // What was imported is not exported again.
+    // Imported names are not re-exported.
     const exports = [...this.scope.names].filter(
       ([name, symbol]) => /^\p{Lu}/u.test(name) && symbol.imported !== true && symbol.kind !== "module",
     );
@@ -415,7 +421,7 @@ export class Statements extends Functions {
   }
 }
 
-/** Whether a statement may have others inside, or stand for a file. */
+/** Whether the statement may contain other statements or load another template. */
 function reaches(n: Statement): boolean {
   switch (n.kind) {
     case "show":
@@ -435,7 +441,7 @@ function reaches(n: Statement): boolean {
   }
 }
 
-/** Whether a value of one type has one of the other inside it, not behind a pointer, list or map. */
+/** Whether `type` contains `struct` by value, not through a pointer, slice or map. */
 function holds(type: Type, struct: StructType): boolean {
   if (type === struct) return true;
   if (type.kind === "array") return holds(type.element, struct);

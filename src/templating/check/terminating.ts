@@ -1,10 +1,10 @@
-/** Whether a list of statements can be left at its end (Go specification, "Terminating statements"). */
+/** Decides whether a function body can reach its end without returning (Go specification, "Terminating statements"). */
 import type { Statement } from "../syntax/tree.ts";
 
-/** Calls that never come back. */
+/** Functions that never return. */
 const FINAL: ReadonlySet<string> = new Set(["panic", "fail"]);
 
-/** Whether control never runs off the end of these statements. */
+/** Whether control flow can never reach the end of these statements. */
 export function terminates(body: readonly Statement[]): boolean {
   const last = body.findLast((statement) => !(statement.kind === "text" && statement.text.trim() === ""));
   return last !== undefined && isFinal(last);
@@ -35,7 +35,7 @@ function isFinal(statement: Statement): boolean {
   }
 }
 
-/** Whether a break in these statements leaves the loop or switch around them. `near` = no other one lies between. */
+/** Whether a `break` in the body leaves the enclosing loop or switch. `near` is false inside a nested one. */
 function breaksOut(body: readonly Statement[], label: string | undefined, near: boolean): boolean {
   return body.some((statement): boolean => {
     switch (statement.kind) {

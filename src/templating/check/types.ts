@@ -1,4 +1,7 @@
-/** The light static types. `any` accepts everything; a type is only trusted where a value was checked on its way in. */
+/**
+ * The static types of the template language. `any` accepts every value; other types are checked when a value leaves an
+ * `any`.
+ */
 import { literal } from "../emit/code.ts";
 import { StatementParser } from "../syntax/statements.ts";
 import { scanCode } from "../syntax/tokens.ts";
@@ -22,42 +25,45 @@ export type Type =
 export interface StructType {
   readonly kind: "struct";
   readonly name: string;
-  /** Distinguishes types of equal names. */
+  /** Distinguishes types that have the same name. */
   readonly id: string;
   readonly fields: Map<string, Type>;
   /** Field tags, which unmarshalJSON and unmarshalYAML read. */
   readonly tags: Map<string, string>;
 }
 
-/** A watched resource or an object in one, known from a schema: plain JSON with known fields, a reference like Go's pointers. */
+/**
+ * The type of a watched resource or a nested object, derived from its schema. Values are plain JSON, passed by
+ * reference.
+ */
 export interface ObjectType {
   readonly kind: "object";
-  /** How templates name it: `resources.gateways.T`, `resources.gateways.SpecListeners`. */
+  /** The name in templates: `resources.gateways.T`, `resources.gateways.SpecListeners`. */
   readonly name: string;
-  /** Of a whole resource, for type assertions. */
+  /** Set for a whole resource. Type assertions compare it with the object. */
   readonly resource: { readonly apiVersion: string; readonly kind: string } | undefined;
-  /** Other fields than the known ones may be there. */
+  /** The schema allows fields that it does not list. */
   readonly open: boolean;
-  /** By JSON name or Go-style name. */
+  /** Looks up a field by its JSON name or Go-style name. */
   field(name: string): ObjectField | undefined;
-  /** JSON names, for hints. */
+  /** The JSON names of all fields, for hints in errors. */
   names(): readonly string[];
-  /** The type of a nested name: `SpecListeners` is the type of an entry of `spec.listeners`. */
+  /** Looks up a nested type: `SpecListeners` is the type of an entry of `spec.listeners`. */
   nested(name: string): ObjectType | undefined;
 }
 
 export interface ObjectField {
-  /** Name in the JSON. */
+  /** The field's name in JSON. */
   readonly json: string;
   readonly type: Type;
-  /** Not among the required ones. */
+  /** The schema does not list the field as required. */
   readonly optional: boolean;
 }
 
 export interface FunctionType {
   readonly kind: "func";
   readonly params: readonly Type[];
-  /** Whether the last parameter takes any number of values; its type is then the element's. */
+  /** Whether the last parameter takes any number of values. `params` then has the element type for it. */
   readonly variadic: boolean;
   readonly results: readonly Type[];
 }
@@ -88,10 +94,10 @@ const INTEGERS = new Map<string, string>([
   ["byte", "uint8"],
 ]);
 const FLOATS: ReadonlySet<string> = new Set(["float64", "float32"]);
-/** The formatted string types of the language; here they are all plain text. */
+/** Scriggo's format types. HAPTIC treats them all as `string`. */
 const TEXTS: ReadonlySet<string> = new Set(["string", "html", "css", "js", "json", "markdown"]);
 
-/** The type a predeclared name stands for. */
+/** Resolves a predeclared type name such as `int` or `any`. */
 export function basicType(name: string): Type | undefined {
   const integer = INTEGERS.get(name);
   if (integer !== undefined) return { kind: "basic", name: integer };
@@ -156,7 +162,10 @@ export function typeName(t: Type): string {
   }
 }
 
-/** What the runtime compares values of an `any` with: like the name, but structs by their identity, `<T@place>`. */
+/**
+ * The string that identifies a type at run time. Like `typeName`, but a struct includes its declaration:
+ * `<T@file:offset>`.
+ */
 export function typeKey(t: Type): string {
   switch (t.kind) {
     case "struct":
@@ -205,7 +214,7 @@ export function hasSameFields(a: StructType, b: StructType): boolean {
   return [a, b].some(({ id }) => id.startsWith("struct {")) && fields(a) === fields(b);
 }
 
-/** JavaScript text of a type's zero value. */
+/** The JavaScript source of a type's zero value. */
 export function zeroOf(t: Type): string {
   if (isString(t)) return '""';
   if (isNumber(t)) return "0";
@@ -218,7 +227,7 @@ export function zeroOf(t: Type): string {
   return "null";
 }
 
-/** How a value of one type may be used where another is wanted: as it is, after a check while running, or never. */
+/** Whether a `from` value can be used as a `to` value: directly, after a run-time check, or not at all. */
 export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
   if (to.kind === "any") return from.kind === "void" || from.kind === "host" ? "no" : "yes";
   if (from.kind === "any") return "check";
@@ -234,26 +243,26 @@ export function assignable(from: Type, to: Type): "yes" | "check" | "no" {
     return sameType(from.key, to.key) || from.key.kind === "any" || to.key.kind === "any" ? "yes" : "no";
   if (from.kind === "func" && to.kind === "func") return "yes";
   if (from.kind === "host" && to.kind === "host") return isHostSubtype(from.name, to.name) ? "yes" : "no";
-  // Objects of resources are plain maps, which a template may pass on as such.
+  // Resource objects are plain maps at run time, so they convert to and from string-keyed maps.
   if (from.kind === "object" && to.kind === "map") return isString(to.key) ? "yes" : "no";
   if (from.kind === "map" && to.kind === "object") return isString(from.key) ? "yes" : "no";
   return sameType(from, to) ? "yes" : "no";
 }
 
-/** What names in types mean. */
+/** The callbacks with which `resolveType` looks up names and reports errors. */
 export interface TypeNames {
   readonly host: (name: string) => boolean;
-  /** A type that the template declared. */
+  /** Looks up a type that the template declared. */
   readonly declared?: (name: string) => Type | undefined;
   /** Type of a watched resource, or of an object in it: `resources.gateways.T`, `resources.gateways.SpecListeners`. */
   readonly resource?: (alias: string, nested: string) => Type | undefined;
   readonly unknown: (name: string, at: number) => void;
   readonly invalidKey?: (key: Type, at: number) => void;
-  /** Length of an array: a constant. */
+  /** Evaluates the constant length of an array type. */
   readonly length?: (x: Expression) => number;
 }
 
-/** Resolves a written type. Unknown names are given to `unknown` and taken as any. */
+/** Resolves a type's syntax tree. An unknown name is reported to `unknown` and treated as `any`. */
 export function resolveType(node: TypeNode, names: TypeNames): Type {
   switch (node.kind) {
     case "named": {
@@ -286,7 +295,7 @@ export function resolveType(node: TypeNode, names: TypeNames): Type {
     }
     case "pointer": {
       const element = resolveType(node.element, names);
-      // Objects of resources and of the host are references already.
+      // `any`, host objects and resource objects are already references, so `*T` is T.
       return element.kind === "any" || element.kind === "host" || element.kind === "object"
         ? element
         : { kind: "pointer", element };
@@ -321,7 +330,7 @@ export function functionType(
   };
 }
 
-/** Reads a type or signature written as text in a declaration, e.g. `func(key any, make func() any) (any, bool)`. */
+/** Parses a type or signature from a host declaration, such as `func(key any, make func() any) (any, bool)`. */
 export function parseType(
   text: string,
   host: (name: string) => boolean = () => false,

@@ -1,4 +1,4 @@
-/** What all parts of the checker share while one unit (a rendered or an imported file) is checked. */
+/** The checker's base class: the state of checking one unit, which is a rendered or imported template. */
 import type { Code, FunctionNode } from "../emit/code.ts";
 import { literal, site } from "../emit/code.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -15,33 +15,36 @@ import { WILDCARD } from "../syntax/wildcards.ts";
 
 export type Kind = "root" | "component";
 
-/** What a unit needs from the compiler that drives it. */
+/** The compiler's services for checking one unit. */
 export interface UnitHost {
   readonly declarations: Declarations;
   readonly natives: ReadonlyMap<string, { readonly fn: TemplateFunction; readonly type: FunctionType }>;
   source(name: string): TemplateSource | undefined;
   tree(source: TemplateSource): Steps<readonly Statement[]>;
-  /** Names that render_glob may match, sorted by bytes. */
+  /** The names that render_glob can match, in byte order. */
   snippetNames(): readonly string[];
   isIncremental(name: string): boolean;
   incrementalNames(): readonly string[];
-  /** Makes sure the file is compiled as a unit of its own; gives its key. Undefined: it closes a cycle. */
+  /** Schedules the snippet for compilation as its own unit and returns its key. Undefined on a cycle. */
   requireUnit(name: string, from: SourceLocation): string | undefined;
-  /** For a name that is only known while running: keys of all snippets. Those with problems fail when they are rendered. */
+  /**
+   * Compiles all snippets, for a render with a computed name, and returns their keys. Invalid ones fail only when
+   * rendered.
+   */
   requireAny(from: SourceLocation): readonly string[];
-  /** Checks an imported file; gives its key and what it exports. Undefined: it closes a cycle. */
+  /** Checks an imported file and returns its key and exports. Undefined on an import cycle. */
   requireImport(
     name: string,
     from: SourceLocation,
   ): Steps<{ readonly key: string; readonly exports: ReadonlyMap<string, Symbol_> } | undefined>;
   report(location: SourceLocation, message: string, hint?: string): void;
   warn(location: SourceLocation, message: string, hint: string): void;
-  /** Numbers the place of a piece of output, where the code is to tell of them. */
+  /** Registers the location of a piece of output and returns its index. Set only when compiling with provenance. */
   readonly piece?: (location: SourceLocation) => number;
   readonly coverage: boolean;
 }
 
-/** Thrown to leave an expression or statement whose problem is not recorded yet. */
+/** A compile error. It aborts the current statement, which catches and reports it. */
 export class CheckFault extends Error {
   readonly offset: number;
   readonly detail: string | undefined;
@@ -53,10 +56,10 @@ export class CheckFault extends Error {
   }
 }
 
-/** Work that stops on the way, so that others can run meanwhile. */
+/** A computation that yields regularly, so that the caller can let the event loop run. */
 export type Steps<T> = Generator<void, T, void>;
 
-/** Does it to its end. */
+/** Runs the steps to completion without pausing. */
 export function finish<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next();
@@ -64,38 +67,38 @@ export function finish<T>(steps: Steps<T>): T {
   }
 }
 
-/** Where output goes and what `return`, `break` and the like mean. */
+/** The function being compiled. Its kind decides where output goes and what `return` does. */
 export interface FunctionFrame {
   readonly kind: "main" | "macro" | "literal" | "import" | "capture";
   readonly results: readonly Type[];
-  /** Variables of named results. */
+  /** The variables of named results. */
   readonly names?: readonly Symbol_[];
-  /** Of a macro. */
+  /** Set when `kind` is "macro". */
   readonly macro?: FunctionNode;
 }
 
 export abstract class UnitContext {
   readonly host: UnitHost;
   readonly kind: Kind;
-  /** The text being read: changes while a snippet is compiled in its caller's context. */
+  /** The template being checked. It changes while a snippet or macro is inlined. */
   protected source: TemplateSource;
   protected from: SourceLocation | undefined;
-  /** JavaScript label that `return` leaves, while a snippet is compiled in its caller's context. */
+  /** The JavaScript label that `return` breaks out of while an `inherit_context` snippet is inlined. */
   protected inlineEnd: string | undefined;
   protected scope = new Scope(undefined);
   protected frame: FunctionFrame;
   private counter = 0;
-  /** Globals the unit uses, and how they are named in the code. */
+  /** The globals that the unit uses, with their names in emitted code. */
   readonly globals = new Map<string, string>();
-  /** Functions the unit calls: each becomes a constant, which V8 can inline. */
+  /** The native functions that the unit calls. Each gets its own variable, so that V8 can inline it. */
   readonly natives = new Set<string>();
-  /** Methods of host objects that are the same all through a run, by what leads to them, and how they are named. */
+  /** The variables that cache methods of constant host objects, by access path. */
   readonly bound = new Map<string, string>();
-  /** Imported units by key, in order of first use. */
+  /** The variables of imported units, by unit key, in order of first use. */
   readonly imports = new Map<string, string>();
-  /** Incremental snippets whose output this unit mounts, in order. */
+  /** The incremental snippets whose output this unit inserts, in order. */
   readonly mounts = new Set<string>();
-  /** Keys of units this one includes. */
+  /** The keys of the units that this one renders. */
   readonly includes = new Set<string>();
 
   constructor(
@@ -134,7 +137,7 @@ export abstract class UnitContext {
 
   // --- scopes ------------------------------------------------------------------------------------------------------
 
-  /** A new scope; gives the one around it, which the caller has to bring back. */
+  /** Opens a scope and returns the outer one, which the caller must restore. */
   protected enterScope(): Scope {
     const outer = this.scope;
     this.scope = new Scope(outer);
@@ -174,7 +177,7 @@ export abstract class UnitContext {
     return js;
   }
 
-  /** The variable that holds a method of a host object once it was called. */
+  /** The name of the variable that caches a host method after its first call. */
   protected boundMethod(path: string): string {
     let js = this.bound.get(path);
     if (js === undefined) {
@@ -204,7 +207,7 @@ export abstract class UnitContext {
           ? `${name} is not available in an incremental snippet`
           : `${name} is available in incremental snippets only`;
     }
-    // A global with a longer name, such as `ingresses` for `ingress`, is less likely meant than the caller's variable.
+    // In a rendered snippet, `ingress` more likely means the caller's variable than the global `ingresses`.
     const isRendered = this.from !== undefined && this.frame.kind === "main" && this.inlineEnd === undefined;
     if (
       isRendered &&
@@ -214,7 +217,7 @@ export abstract class UnitContext {
     this.fail(at, `undefined: ${name}`, hint);
   }
 
-  /** Records that code of the current template ran, when coverage is on. */
+  /** Code that records that the current template ran. Empty unless coverage is on. */
   protected get covered(): string {
     return this.host.coverage ? `$.cover(${literal(this.source.name)});\n` : "";
   }
@@ -237,7 +240,7 @@ export abstract class UnitContext {
     });
   }
 
-  /** A type declared in the template, by its name or `module.Name`. */
+  /** Looks up a type that a template declared, by `Name` or `module.Name`. */
   protected declaredType(name: string): Type | undefined {
     const dot = name.indexOf(".");
     const symbol =

@@ -1,39 +1,39 @@
 /**
- * What the checker hands to the emitter: JavaScript text with nodes where the emitter decides about suspension and
- * records positions. Thunks are resolved when printing, once everything about a variable is known.
+ * The checker's output: JavaScript text, plus nodes for the parts that the printer decides, such as yields and source
+ * locations. A function is a thunk, evaluated at print time, when all uses of a variable are known.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 
 export type Code = string | CodeNode | readonly Code[] | (() => Code);
 
-/** A macro or the body of a unit. `suspends` is settled by the analysis before printing. */
+/** A macro or the body of a unit. `analyse` sets `suspends`, `recursive` and `leaf` before printing. */
 export interface FunctionNode {
   readonly js: string;
   params: string;
   body: Code;
   suspends: boolean;
-  /** It calls itself, if only through others. */
+  /** The function calls itself, directly or indirectly. */
   recursive: boolean;
-  /** Short, and neither loops nor calls anything of the template: no bound is needed on its calls. */
+  /** The function is short, has no loops and calls no other macro, so its calls need no depth or fuel check. */
   leaf: boolean;
 }
 
 export type CodeNode =
-  /** What follows belongs to this place of a template; or to none. */
+  /** Maps the following code to a template location, or to none. */
   | { readonly node: "site"; readonly location: SourceLocation | undefined }
   /**
-   * Loop turn: charges fuel for what the body is long, may end the slice. `output`: what becomes of long text; "none" where
-   * nothing is written.
+   * The start of a loop iteration: charges fuel for the body's length and may yield. `output` says whether long output
+   * is flushed to the sink, kept in the string, or absent.
    */
   | { readonly node: "tick"; readonly output: "flush" | "keep" | "none"; readonly body: Code }
   | { readonly node: "call"; readonly fn: FunctionNode; readonly target: Code; readonly args: Code }
   | { readonly node: "callValue"; readonly fn: Code; readonly args: Code }
 
-  /** Generator call: a suspendable host method, an include, an import. */
+  /** A `yield*` call: a suspending host method, a rendered snippet or an import. */
   | { readonly node: "delegate"; readonly code: Code }
   | { readonly node: "function"; readonly fn: FunctionNode }
   | { readonly node: "lambda"; readonly params: string; readonly body: Code }
-  /** Statements that end with a return, as an expression in place. */
+  /** Statements that end with a return, used as an expression. */
   | { readonly node: "capture"; readonly body: Code }
   | { readonly node: "reference"; readonly fn: FunctionNode; readonly target: Code };
 

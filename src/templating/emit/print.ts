@@ -1,6 +1,6 @@
 /**
- * Selective generators: a function suspends when it loops, calls a function value or delegates, or calls a
- * function that does. Everything else stays a plain function, which V8 inlines.
+ * Prints emitted code. Only a function that may need to yield becomes a generator: one that loops, calls a function
+ * value, uses `yield*`, or calls another generator. The others stay plain functions, which V8 can inline.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 import type { Code, CodeNode, FunctionNode } from "./code.ts";
@@ -8,15 +8,15 @@ import { LONGEST_LEAF, sizeOf, weightOf } from "./weight.ts";
 
 interface Facts {
   direct: boolean;
-  /** Makes function values, which natives may call. */
+  /** The code creates function values, which native functions may call. */
   hands?: boolean;
   readonly calls: Set<FunctionNode>;
 }
 
-/** Nodes between two stops. */
+/** The number of nodes to process between two yields. */
 const STEP = 2_000;
 
-/** Sets `suspends` on all functions of the code by a fixpoint over the calls. Recursion is a loop too. */
+/** Sets `suspends` on every function by propagating it along calls to a fixpoint. Recursion counts as a loop. */
 export function* analyse(code: Code): Generator<void, void, void> {
   const facts = new Map<FunctionNode, Facts>();
   yield* collect(code, { direct: false, calls: new Set() }, facts);
@@ -41,7 +41,7 @@ export function* analyse(code: Code): Generator<void, void, void> {
   }
 }
 
-/** Whether calls lead from one function of the unit to another. */
+/** Whether `from` calls `to`, directly or indirectly. */
 function reaches(from: FunctionNode, to: FunctionNode, facts: ReadonlyMap<FunctionNode, Facts>): boolean {
   const seen = new Set<FunctionNode>();
   const open = [...(facts.get(from)?.calls ?? [])];
@@ -54,7 +54,7 @@ function reaches(from: FunctionNode, to: FunctionNode, facts: ReadonlyMap<Functi
   return false;
 }
 
-/** Notes what the code does in `into`, and what functions in it do in `all`. */
+/** Records the code's calls and suspension points in `into`, and those of nested macros in `all`. */
 function* collect(code: Code, into: Facts, all: Map<FunctionNode, Facts>): Generator<void, void, void> {
   const open: [code: Code, into: Facts][] = [[code, into]];
   let turns = 0;
@@ -101,7 +101,8 @@ function* collect(code: Code, into: Facts, all: Map<FunctionNode, Facts>): Gener
       }
       case "lambda":
         facts.hands = true;
-        // A lambda's own calls do not make the function around it suspend: natives run it to its end.
+        // A lambda's body does not make the enclosing function a generator: native functions run callbacks to
+        // completion.
         open.push([node.body, { direct: false, calls: new Set() }]);
         break;
       case "reference":
@@ -114,12 +115,12 @@ function* collect(code: Code, into: Facts, all: Map<FunctionNode, Facts>): Gener
 
 function suspends(code: Code): boolean {
   const own: Facts = { direct: false, calls: new Set() };
-  // In one go: only what stands inside an expression is asked.
+  // No need to yield here: this is called only for code inside one expression.
   for (const _ of collect(code, own, new Map()));
   return own.direct || [...own.calls].some((fn) => fn.suspends);
 }
 
-/** Emitted text with the places its parts came from, in order of offset; what has none is its caller's doing. */
+/** Emitted JavaScript with its source map, sorted by offset. Code without a location is attributed to its caller. */
 export interface Printed {
   readonly text: string;
   readonly offsets: readonly number[];
@@ -153,23 +154,23 @@ export function* print(code: Code): Generator<void, Printed, void> {
   return { text: parts.join(""), offsets, locations };
 }
 
-/** Takes a turn's fuel, and looks at the clock where it is used up. */
+/** Code that charges fuel for one iteration, and yields if the time slice is over when the fuel counter runs out. */
 const look = (weight: number): string =>
   `if (${weight === 0 ? "--$.fuel" : `($.fuel -= ${weight + 1})`} < 0 && $.due()) yield $.slice;\n`;
 
-/** Charges a call of the code for its length. */
+/** Code that charges fuel for one call, in proportion to the length of the body. */
 const entry = (body: Code): string => {
   const weight = weightOf(body);
   return weight === 0 ? "" : `$.charge(${weight});\n`;
 };
 
-/** What a unit begins with, which may be rendered often: it is charged, and may end the slice. */
+/** A unit's prologue. A snippet may be rendered many times, so each render charges fuel and may yield. */
 export const unitEntry =
   (body: Code): Code =>
   () =>
     entry(body) + look(0);
 
-/** What a node is written as. */
+/** Expands a node to JavaScript. */
 function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
   switch (node.node) {
     case "tick":
@@ -189,7 +190,7 @@ function written(node: Exclude<CodeNode, { readonly node: "site" }>): Code {
       return ["(yield* ", node.code, ")"];
     case "function":
       return [
-        // What is charged when it begins is of the place that calls it, not of what stands before the declaration.
+        // Clear the location, so that a limit error in the prologue points to the caller and not to the preceding code.
         { node: "site", location: undefined },
         `function${node.fn.suspends ? "*" : ""} ${node.fn.js}(${node.fn.params}) {\nlet $r;\n`,
         node.fn.leaf ? "" : entry(node.fn.body),

@@ -1,19 +1,19 @@
 /**
- * What straight code costs: a loop's turn or a call is charged for how long the code is that it runs, since code without
- * loops does as much work as there is of it.
+ * Estimates the cost of code from its length. Code without loops does work in proportion to its size, so each loop
+ * iteration and each call is charged fuel for the size of its body.
  */
 import type { Code, CodeNode } from "./code.ts";
 
-/** Characters of emitted code that cost as much as a turn of an empty loop. */
+/** This many characters of emitted code cost one unit of fuel, like one iteration of an empty loop. */
 const CHARACTERS_PER_UNIT = 256;
-/** Longer pieces are text that is written as it is, which costs nothing. */
+/** A longer string is literal template text, whose length adds no work, so its size is capped. */
 const LONGEST_PIECE = 64;
-/** A macro longer than this charges its calls itself. */
+/** A longer macro charges fuel in its own prologue, instead of being counted in its caller's size. */
 export const LONGEST_LEAF = 2048;
 
 const sizes = new WeakMap<readonly Code[], number>();
 
-/** Characters of the code, with those of small macros that it calls, without those of functions that it declares. */
+/** The size of the code in characters, including leaf macros that it calls and excluding functions that it declares. */
 export function sizeOf(code: Code): number {
   if (typeof code === "string") return Math.min(code.length, LONGEST_PIECE);
   if (typeof code === "function") return sizeOf(code());
@@ -49,5 +49,5 @@ export function sizeOf(code: Code): number {
   }
 }
 
-/** Units of fuel that the code costs beside what it charges itself. */
+/** The fuel cost of running the code once, excluding nested loops and calls that charge for themselves. */
 export const weightOf = (code: Code): number => Math.floor(sizeOf(code) / CHARACTERS_PER_UNIT);

@@ -1,4 +1,4 @@
-/** Conditions of a status (Kubernetes API conventions, metav1.Condition). */
+/** Template functions that build Kubernetes status conditions (metav1.Condition). */
 import { TemplateFault } from "../runtime/faults.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { define, type TemplateFunction } from "./define.ts";

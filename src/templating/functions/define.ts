@@ -1,4 +1,6 @@
-/** How a template function is declared; docs/reference/functions.md and the example tests are made from these records. */
+/**
+ * The definition of a template function. docs/reference/functions.md and the example tests are generated from these.
+ */
 import type { Runtime } from "../runtime/runtime.ts";
 import type { Type } from "../check/types.ts";
 
@@ -6,13 +8,15 @@ export interface TemplateFunction {
   readonly name: string;
   /** Go-like signature with parameter names; arity and types are checked from it. */
   readonly signature: string;
-  /** What it does, its edges and errors. One paragraph of plain text. */
+  /** One paragraph of plain text for the reference: behavior, edge cases and errors. */
   readonly doc: string;
   /** A template and its output; each is run by a test. */
   readonly examples: readonly (readonly [template: string, output: string])[];
-  /** Gets the runtime (for charging, calling function values) and the arguments, already checked. */
+  /**
+   * The implementation. It receives the runtime, for charging fuel and calling callbacks, and type-checked arguments.
+   */
   readonly run: (runtime: Runtime, ...args: never[]) => unknown;
-  /** A result type that follows the arguments' static types, e.g. a filtered slice keeps its element type. */
+  /** Derives the result type from the argument types. For example, a filtered slice keeps its element type. */
   readonly resultType?: (args: readonly Type[]) => Type;
   /** The variant that modifies its first argument, used when the call is a statement. */
   readonly runInPlace?: (runtime: Runtime, ...args: never[]) => unknown;
@@ -22,9 +26,9 @@ export interface TemplateFunction {
   readonly formats?: boolean;
   /** The second argument is a decoding target; its type is passed as a third argument. */
   readonly decodes?: boolean;
-  /** Calling it as a statement makes sense. */
+  /** The function has a side effect, so it may be called as a statement. */
   readonly effect?: boolean;
-  /** It depends on the clock or on chance: refused in incremental snippets, whose output is kept. */
+  /** The result depends on time or randomness. Incremental snippets cannot call it, because their output is cached. */
   readonly clock?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** JSONPath: reading a place of a value, and a copy of the value with another one there. */
+/** The template functions `jsonpathGet` and `jsonpathSet`. */
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -10,7 +10,7 @@ import { memberOf } from "./paths.ts";
 /** A key, an element's index, or undefined for `[*]`. */
 export type Step = string | number | undefined;
 
-/** Steps of a JSONPath of keys, elements and `[*]`; `$`, braces and the first dot may be left out. */
+/** Parses a JSONPath of keys, indexes and `[*]`. The `$`, the braces and the first dot are optional. */
 export function jsonPath(path: string, fn: string): Step[] {
   let rest = path
     .trim()
@@ -54,12 +54,12 @@ export function follow(runtime: Runtime, value: unknown, steps: readonly Step[])
   return at;
 }
 
-/** `jsonpathSet` for hosts: a copy of `value` with `to` at the path. */
+/** `jsonpathSet` for TypeScript callers: returns a copy of `value` with `to` at the path. */
 export function setAtPath(value: unknown, path: string, to: unknown): unknown {
   return replaceAt({ charge: () => {} }, value, jsonPath(path, "deriveResource"), to, "deriveResource");
 }
 
-/** A copy with `to` at the end of the steps. Only what lies on the path is copied; missing maps are made. */
+/** Returns a copy with `to` at the path. Only containers along the path are copied; missing maps are created. */
 export function replaceAt(
   runtime: Pick<Runtime, "charge">,
   value: unknown,

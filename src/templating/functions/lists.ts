@@ -1,4 +1,4 @@
-/** Lists: conversions, selection, grouping, sorting. All give new lists; their arguments stay as they are. */
+/** Template functions for lists. Only `sort` and `reverse`, when called as statements, modify their argument. */
 import { ANY_SLICE, type Type, ANY, STRING } from "../check/types.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { globMatcher } from "../runtime/glob.ts";
@@ -33,18 +33,18 @@ function sortWith(runtime: Runtime, items: unknown, less: unknown): unknown[] {
 
 const plain = (v: unknown): string => (typeof v === "string" ? v : format(v));
 
-/** A key given as a function value or as a dotted path. */
+/** Builds the key function from an argument that is either a template function or a dotted path. */
 function keyReader(runtime: Runtime, key: unknown): (item: unknown) => unknown {
   if (FunctionValue.is(key)) return (item) => runtime.call(key, [item]);
   const path = scalarText(key, "key");
   return (item) => atPath(item, path);
 }
 
-/** What makes two values the same for unique: their JSON, with the kind of scalars kept apart. */
+/** The key by which `unique` compares values: their JSON, with a shortcut for strings. */
 const identity = (runtime: Runtime, v: unknown): string => (typeof v === "string" ? `"${v}` : jsonText(runtime, v));
 
 function chargeSort(runtime: Runtime, n: number): void {
-  // A comparison costs several steps of a loop.
+  // One comparison costs about four loop iterations.
   runtime.charge(4 * n * Math.ceil(Math.log2(n + 2)));
 }
 
@@ -75,7 +75,7 @@ function sortKey(item: unknown, by: Criterion): unknown {
   return typeof value === "object" && value !== null ? Object.keys(value).length : 0;
 }
 
-/** Nil is greatest; numbers by value, strings by bytes, other values by their text. */
+/** Sorts nil last, numbers by value, strings by bytes, and other values by their text. */
 function compareKeys(a: unknown, b: unknown): number {
   if (a === b) return 0;
   if (a === null) return 1;

@@ -1,4 +1,4 @@
-/** Maps. */
+/** Template functions for maps. */
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";

@@ -1,4 +1,4 @@
-/** Numbers. */
+/** Template functions for numbers. */
 import { TemplateFault } from "../runtime/faults.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { type Integer, short } from "../runtime/numbers.ts";
@@ -9,7 +9,7 @@ import { define, type TemplateFunction } from "./define.ts";
 import { formatFloat } from "../runtime/floats.ts";
 import { DECIMAL } from "../runtime/coercion.ts";
 
-/** Integers and floats alike: the language has no implicit conversion between them, these functions take both. */
+/** Accepts an integer or a float, although the language does not convert between them implicitly. */
 function numberOf(v: unknown, fn: string): Integer {
   const number = numberIn(v);
   if (number !== undefined) return number;
@@ -19,7 +19,7 @@ function numberOf(v: unknown, fn: string): Integer {
 const numeric = (args: readonly Type[]): Type =>
   args.some((type) => isFloat(type) || type.kind === "any") ? FLOAT : INT;
 
-/** Float verbs of formatFloat: e, f and g. */
+/** Validates the arguments of the template function `formatFloat`, and formats the number. */
 function floatText(v: number, format: string, precision: number): string {
   if (!["e", "f", "g"].includes(format))
     throw new TemplateFault(`formatFloat: the format is ${JSON.stringify(format)}`, 'use "e", "f" or "g"');

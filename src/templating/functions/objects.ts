@@ -1,6 +1,6 @@
 /**
- * Types of the values that functions make and that have methods. Unlike other host objects they may be kept in variables;
- * where they are shown, their String method writes them.
+ * The method signatures of Time, Duration and Regexp. Unlike other host objects, these can be stored in an `any`, and
+ * they print through their String method.
  */
 import type { HostTypeDeclaration } from "../runtime/host-types.ts";
 
@@ -65,7 +65,7 @@ export const valueTypes: Readonly<Record<string, HostTypeDeclaration>> = {
   },
 };
 
-/** Signatures of the methods of each type, as an author reads them: `Format(layout string) string`. */
+/** Method signatures by type, formatted for the reference: `Format(layout string) string`. */
 export const valueMethods: Readonly<Record<string, readonly string[]>> = Object.fromEntries(
   Object.entries(valueTypes).map(([type, { methods }]) => [
     type,

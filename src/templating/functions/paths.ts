@@ -1,13 +1,15 @@
-/** Looking into values by dotted paths, for functions that take one. */
+/** Looks up dotted paths, for the template functions that take one. */
 import { entryOf } from "../runtime/text.ts";
 
-/** Member of a map, or null; slices and other values have none. */
+/** Returns a map's entry, or null if it is missing or the value is not a map. */
 export function memberOf(value: unknown, key: string): unknown {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
   return entryOf(value, key);
 }
 
-/** `a.b.[0]`, with an optional leading `$.`; a missing link gives null. `""` and `$` are the value itself. */
+/**
+ * Follows a path such as `a.b.[0]` or `$.a.b`. Returns null if a step is missing. `""` and `$` select the value itself.
+ */
 export function atPath(value: unknown, path: string): unknown {
   const bare = path.replace(/^\$\.?/, "");
   if (bare === "") return value;

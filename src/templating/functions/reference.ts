@@ -1,16 +1,16 @@
-/** The page docs/reference/functions.md, made from the records of functions and of what a render provides. */
+/** Generates docs/reference/functions.md from the definitions of template functions and render globals. */
 import { families } from "./registry.ts";
 
-/** What the page says of a function or name. */
+/** The reference entry of one function or global. */
 export interface FunctionPageEntry {
   readonly name: string;
-  /** `func(…) …`, or `name type` of a value. */
+  /** `func(…) …` for a function, `name type` for a value. */
   readonly signature: string;
   readonly doc: string;
   readonly examples: readonly (readonly [template: string, output: string])[];
-  /** Its examples are incremental snippets. */
+  /** The examples run as incremental snippets. */
   readonly component?: boolean;
-  /** Its examples stand in haproxy.cfg, and give that file. */
+  /** The examples run as the haproxy.cfg template, and their output is that file. */
   readonly inConfiguration?: boolean;
 }
 
@@ -42,7 +42,7 @@ nanoseconds and supports arithmetic and comparison operators.
 `;
 
 const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("\n", "⏎");
-/** Code in a cell: fenced with one backtick more than the text has in a row. */
+/** Formats code for a table cell, with a fence that is longer than any run of backticks in it. */
 function code(text: string): string {
   const fence = "`".repeat(Math.max(1, ...[...text.matchAll(/`+/g)].map(([run]) => run.length)) + 1);
   return `${fence} ${cell(text)} ${fence}`;
@@ -55,13 +55,10 @@ function entry(fn: FunctionPageEntry): string {
   return `### ${fn.name}\n\n\`${signature}\`\n\n${fn.doc}\n${table}`;
 }
 
-/** Where an entry's heading leads: the anchor that viewers of Markdown make of it. */
+/** The anchor that Markdown renderers generate for an entry's heading. */
 const anchor = (name: string): string => name.toLowerCase().replace(/[^a-z0-9_-]/g, "");
 
-/**
- * The whole page as Markdown. `provided` = what a render provides beside the functions; `methods` = signatures of the methods
- * of values, by type.
- */
+/** Returns the page as Markdown. `provided` lists the render's globals, and `methods` the method signatures by type. */
 export function functionsPage(
   provided: readonly FunctionPageFamily[] = [],
   methods: Readonly<Record<string, readonly string[]>> = {},

@@ -1,4 +1,4 @@
-/** All template functions, as the checker and the emitted code see them. */
+/** The registry of all template functions, for the checker and for emitted code. */
 import { parseType, type FunctionType } from "../check/types.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { FunctionValue } from "../runtime/host.ts";
@@ -22,7 +22,7 @@ import { valueFunctions } from "./values.ts";
 import { urlFunctions } from "./codecs/urls.ts";
 import { jwtFunctions } from "./codecs/jwt.ts";
 
-/** Families in the order of the documentation. */
+/** The groups of functions, in the order of the reference. */
 export const families: readonly { readonly title: string; readonly functions: readonly TemplateFunction[] }[] = [
   { title: "Values", functions: valueFunctions },
   { title: "Strings", functions: stringFunctions },
@@ -55,9 +55,9 @@ Object.freeze(table);
 
 export const natives = {
   functions: functions as ReadonlyMap<string, { readonly fn: TemplateFunction; readonly type: FunctionType }>,
-  /** Implementations by name, for emitted code: null prototype, frozen. */
+  /** Implementations by name, for emitted code. The object is frozen and has no prototype. */
   table,
-  /** A native as a value, e.g. in `map(items, toLower)`. Arity and types are checked when it is called. */
+  /** Wraps a function as a value, as in `map(items, toLower)`. Arguments are then checked at run time. */
   value(name: string): (runtime: Runtime) => FunctionValue {
     const { fn, type } = functions.get(name)!;
     return (runtime) =>

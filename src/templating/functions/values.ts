@@ -1,4 +1,4 @@
-/** Looking into values of any shape, defaults and conversions. */
+/** Template functions for nested lookups, defaults and conversions. */
 import { FailFault, TemplateFault } from "../runtime/faults.ts";
 import { ErrorValue, FunctionValue, HostObject } from "../runtime/host.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -10,14 +10,17 @@ import { memberOf } from "./paths.ts";
 import { isTypedNil, TypeTag } from "../runtime/type-tags.ts";
 import { DECIMAL } from "../runtime/coercion.ts";
 
-/** Text of a scalar; composites are refused so that no Go-like dump slips into a configuration. */
+/**
+ * Converts a scalar to text. Lists and maps are rejected, so that text such as `map[a:1]` never ends up in a
+ * configuration.
+ */
 export function scalarText(v: unknown, fn: string): string {
   if (typeof v === "object" && v !== null && !ErrorValue.is(v) && !FloatValue.is(v) && !HostObject.is(v))
     throw new TemplateFault(`${fn}: expected a scalar, got ${kindOf(v)}`, "use toJSON() or join()");
   return v === null || v === undefined ? "" : show(v);
 }
 
-/** A whole number read strictly (no blanks), or 0. */
+/** Implements `toint`: truncates floats and parses strings without trimming. Anything else yields 0. */
 export function integerOf(v: unknown): Integer {
   if (typeof v === "number" && Number.isSafeInteger(v)) return v;
   const number = numberIn(v);
@@ -66,7 +69,9 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
   return text;
 }
 
-/** A value of a template as plain JSON of its own, for hosts that keep it. Functions and host objects are a fault. */
+/**
+ * Deep-copies a template value to plain JSON that the host can keep. Functions and host objects throw TemplateFault.
+ */
 export function plainJson(v: unknown): unknown {
   return JSON.parse(jsonText({ charge: () => undefined, chargeText: () => undefined }, v));
 }

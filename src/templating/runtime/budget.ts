@@ -1,4 +1,4 @@
-/** What a run may use up: work, text, depth, and memory of the process. */
+/** Enforces a run's limits on work (fuel), output size, call depth and heap use. */
 import { getHeapStatistics } from "node:v8";
 import type { RunEnvironment, Suspension } from "../types.ts";
 import { LimitFault } from "./faults.ts";
@@ -18,20 +18,20 @@ import { joinedBytes, startsWithByte } from "./text.ts";
 const SLICE: Suspension = Object.freeze({ kind: "slice" });
 
 export abstract class Budget {
-  /** Ticks left until the next look at the clock. */
+  /** Counts down with each loop iteration and charge. Below zero, emitted code calls `due`. */
   fuel = TICKS_PER_LOOK;
   depth = 0;
   readonly slice = SLICE;
-  /** Callbacks that run to their end: the run cannot pause inside them. */
+  /** The depth of callbacks from native functions. The run cannot yield inside them. */
   protected uninterrupted = 0;
   readonly #isDue: () => boolean;
   readonly #maxDepth: number;
   #total: number;
   #room: number;
-  /** Work since the run could last have paused. */
+  /** Fuel used since the run last had a chance to yield. */
   #stretch = 0;
   #looks = 0;
-  /** Units taken from `fuel` by charges and not by ticks, since the last look. */
+  /** The part of `fuel` that `charge` has used since the last `due`. */
   #charged = 0;
 
   constructor(environment: RunEnvironment) {
@@ -41,9 +41,9 @@ export abstract class Budget {
     this.#maxDepth = environment.limits?.depth ?? DEFAULT_DEPTH;
   }
 
-  /** Refuels and tells whether the slice is used up. */
+  /** Charges the loop iterations so far, resets `fuel`, and returns whether the run should yield. */
   due(): boolean {
-    // Work that was charged brings the look at the clock nearer, but is paid for already.
+    // `charge` also lowers `fuel`, but its units are already counted.
     const ticks = TICKS_PER_LOOK - this.fuel - this.#charged;
     const pausing = this.uninterrupted === 0;
     this.charge(pausing ? ticks : ticks * CALLBACK_WEIGHT);
@@ -55,7 +55,7 @@ export abstract class Budget {
     return this.#isDue();
   }
 
-  /** Charges work before it is done: about one unit an element or 16 characters touched. */
+  /** Charges fuel before work is done: about one unit per element or per 16 characters. */
   charge(units: number): void {
     this.fuel -= units;
     this.#charged += units;
@@ -64,7 +64,7 @@ export abstract class Budget {
       throw new LimitFault("too much work without a pause: a single function call exceeded its work budget");
   }
 
-  /** Charges text before it is made. */
+  /** Counts a string against the output limit before it is built. */
   chargeText(length: number): void {
     if (length > MAX_TEXT) throw new LimitFault(`the template builds a string of more than ${MAX_TEXT >> 20} MiB`);
     if ((this.#room -= length) < 0) throw new LimitFault("the template produces too much text (output limit reached)");
@@ -81,13 +81,13 @@ export abstract class Budget {
   }
 
   /**
-   * Looks at a text that grows in a loop: bounds it and makes one piece of its many, which the garbage collector would
-   * otherwise have to keep. Gives the length at which to look again.
+   * Checks the size of a string that grows in a loop, and flattens it so that V8 can free its many parts. Returns the
+   * length at which to call this again.
    */
   settle(o: string): number {
     if (o.length > MAX_TEXT) this.chargeText(o.length);
     this.charge(o.length >> 8);
-    // Reading a character flattens a text that was put together.
+    // Reading a character makes V8 flatten a concatenated string.
     o.charCodeAt(o.length - 1);
     return o.length + Math.max(16_384, o.length >> 2);
   }
@@ -96,15 +96,15 @@ export abstract class Budget {
     const length = a.length + b.length;
     if (length > 1024) {
       if (length > MAX_TEXT) this.chargeText(length);
-      // Putting texts together copies nothing; a text that grows by its own length is what runs away.
+      // Concatenation copies nothing. Charging the shorter operand is enough to stop a string that keeps doubling.
       this.chargeText(Math.min(a.length, b.length));
     }
-    // Halves of a character that meet again. Looking at a long text would flatten it each time.
+    // Rejoin the bytes of a UTF-8 character that was split. Skip long strings, because the check would flatten them.
     if (b.length < 1024 && startsWithByte(b)) return joinedBytes(a + b);
     return a + b;
   }
 
-  /** A text that grew by `shorter` units at most, where nothing has to be joined. */
+  /** Charges a concatenation that needs no byte rejoining. `shorter` is the most that it added. */
   grown(text: string, shorter: number): string {
     if (text.length > MAX_TEXT) this.chargeText(text.length);
     this.chargeText(shorter);

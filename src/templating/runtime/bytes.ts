@@ -1,9 +1,10 @@
 /**
- * Bytes in strings. The language's strings are bytes, JavaScript's are not: a byte that is no UTF-8 is kept as a lone low
- * surrogate (U+DC80 … U+DCFF for 0x80 … 0xFF), which no valid text holds, so that a round trip gives the same bytes.
+ * Template strings are byte sequences, as in Go, but are stored as JavaScript strings. A byte that is not valid UTF-8
+ * is stored as a lone low surrogate (U+DC80 … U+DCFF for 0x80 … 0xFF). Valid text contains none, so a round trip is
+ * lossless.
  */
 
-/** Text of bytes; the way back is `bytesOfText`. */
+/** Decodes UTF-8 and escapes invalid bytes. The inverse of `bytesOfText`. */
 export function textOfBytes(bytes: Uint8Array): string {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const text = buffer.toString("utf8");
@@ -24,7 +25,7 @@ export function textOfBytes(bytes: Uint8Array): string {
   return parts.join("");
 }
 
-/** Bytes of a text: UTF-8, with escaped bytes as they were. A lone surrogate of another kind becomes U+FFFD. */
+/** Encodes UTF-8 and restores escaped bytes. Any other lone surrogate becomes U+FFFD. */
 export function bytesOfText(text: string): Buffer {
   if (text.isWellFormed()) return Buffer.from(text);
   const parts: Buffer[] = [];
@@ -37,7 +38,7 @@ export function bytesOfText(text: string): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Length of the well-formed UTF-8 sequence at an offset (Unicode, table 3-7); 0 = there is none. */
+/** The length of the well-formed UTF-8 sequence at an offset (Unicode, table 3-7), or 0 if it is invalid. */
 function sequenceLength(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;
   if (first < 0x80) return 1;

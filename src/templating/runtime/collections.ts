@@ -1,4 +1,4 @@
-/** Slices and maps, as emitted code calls them. */
+/** The runtime's slice and map operations, which emitted code calls. */
 import { bytesOfText } from "./bytes.ts";
 import { LimitFault, TemplateFault } from "./faults.ts";
 import { ownMember, setMember } from "./guards.ts";
@@ -43,7 +43,7 @@ export abstract class Collections extends Operations {
     return this.pairs(v).values;
   }
 
-  /** Keys and values of what is ranged over; keys null = 0, 1, 2 …. */
+  /** The keys and values for a `range` loop. Null keys stand for the indexes 0, 1, 2 …. */
   pairs(v: unknown): { readonly keys: readonly unknown[] | null; readonly values: readonly unknown[] } {
     if (Array.isArray(v)) return { keys: null, values: v };
     if (v === null) return { keys: null, values: EMPTY };
@@ -56,7 +56,7 @@ export abstract class Collections extends Operations {
         const point = runeOf(c);
         keys.push(offset);
         values.push(point);
-        // What is no character is one byte.
+        // An invalid UTF-8 byte counts as one byte.
         offset += point < 0x80 || point !== c.codePointAt(0) ? 1 : point < 0x800 ? 2 : point < 0x10000 ? 3 : 4;
       }
       return { keys, values };
@@ -73,7 +73,9 @@ export abstract class Collections extends Operations {
     return pairs.keys === null ? i : pairs.keys[i];
   }
 
-  /** One step of dig by a key that is no plain name, or in a map with keys of a type: the realm does the rest. */
+  /**
+   * The slow path of one `dig` step: a non-string key, `__proto__`, or a JavaScript Map. realm.ts has the fast path.
+   */
   dug(map: object, key: unknown): unknown {
     return text.entryOf(map, nameOf(key));
   }
@@ -86,7 +88,7 @@ export abstract class Collections extends Operations {
     return ownMember(map, nameOf(key)) ?? zero;
   }
 
-  /** An entry of a map whose elements are structs or arrays: a missing one is a new zero value. */
+  /** Reads from a map of structs or arrays. A missing key yields a new zero value. */
   entry(map: unknown, key: unknown, zero: () => unknown): unknown {
     return this.get(map, key, null) ?? zero();
   }
@@ -150,7 +152,10 @@ export abstract class Collections extends Operations {
   #growing: object | undefined;
   #grown = 0;
 
-  /** Counts a new entry. A map that grows without end is mostly the one that the last entry went into. */
+  /**
+   * Counts a new map entry against the limits. Only consecutive inserts count toward one map's limit, which catches
+   * most runaway loops.
+   */
   #newEntry(map: object): void {
     this.charge(2);
     if (map !== this.#growing) {
@@ -170,7 +175,7 @@ export abstract class Collections extends Operations {
       );
   }
 
-  /** A pointer to an element or a field. */
+  /** Returns a pointer to a list element or a struct field. */
   place(target: unknown, key: unknown): PointerValue {
     if (Array.isArray(target)) {
       this.at(target, key);
@@ -210,7 +215,7 @@ export abstract class Collections extends Operations {
     return list;
   }
 
-  /** An array of fixed length; elements that are not given are zero. */
+  /** Creates a fixed-length array. Missing elements get the zero value. */
   array(length: number, zero: () => unknown, items: readonly unknown[] = EMPTY): unknown[] {
     this.charge(length);
     const list: unknown[] = [...items];
@@ -236,7 +241,7 @@ export abstract class Collections extends Operations {
     return partOf(v).capacity;
   }
 
-  /** A slice with more items: in place where the list is a part of another one with room behind it, else a new one. */
+  /** Go's append: writes in place if the list is a sub-slice with spare capacity, and copies otherwise. */
   append(list: unknown, items: readonly unknown[], type?: string): unknown[] {
     const result = this.#append(list, items);
     return type === undefined ? result : TypeTag.attach(result, type);
@@ -262,13 +267,13 @@ export abstract class Collections extends Operations {
     if (length > MAX_LIST) throw new LimitFault(`a list has more than ${MAX_LIST} elements`);
   }
 
-  /** An append to a list that nothing else holds, and that is no view. */
+  /** Appends in place. The list must have no other reference and must not be a sub-slice. */
   push(list: unknown[], items: readonly unknown[]): void {
     this.charge(items.length);
     for (const item of items) this.bounded(list.push(item));
   }
 
-  /** Whether a list that was just made may be pushed to: a view must not grow over what follows it. */
+  /** Whether `push` may be used on a new list. A sub-slice would overwrite the elements that follow it. */
   owned(list: unknown[]): boolean {
     return !isView(list);
   }
@@ -281,7 +286,7 @@ export abstract class Collections extends Operations {
     const count = Math.min(target.length, source.length);
     this.charge(count);
     if (count > 0) this.#writable(partOf(target).base);
-    // Both may be parts of one array.
+    // Copy the source first, because the two slices may overlap.
     const items = source.slice(0, count) as unknown[];
     items.forEach((item, i) => {
       target[i] = this.copy(item);
@@ -307,7 +312,7 @@ export abstract class Collections extends Operations {
     if (from < 0 || from > to || to > end || end > capacity)
       throw new TemplateFault(`slice bounds out of range [${from}:${to}] with ${describe(length, capacity)}`);
     if (v === null) return null;
-    // A list that is taken whole is itself; an array that is sliced becomes a slice of it.
+    // Slicing a whole sub-slice changes nothing. Other lists get a view, because they may be fixed-length arrays.
     if (from === 0 && to === length && end === capacity && isView(list)) return list;
     return makeView(base, offset + from, to - from, end - from);
   }
@@ -318,7 +323,7 @@ export abstract class Collections extends Operations {
       if (typeof item === "number") return container.includes(this.toText(item));
       if (typeof item === "string") {
         if (item.isWellFormed() && container.isWellFormed()) return container.includes(item);
-        // A part of a character: only the bytes tell whether it stands there.
+        // A string contains invalid UTF-8, so compare bytes.
         this.charge(container.length);
         return bytesOfText(container).includes(bytesOfText(item));
       }
@@ -326,14 +331,14 @@ export abstract class Collections extends Operations {
     }
     if (Array.isArray(container)) {
       this.charge(container.length >> 1);
-      // Each element of a view is asked for on its own: a copy is looked through sooner.
+      // A sub-slice is a Proxy with slow element access, so search a copy.
       const { base, offset, length } = partOf(container);
       const items: readonly unknown[] = isView(container) ? base.slice(offset, offset + length) : container;
       if (items.includes(item)) return true;
       if (typeof item !== "object" && typeof item !== "number" && typeof item !== "bigint") return false;
       if (item === null) return false;
       for (const other of items) {
-        // Numbers that are alike were found above; a loop, since the list may be long.
+        // `includes` has already compared plain numbers.
         if (typeof other === "number" && typeof item === "number") continue;
         if (other !== null && this.#alike(other, item)) return true;
       }
@@ -343,7 +348,7 @@ export abstract class Collections extends Operations {
     return this.lookup(container, item, null)[1];
   }
 
-  /** Equal, where comparing them means anything. */
+  /** Like `equal`, but returns false for lists and maps instead of throwing. */
   #alike(a: unknown, b: unknown): boolean {
     const comparable = typeof a !== "object" || numberIn(a) !== undefined || StructValue.is(a);
     return comparable && this.equal(a, b);

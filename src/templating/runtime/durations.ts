@@ -1,4 +1,4 @@
-/** Durations: `1h30m`, in Go's notation. */
+/** Durations in Go's notation, such as `1h30m`. */
 import { TemplateFault } from "./faults.ts";
 import { hostObject, type HostObject } from "./host.ts";
 
@@ -13,7 +13,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 };
 
-/** Nanoseconds of a duration's text; undefined when it is none. */
+/** Parses a duration to nanoseconds. Returns undefined if the text is invalid. */
 export function durationOf(text: string): bigint | undefined {
   const whole = /^([+-]?)((?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/.exec(text);
   if (text === "0" || text === "+0" || text === "-0") return 0n;
@@ -28,7 +28,7 @@ export function durationOf(text: string): bigint | undefined {
   return whole[1] === "-" ? -sum : sum;
 }
 
-/** As Go writes it: `1h30m0s`, `1.5s`, `250ms`, `0s`. */
+/** Formats a duration as Go does: `1h30m0s`, `1.5s`, `250ms`, `0s`. */
 export function durationText(ns: bigint): string {
   if (ns === 0n) return "0s";
   const sign = ns < 0n ? "-" : "";

@@ -1,14 +1,14 @@
-/** What goes wrong while a template runs, before it has a position. */
+/** The errors that a running template throws. The engine adds the template location later. */
 
 /**
- * An error that a function or a host method raises on purpose; its message is for the template's author. In the form
- * `v, err := f()` the template gets it as a value, everywhere else it ends the run.
+ * An error that a function or host method reports to the template's author. `v, err := f()` catches it as a value;
+ * otherwise it ends the run.
  */
 export class TemplateFault extends Error {
   readonly hint: string | undefined;
 
   constructor(message: string, hint?: string) {
-    // The place is found from the stack, so it must reach down to the emitted code.
+    // The template location is derived from the stack trace, which must be deep enough to reach the emitted code.
     const limit = Error.stackTraceLimit;
     Error.stackTraceLimit = 60;
     super(message);
@@ -18,10 +18,10 @@ export class TemplateFault extends Error {
   }
 }
 
-/** What fail() raises: `v, err := f()` does not catch it, even when a callback of f calls it. */
+/** Thrown by fail(). `v, err := f()` does not catch it, even if it comes from a callback of f. */
 export class FailFault extends TemplateFault {}
 
-/** A bound of the run was reached; no template can catch it. */
+/** The run exceeded a limit. Templates cannot catch it. */
 export class LimitFault extends Error {
   constructor(message: string) {
     const limit = Error.stackTraceLimit;

@@ -83,7 +83,7 @@ export function globMatcher(pattern: string): ((name: string) => boolean) | unde
   };
 }
 
-/** The names that match, in their order; undefined when the pattern is malformed. */
+/** Returns the matching names in their original order, or undefined if the pattern is malformed. */
 export function globMatches(pattern: string, names: readonly string[]): string[] | undefined {
   const matches = globMatcher(pattern);
   return matches === undefined ? undefined : names.filter(matches);

@@ -1,4 +1,4 @@
-/** Which names emitted code may read in place. */
+/** Property access that keeps templates from reaching JavaScript's prototypes. */
 
 const BUILT_INS = [
   Object,
@@ -18,7 +18,7 @@ const BUILT_INS = [
   ArrayBuffer,
 ];
 
-/** Names that some built-in prototype or promise-like value answers to: such members are read by a guarded helper only. */
+/** Member names of built-in prototypes and thenables. Emitted code reads them only through an own-property check. */
 export const hostileNames: ReadonlySet<string> = new Set(
   [
     ...BUILT_INS.flatMap((constructor) => Object.getOwnPropertyNames(constructor.prototype)),
@@ -28,21 +28,22 @@ export const hostileNames: ReadonlySet<string> = new Set(
     "callee",
     "arguments",
     "prototype",
-    // Functions and errors answer to these, with a mere text. No value of a template is one, and members often have them.
+    // These are common field names. Only functions and errors inherit them, as strings, and no template value is
+    // either.
   ].filter((name) => name !== "name" && name !== "message"),
 );
 
 const has = (object: object, key: string): boolean => Object.hasOwn(object, key);
 
-/** Reads an own member of a plain object; undefined when there is none. */
+/** Reads an own property. Returns undefined if it is absent or inherited. */
 export function ownMember(object: object, key: string): unknown {
-  // What the prototype answers to is rare: most reads need no second look. Reading __proto__ itself may throw.
+  // Reading __proto__ may throw, so check it first. For other keys, only a hit needs the own-property check.
   if (key === "__proto__") return has(object, key) ? (object as Record<string, unknown>)[key] : undefined;
   const value = (object as Record<string, unknown>)[key];
   return value === undefined || has(object, key) ? value : undefined;
 }
 
-/** Writes an own member, whatever its name: prototypes are frozen, so an inherited name cannot just be assigned. */
+/** Writes an own property of any name. Plain assignment fails for a name inherited from a frozen prototype. */
 export function setMember(object: object, key: string, value: unknown): void {
   if (key in object && !has(object, key))
     Object.defineProperty(object, key, { value, writable: true, enumerable: true, configurable: true });

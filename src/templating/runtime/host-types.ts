@@ -1,22 +1,24 @@
-/** How the host declares the types of its objects. */
+/** Type declarations for host objects: the objects that the embedding code passes to templates. */
 
 /** A method of a host object. */
 export interface MethodDeclaration {
-  /** `func(keys ...any) []any`. With `(T, error)` the implementation returns T or throws a TemplateFault. */
+  /**
+   * For example `func(keys ...any) []any`. With `(T, error)`, the implementation returns T or throws a TemplateFault.
+   */
   readonly signature: string;
 
-  /** Its implementation is a generator function of Suspensions (for instance one that calls a template's function). */
+  /** The implementation is a generator that can yield, for example because it calls a template function. */
   readonly suspends?: boolean;
 }
 
 export interface HostTypeDeclaration {
   readonly methods?: Readonly<Record<string, string | MethodDeclaration>>;
-  /** Members that are values, with their types: `{ ingresses: "Store" }`. */
+  /** The object's fields and their types: `{ ingresses: "Store" }`. */
   readonly members?: Readonly<Record<string, string>>;
   /** Type of `object[name]` when the name is computed. Without it, the object cannot be indexed. */
   readonly element?: string;
-  /** Shown when an unknown member is asked for. */
+  /** The hint in the error for an unknown member. */
   readonly unknownHint?: string;
-  /** Its objects are values: they may be kept in variables, and their String method shows them. */
+  /** Objects of this type can be stored in an `any`, and print through their String method. */
   readonly value?: boolean;
 }

@@ -1,4 +1,4 @@
-/** Values a template may hold but not look into: host objects, function values, errors. */
+/** Values whose internals templates cannot access: host objects, function values and errors. */
 import type { Suspension } from "../types.ts";
 import { TemplateFault } from "./faults.ts";
 
@@ -7,13 +7,13 @@ export const isHostSubtype = (type: string, of: string): boolean => type === of 
 
 export type HostMethod = (...args: never[]) => unknown;
 
-/** Values without members that a template could read, list or write: everything of this kind is told apart by its class. */
+/** The base class of objects that must not be treated as maps. */
 // oxlint-disable-next-line typescript/no-extraneous-class -- it marks its subclasses
 export abstract class Opaque {}
 
 /**
- * An object of the host: only its declared methods and members can be reached, and only by code the checker let through.
- * The instance has no members of its own, so that every other read of it finds nothing.
+ * An object that the embedding code passes to templates. Only type-checked calls reach its methods and members. They
+ * are stored in private fields, so a dynamic property read finds nothing.
  */
 export class HostObject extends Opaque {
   readonly #type: string;
@@ -44,7 +44,7 @@ export class HostObject extends Opaque {
     return value.#type;
   }
 
-  /** What its String method writes; undefined when it has none. */
+  /** Calls the object's String method. Returns undefined if it has none. */
   static text(value: HostObject): string | undefined {
     const method = value.#methods.get("String");
     return method === undefined ? undefined : String(method());
@@ -58,10 +58,9 @@ export class HostObject extends Opaque {
 }
 
 /**
- * Makes a host object. `type` is a name of the engine's `hostTypes`; methods get the template's arguments as declared
- * there and give plain JSON values (never undefined inside), or are
- * generator functions where declared `suspends`. A method declared `(T, error)` gives T or throws a TemplateFault; with
- * other pairs it gives an array of two.
+ * Creates a host object. `type` is a key of the engine's `hostTypes`. Methods receive the declared arguments and return
+ * plain JSON without nested undefined. A method declared with `suspends` is a generator function. One declared `(T,
+ * error)` returns T or throws a TemplateFault; one with other result pairs returns a two-element array.
  */
 export function hostObject(
   type: string,
@@ -74,7 +73,7 @@ export function hostObject(
 type Plain = (...args: unknown[]) => unknown;
 type Suspending = (...args: unknown[]) => Generator<Suspension, unknown, unknown>;
 
-/** A function of the template as a value: a literal, a lambda, a macro or a native given by name. */
+/** A template function as a value: a function literal, a lambda, a macro or a native function. */
 export class FunctionValue extends Opaque {
   readonly #run: Plain;
   readonly #suspends: boolean;

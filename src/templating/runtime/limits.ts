@@ -1,27 +1,27 @@
-/** Default bounds of one run. */
+/** The limits of one template run. Work is measured in fuel; one unit is about one loop iteration. */
 
-/** Loop turns, calls and units of work of functions. About ten seconds of plain loops. */
+/** Fuel for loop iterations, calls and work in functions. It lasts for about ten seconds of simple loops. */
 export const DEFAULT_FUEL = 200_000_000;
-/** UTF-16 units of text produced: output, macro results over 1 KiB, what longer texts are made of. */
+/** UTF-16 units of text that a run may produce: output, macro results over 1 KiB, and long concatenations. */
 export const DEFAULT_OUTPUT = 256 * 1024 * 1024;
-/** Nested macro calls, function values and includes. Each costs a resumption of a slice a little. */
+/** The nesting depth of macro calls, function values and renders. Each level makes resuming a run slightly slower. */
 export const DEFAULT_DEPTH = 200;
-/** Ticks between two looks at the clock. */
+/** Loop iterations between two checks of the clock. */
 export const TICKS_PER_LOOK = 256;
-/** Units of work that may be done where a run cannot pause: one call of a function with all its callbacks. About 50 ms. */
+/** Fuel that a run may use without a chance to yield, such as one function call with its callbacks. About 50 ms. */
 export const MAX_STRETCH = 5_000_000;
-/** A loop turn inside a callback counts like this many units: a turn is more than a step of a built-in function. */
+/** The fuel for one loop iteration inside a callback, which is slower than one step of a built-in function. */
 export const CALLBACK_WEIGHT = 4;
-/** What a call of a function value costs beside its work: it can be suspended. */
+/** The extra fuel for calling a function value, which goes through a generator. */
 export const CALL_COST = 8;
-/** Elements of one list: it is copied when it grows. */
+/** The maximum length of a list. Growing a list copies it, which blocks the event loop. */
 export const MAX_LIST = 4_000_000;
-/** Entries made in one map, and in all maps of a run: a table is built anew when it grows. */
+/** The maximum entries added to one map, and to all maps of a run. Growing a map rehashes it in one step. */
 export const MAX_MAP = 500_000;
 export const MAX_ENTRIES = 5_000_000;
-/** UTF-16 units of one text: it is flattened in one go. */
+/** The maximum length of a string in UTF-16 units, because V8 flattens a string in one step. */
 export const MAX_TEXT = 32 * 1024 * 1024;
-/** A run ends when the process uses more than this part of its heap; V8 would end the process a little later. */
+/** A run fails when the process uses more than this fraction of its heap limit, before V8 would abort the process. */
 export const MAX_HEAP = 0.9;
-/** Looks at the clock between two looks at the heap. */
+/** Checks of the clock between two checks of the heap. */
 export const LOOKS_PER_HEAP_CHECK = 128;

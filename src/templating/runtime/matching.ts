@@ -1,4 +1,6 @@
-/** Whether a value of an any has a type, given by its key (check/types.ts). Lists and maps match by what they hold. */
+/**
+ * Run-time type tests for `any` values. Types are given as `typeKey` strings. Lists and maps match by their content.
+ */
 import { ownMember } from "./guards.ts";
 import { ErrorValue, FunctionValue, Opaque, HostObject } from "./host.ts";
 import { fits, isInteger } from "./numbers.ts";
@@ -6,12 +8,12 @@ import { FloatValue, isFixedArray, PointerValue, StructValue } from "./values.ts
 
 type Match = (v: unknown) => boolean;
 
-/** Maps are plain objects and Maps; everything that is Opaque has no members. */
+/** Whether a value is a template map: a plain object or a Map, but not an Opaque value. */
 export const isMap = (v: unknown): v is object =>
   typeof v === "object" && v !== null && !Array.isArray(v) && !(v instanceof Opaque);
 
 const matches = new Map<string, Match>();
-/** Keys of structs say where they are declared, so sets that are compiled again and again make new ones. */
+/** Bounds the cache. A struct's key includes its source position, so recompiling edited templates keeps adding keys. */
 const MAX_MATCHES = 2_000;
 
 export function matcher(key: string): Match {
@@ -24,7 +26,7 @@ export function matcher(key: string): Match {
   return match;
 }
 
-/** `inside` = of a typed list or map, where numbers of float types are plain. */
+/** `inside` is set for the elements of a typed container, where whole floats are not boxed as FloatValue. */
 function make(key: string, inside: boolean): Match {
   switch (key) {
     case "any":
@@ -74,7 +76,7 @@ function make(key: string, inside: boolean): Match {
   return (v) => isInteger(v) && fits(key, v);
 }
 
-/** The key of the resource that an object is, `{apiVersion/kind}`. */
+/** The type key of a Kubernetes object: `{apiVersion/kind}`. */
 const resourceKey = (v: object): string => `{${String(ownMember(v, "apiVersion"))}/${String(ownMember(v, "kind"))}}`;
 
 /** Index of the bracket that closes the one at `open`. */

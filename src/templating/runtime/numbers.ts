@@ -1,7 +1,6 @@
 /**
- * Integer arithmetic, exact to 64 bits. An integer is a JavaScript number where that is exact (up to 2^53) and a BigInt
- * beyond; results are brought to the shorter form, so that equal integers are equal values. Results outside their type
- * wrap around.
+ * 64-bit integer arithmetic that wraps on overflow. An integer is a JavaScript number up to 2^53 and a BigInt beyond
+ * that. Results are always normalized, so that `===` compares integers correctly.
  */
 import { TemplateFault } from "./faults.ts";
 import { kindOf } from "./text.ts";
@@ -11,14 +10,14 @@ export type Integer = number | bigint;
 
 const MAX_SAFE = Number.MAX_SAFE_INTEGER;
 
-/** The shorter form of an integer. */
+/** Normalizes an integer: a number if that is exact, otherwise a BigInt. */
 export function short(v: bigint): Integer {
   return v <= MAX_SAFE && v >= -MAX_SAFE ? Number(v) : v;
 }
 
 const wrap = (v: bigint): Integer => short(BigInt.asIntN(64, v));
 
-/** Numbers beyond 2^53 that are no BigInt came as floats. */
+/** A JavaScript number beyond 2^53 is a float, because integers of that size are BigInts. */
 export const isInteger = (v: unknown): v is Integer => typeof v === "bigint" || Number.isSafeInteger(v);
 
 export function plus(a: Integer, b: Integer): Integer {
@@ -88,7 +87,7 @@ function exact(op: string, x: bigint, y: bigint): bigint {
 }
 
 export function bits(op: string, a: Integer, b: Integer): Integer {
-  // JavaScript's own operators do for 32 bits.
+  // Fast path: JavaScript's bitwise operators are correct for 32-bit operands.
   if (typeof a === "number" && typeof b === "number" && a === (a | 0) && b === (b | 0)) {
     if (op === "&") return a & b;
     if (op === "|") return a | b;
@@ -114,7 +113,7 @@ const WIDTHS: Readonly<Record<string, number>> = {
   uint64: 64,
 };
 
-/** An integer brought into its type's range, by wrapping. */
+/** Wraps an integer into the range of its type. */
 export function fit(type: string, v: bigint): Integer {
   const width = WIDTHS[type] ?? -64;
   return short(width < 0 ? BigInt.asIntN(-width, v) : BigInt.asUintN(width, v));
@@ -125,23 +124,23 @@ export function fits(type: string, v: Integer): boolean {
   return fit(type, BigInt(v)) === v;
 }
 
-/** An operator on a type other than int and int64. */
+/** Applies an operator to integers of a type other than int and int64. */
 export function sized(type: string, op: string, a: Integer, b: Integer): Integer {
   return fit(type, exact(op, BigInt(a), BigInt(b)));
 }
 
-/** `int(x)` and the like: floats are truncated, integers wrap. */
+/** Implements conversions such as `int(x)`: floats are truncated, and integers wrap. */
 export function toInteger(v: unknown, type: string): Integer {
   const number = numberIn(v);
   if (number === undefined) throw new TemplateFault(`cannot convert ${kindOf(v)} to ${type}`, "use toint()");
   if (typeof number === "bigint") return fit(type, number);
   if (Number.isSafeInteger(number) && (type === "int" || type === "int64")) return number;
-  // As on amd64: what no integer can hold becomes the least one.
+  // As in Go on amd64, an out-of-range float becomes the minimum int64.
   if (!Number.isFinite(number) || Math.abs(number) >= 2 ** 64) return fit(type, -(2n ** 63n));
   return fit(type, BigInt(Math.trunc(number)));
 }
 
-/** An operator on values whose types are only known now. Whole numbers are integers, unless they came as floats. */
+/** Applies an operator to `any` operands. Whole numbers count as integers unless they are boxed as FloatValue. */
 export function arithmetic(op: string, a: unknown, b: unknown): unknown {
   if (isInteger(a) && isInteger(b)) {
     switch (op) {
@@ -191,7 +190,7 @@ export function unary(op: string, x: unknown): unknown {
   return op === "-" ? FloatValue.of(-Number(number)) : x;
 }
 
-/** Equality of values of which one at least is a number: by value, whatever their types. */
+/** Compares numbers by value, whatever their types, and other values by identity. */
 export function same(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   const x = numberIn(a);

@@ -1,4 +1,4 @@
-/** Operators, conversions and types, as emitted code calls them. */
+/** The runtime's operators, conversions and type checks, which emitted code calls. */
 import type { Type } from "../check/types.ts";
 import { Budget } from "./budget.ts";
 import { TemplateFault } from "./faults.ts";
@@ -12,7 +12,7 @@ import { coerce, type ScalarKind } from "./coercion.ts";
 import { isTypedNil, typedNil, TypeTag } from "./type-tags.ts";
 import { makeDuration, nanosecondsOf } from "./durations.ts";
 
-/** A character's code point; a byte that is no character is U+FFFD. */
+/** A character's code point. An invalid UTF-8 byte yields U+FFFD. */
 export function runeOf(c: string): number {
   const point = c.codePointAt(0)!;
   return point >= 0xd800 && point <= 0xdfff ? 0xfffd : point;
@@ -42,7 +42,7 @@ export abstract class Operations extends Budget {
     return this.asString(v);
   }
 
-  /** `string(bytes)`. */
+  /** Implements `string(bytes)`. */
   bytesText(v: unknown): string {
     return textOfBytes(Uint8Array.from(this.#integers(v)));
   }
@@ -124,7 +124,7 @@ export abstract class Operations extends Budget {
     return numbers.unary(op, x);
   }
 
-  /** A float64 on its way into an any. */
+  /** Converts a float64 to an `any`, boxing it if it is whole. */
   float(v: number): unknown {
     return FloatValue.of(v);
   }
@@ -174,7 +174,7 @@ export abstract class Operations extends Budget {
     throw new TemplateFault(`cannot call Error on ${text.kindOf(error)}`, "check err != nil first");
   }
 
-  /** `*field` for an optional field. */
+  /** Implements `*field` for an optional resource field. Throws if the field is absent. */
   present(v: unknown): unknown {
     if (v !== null) return v;
     throw new TemplateFault("nil pointer dereference: the field is absent", "check field != nil first, or omit the *");
@@ -227,7 +227,7 @@ export abstract class Operations extends Budget {
     return this.#wrong(v, plainTypeName(type), "take its address with &");
   }
 
-  /** Checks a value against a parameter's type; nil gives the zero value. */
+  /** Checks an argument against a parameter's type. Nil becomes the zero value. */
   checkType(v: unknown, type: Type): unknown {
     switch (type.kind) {
       case "slice":
@@ -263,13 +263,13 @@ export abstract class Operations extends Budget {
     return this.is(v, type) ? [this.narrow(v, type), true] : [zero, false];
   }
 
-  /** Takes a value that is known to have the type out of an `any`. */
+  /** Unboxes an `any` that is already known to have the type. */
   narrow(v: unknown, type: string): unknown {
     if (type.startsWith("float")) return this.asFloat(v);
     return type !== "any" && isTypedNil(v) ? null : v;
   }
 
-  /** A resource's value, or nil when it is a zero value: an object is one when all its members are. */
+  /** Returns nil for an empty resource value: "", or an object whose members are all empty. */
   nonZero(v: unknown): unknown {
     return isZero(v) ? null : v;
   }
@@ -294,7 +294,7 @@ export abstract class Operations extends Budget {
     return isMap(v) ? this.members(v) > 0 : true;
   }
 
-  /** How many members a map has: they are listed for it. */
+  /** Counts a map's entries, and charges fuel for listing them. */
   protected members(map: object): number {
     const { length } = Object.keys(map);
     this.charge(length >> 2);
@@ -312,7 +312,7 @@ export abstract class Operations extends Budget {
     if (StructValue.is(a) && StructValue.is(b)) {
       if (StructValue.id(a) !== StructValue.id(b)) return false;
       const others = Object.values(b);
-      // All fields are compared, so that an uncomparable one is told whatever the others are.
+      // Compare all fields, so that an uncomparable field is an error whatever the other fields hold.
       return Object.values(a)
         .map((field, i) => this.equal(field, others[i]))
         .every(Boolean);
@@ -330,7 +330,7 @@ export abstract class Operations extends Budget {
   compare(a: unknown, b: unknown): number {
     const x = numberIn(a);
     const y = numberIn(b);
-    // NaN is neither less nor greater nor equal: the result is none of -1, 0 and 1.
+    // Return NaN for unordered operands, so that every comparison with the result is false.
     if (x !== undefined && y !== undefined) return x < y ? -1 : x > y ? 1 : x == y ? 0 : Number.NaN; // oxlint-disable-line eqeqeq -- forms of numbers
     if (typeof a === "string" && typeof b === "string") return text.compareText(a, b);
     throw new TemplateFault(
@@ -358,7 +358,7 @@ export abstract class Operations extends Budget {
     return new PointerValue(get, set);
   }
 
-  /** A pointer to a value of its own. */
+  /** Allocates a variable that holds `value`, and returns a pointer to it. */
   cell(value: unknown): PointerValue {
     let held = value;
     return new PointerValue(
@@ -377,12 +377,14 @@ export abstract class Operations extends Budget {
     PointerValue.set(pointer, value);
   }
 
-  /** `*x` of an any. */
+  /** Implements `*x` for an `any`. A value that is not a pointer is returned unchanged. */
   target(v: unknown): unknown {
     return PointerValue.is(v) ? PointerValue.target(v) : v;
   }
 
-  /** An argument as natives and the host take it: floats as plain numbers, what a pointer points to. */
+  /**
+   * Unboxes an argument for native functions and host methods: floats become numbers, and pointers are dereferenced.
+   */
   plain(v: unknown): unknown {
     if (typeof v !== "object" || v === null) return v;
     if (FloatValue.is(v)) return FloatValue.number(v);

@@ -1,10 +1,12 @@
-/** A bare realm for emitted code: no globals, frozen intrinsics, no code from strings. */
+/**
+ * The VM context in which emitted code runs. It has no globals, frozen built-ins and no code generation from strings.
+ */
 import vm from "node:vm";
 import { MAX_LIST } from "./limits.ts";
 
 /**
- * Small functions of the realm itself. V8 inlines no call from one realm into another, so what is cheap and frequent is told
- * here, and only what is rare asks the runtime `$`. They are short, so that V8 finds room for all calls of them.
+ * Fast paths that are compiled inside the VM context, because V8 does not inline calls across contexts. They handle the
+ * common cases and call the runtime `$` for the rest. Keep them short, so that V8 inlines every call.
  */
 const TOOLS = `((HostMap) => {
   const { isArray } = Array;
@@ -61,7 +63,7 @@ function bareRealm(): Realm {
   const tools = (
     vm.runInContext(TOOLS, context, { filename: "haptic-tools" }) as (map: unknown) => Record<string, unknown>
   )(Map);
-  // The intrinsics are frozen before the names that lead to them are removed; only NaN, Infinity and undefined remain.
+  // Freeze the built-ins, then delete the globals. Only NaN, Infinity and undefined remain.
   vm.runInContext(
     `(() => {
       const protoOf = Object.getPrototypeOf, generator = protoOf(function* () {}), global = globalThis;
@@ -82,8 +84,8 @@ function bareRealm(): Realm {
 }
 
 /**
- * Compiles the text of a unit, in which `F` are the functions of the language and `R` those of the realm. The one place
- * where templates become code.
+ * Compiles a unit's JavaScript in the VM context. In it, `F` holds the template functions and `R_*` are the helpers of
+ * `TOOLS`. This is the only function that turns templates into executable code.
  */
 export function compileInRealm(text: string, natives: unknown, filename: string): unknown {
   shared ??= bareRealm();

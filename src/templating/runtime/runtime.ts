@@ -1,4 +1,4 @@
-/** The closed runtime: everything emitted code can touch, one instance a run. */
+/** The runtime object `$` through which emitted code reaches output, globals and host objects. There is one per run. */
 import { randomBytes } from "node:crypto";
 import type { RunEnvironment, Sink, Suspension } from "../types.ts";
 import { Collections } from "./collections.ts";
@@ -10,16 +10,16 @@ import { Seen } from "./seen.ts";
 import * as text from "./text.ts";
 
 export type Steps<T> = Generator<Suspension, T, unknown>;
-/** A compiled unit: its main generator (output to the sink), or the generator that makes an imported file's macros. */
+/** A compiled template. A rendered one writes to the sink; an imported one returns its exports. */
 export type Unit = (runtime: Runtime) => Steps<unknown>;
 
-/** A snippet that a name computed while running stands for: a unit's key, or an incremental snippet's name. */
+/** The snippet that a computed name resolves to: either a unit's key or an incremental snippet's name. */
 export interface NamedUnit {
   readonly key: string | undefined;
   readonly incremental: string | undefined;
 }
 
-/** What a run needs of the compiled set. */
+/** The compiled set, as a run uses it. */
 export interface UnitSource {
   readonly coverage?: Set<string> | undefined;
   unit(key: string): Unit;
@@ -82,7 +82,7 @@ export class Runtime extends Collections {
     this.depth--;
   }
 
-  /** Writes the snippets that a computed name stands for. */
+  /** Renders the snippets that a computed name resolves to. */
   *showNamed(path: string, directory: string, kind: string, glob: boolean): Steps<void> {
     for (const { key, incremental } of this.#named(path, directory, kind, glob)) {
       if (incremental !== undefined) this.mount(this.#mountable(incremental, kind));
@@ -162,7 +162,7 @@ export class Runtime extends Collections {
     return this.#environment.provenance?.plain(o) ?? o;
   }
 
-  // --- provenance: only code that was compiled for it calls these ------------------------------------------------------
+  // --- provenance: called only by code compiled with that option ---------------------------------------------------
 
   made(piece: number, v: string): string {
     return this.#environment.provenance?.made(piece, v) ?? v;
@@ -241,7 +241,7 @@ export class Runtime extends Collections {
     }
   }
 
-  /** `v, err := f()`: a fault becomes the second value; the first is then the zero value of its type. */
+  /** Implements `v, err := f()`: a TemplateFault becomes the second result, and the first is the zero value. */
   attempt(
     fn: HostMethod | ((...args: unknown[]) => unknown),
     args: readonly unknown[],
@@ -266,7 +266,7 @@ export class Runtime extends Collections {
     return this.#source.native(name)(this);
   }
 
-  /** Calls a function value to its end: what natives do with their callbacks. Bounded by fuel; it cannot wait. */
+  /** Runs a callback of a native function to completion. It cannot yield, so only the fuel limit stops it. */
   call(fn: unknown, args: readonly unknown[]): unknown {
     const { run, suspends } = FunctionValue.parts(fn);
     this.enter();
@@ -286,7 +286,7 @@ export class Runtime extends Collections {
   *callG(fn: unknown, args: readonly unknown[]): Steps<unknown> {
     this.enter();
     this.charge(CALL_COST);
-    // Functions that call each other are a loop, too.
+    // Function values can recurse without a loop, so each call is also a chance to yield.
     if (--this.fuel < 0 && this.due()) yield this.slice;
     const result = yield* callFunction(fn, args);
     this.depth--;
@@ -303,12 +303,12 @@ export class Runtime extends Collections {
     throw new TemplateFault(text.textOf(v));
   }
 
-  /** The run's one instant in milliseconds; undefined where the host gives none, so that equal inputs give equal bytes. */
+  /** The render time in milliseconds. Undefined for a run whose output is cached and must not depend on the clock. */
   now(): number | undefined {
     return this.#environment.now;
   }
 
-  /** The instant of the render in milliseconds, also where output is kept. */
+  /** The render time in milliseconds, even for a run whose output is cached. */
   instant(): number {
     return this.#environment.instant ?? this.#environment.now ?? 0;
   }
@@ -321,7 +321,7 @@ export class Runtime extends Collections {
     return this.#environment.random?.(n) ?? randomBytes(n);
   }
 
-  /** Whether this combination is asked for the first time in the run. */
+  /** Implements `first_seen`: whether the run sees this combination of parts for the first time. */
   firstSeen(parts: readonly unknown[], textOf: (part: unknown) => string): boolean {
     return (this.#seen ??= new Seen()).first(parts, textOf);
   }

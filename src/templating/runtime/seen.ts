@@ -1,4 +1,4 @@
-/** What follows a text: combinations that end with it, and those that go on. */
+/** A trie node: the last parts of the combinations that end here, and the nodes of longer combinations. */
 interface Step {
   readonly ends: Set<string>;
   readonly inner: Map<string, Step>;
@@ -6,11 +6,13 @@ interface Step {
 
 const step = (): Step => ({ ends: new Set(), inner: new Map() });
 
-/** Combinations of texts that were asked for. A path of maps, so that no text has to be put together for a look. */
+/** The set behind `first_seen`. It is a trie, so that a lookup does not need to concatenate the parts. */
 export class Seen {
   readonly #root = step();
 
-  /** True the first time. At least one part; parts count by their texts. */
+  /**
+   * Adds a combination and returns whether it is new. There must be at least one part; parts are compared as strings.
+   */
   first(parts: readonly unknown[], textOf: (part: unknown) => string): boolean {
     let at = this.#root;
     const last = parts.length - 1;
@@ -18,7 +20,7 @@ export class Seen {
       const part = parts[i];
       const text = typeof part === "string" ? part : textOf(part);
       if (i === last) {
-        // One look instead of two: the hash of a text that was put together is what costs.
+        // Compare sizes instead of calling `has` and `add`, because hashing a concatenated string is the main cost.
         const before = at.ends.size;
         return at.ends.add(text).size > before;
       }

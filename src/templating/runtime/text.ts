@@ -1,4 +1,4 @@
-/** Strings as the language sees them: bytes of UTF-8; and how values are written as text. */
+/** Byte-based string operations (templates see strings as UTF-8 bytes), and the conversion of values to text. */
 import { bytesOfText, textOfBytes } from "./bytes.ts";
 import { TemplateFault } from "./faults.ts";
 import { ownMember } from "./guards.ts";
@@ -6,7 +6,7 @@ import { ErrorValue, FunctionValue, HostObject } from "./host.ts";
 import { FloatValue, isFixedArray, PointerValue, StructValue } from "./values.ts";
 import { formatFloat } from "./floats.ts";
 
-/** Order of two strings by their UTF-8 bytes, which is the order of their code points. */
+/** Compares two strings by their UTF-8 bytes, which is the same as by code points. */
 export function compareText(a: string, b: string): number {
   if (a === b) return 0;
   const n = a.length < b.length ? a.length : b.length;
@@ -63,7 +63,7 @@ export function kindOf(v: unknown): string {
   return "map[string]any";
 }
 
-/** What `{{ v }}` writes. Nil writes nothing; slices, maps and functions cannot be shown. */
+/** The text that `{{ v }}` writes. Nil writes nothing; slices, maps and functions throw. */
 export function show(v: unknown): string {
   if (typeof v === "string") return v;
   if (typeof v === "number") return formatNumber(v);
@@ -113,7 +113,7 @@ export function textOf(v: unknown): string {
 let lastText = "";
 let lastBytes: Uint8Array | undefined;
 
-/** Bytes of a string, or undefined when it is ASCII and code units are bytes. Remembers the last string asked for. */
+/** A string's UTF-8 bytes, or undefined if it is ASCII and can be indexed directly. Caches the last string. */
 function bytesOf(s: string): Uint8Array | undefined {
   if (s === lastText) return lastBytes;
   lastBytes = Buffer.byteLength(s) === s.length ? undefined : bytesOfText(s);
@@ -141,7 +141,7 @@ export function byteAt(s: string, i: unknown): number {
   return bytes === undefined ? s.charCodeAt(i) : bytes[i]!;
 }
 
-/** `s[low:high]` by bytes. A cut inside a character leaves its bytes (see bytes.ts). */
+/** Implements `s[low:high]` with byte offsets. A split character becomes escaped bytes (see bytes.ts). */
 export function sliceBytes(s: string, low: number, high: number | null): string {
   const bytes = bytesOf(s);
   const length = bytes === undefined ? s.length : bytes.length;
@@ -155,16 +155,16 @@ export function checkBounds(low: number, high: number, length: number): void {
     throw new TemplateFault(`slice bounds out of range [${low}:${high}] with length ${length}`);
 }
 
-/** Whether a text begins with a byte that is no character. */
+/** Whether a string starts with an escaped byte that is not valid UTF-8. */
 export const startsWithByte = (s: string): boolean => {
   const unit = s.charCodeAt(0);
   return unit >= 0xdc80 && unit <= 0xdcff;
 };
 
-/** Whether a text holds bytes that are no characters. */
+/** Whether a string contains escaped bytes that are not valid UTF-8. */
 export const hasBytes = (s: string): boolean => /[\udc80-\udcff]/u.test(s);
 
-/** A text whose parts were put together: bytes that form a character are one. */
+/** Turns escaped bytes that form a valid UTF-8 sequence after a concatenation back into a character. */
 export function joinedBytes(s: string): string {
   return textOfBytes(bytesOfText(s));
 }

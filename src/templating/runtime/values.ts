@@ -1,9 +1,9 @@
-/** Values that plain JavaScript has no kind for: whole floats in an any, structs, pointers. Opaque to reads by name. */
+/** Classes for the template values that JavaScript lacks: whole floats in an `any`, structs and pointers. */
 import { TemplateFault } from "./faults.ts";
 import { ownMember, setMember } from "./guards.ts";
 import { Opaque } from "./host.ts";
 
-/** A whole float64 in an any, where a plain number would be an int. Fractions are plain numbers. */
+/** Boxes a whole float64 in an `any`, where a plain number would be read as an int. Other floats need no box. */
 export class FloatValue extends Opaque {
   readonly #value: number;
 
@@ -21,19 +21,19 @@ export class FloatValue extends Opaque {
     return value.#value;
   }
 
-  /** A float as an any holds it. */
+  /** Converts a float to an `any`, boxing it only if it is whole. */
   static of(value: number): number | FloatValue {
     return Number.isInteger(value) ? new FloatValue(value) : value;
   }
 }
 
-/** The number that a value is, if it is one: int, big int or float. */
+/** Unboxes an int or a float. Returns undefined for any other value. */
 export function numberIn(v: unknown): number | bigint | undefined {
   if (typeof v === "number" || typeof v === "bigint") return v;
   return FloatValue.is(v) ? FloatValue.number(v) : undefined;
 }
 
-/** A struct's fields are own members in the order of their declaration. */
+/** A struct. Its fields are own properties, in declaration order. */
 export class StructValue extends Opaque {
   readonly #id: string;
 
@@ -52,13 +52,13 @@ export class StructValue extends Opaque {
     return value.#id;
   }
 
-  /** The type's name without the place of its declaration. */
+  /** The type's name, without the position of its declaration. */
   static typeName(value: StructValue): string {
     return plainTypeName(`<${value.#id}>`);
   }
 }
 
-/** A type key as an author wrote it: `[]<T@file:5>` is `[]T`. */
+/** Converts a type key to template syntax: `[]<T@file:5>` becomes `[]T`. */
 export function plainTypeName(key: string): string {
   return key.replace(/@[^<>;{}]*:\d+/g, "").replace(/[<>]/g, "");
 }
@@ -91,7 +91,7 @@ export class PointerValue extends Opaque {
 
 const fixed = new WeakSet<object>();
 
-/** Marks a list as an array of fixed length, which is copied where a slice is shared. */
+/** Marks a list as a fixed-length array. Assignment copies an array, whereas it shares a slice. */
 export function fixedArray(list: unknown[]): unknown[] {
   fixed.add(list);
   return list;
@@ -99,7 +99,7 @@ export function fixedArray(list: unknown[]): unknown[] {
 
 export const isFixedArray = (v: unknown): v is unknown[] => typeof v === "object" && v !== null && fixed.has(v);
 
-/** A value's own copy: structs and arrays with what they have inside; everything else is shared. */
+/** Copies a value as Go's assignment does: structs and arrays recursively, everything else by reference. */
 export function copyValue(v: unknown): unknown {
   if (StructValue.is(v)) {
     const copy = new StructValue(StructValue.id(v), v);

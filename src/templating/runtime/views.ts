@@ -1,18 +1,18 @@
 /**
- * Slices that are part of another one: `a[1:3]` shares its elements with a. Lists are plain arrays; a part of one is a
- * view, which is an array to everything that reads or writes it, and looks into the array behind.
+ * Sub-slices. As in Go, `a[1:3]` shares its elements with a. It is a view: a Proxy that behaves like an array and
+ * forwards to the backing array. Other lists are plain arrays.
  */
 interface Part {
   readonly base: unknown[];
   readonly offset: number;
   readonly length: number;
-  /** Elements from `offset` on that the slice may grow to. */
+  /** The maximum length that `append` can reach without copying. */
   readonly capacity: number;
 }
 
 const parts = new WeakMap<object, Part>();
 
-/** Where a list's elements are. A plain array has no room to grow in place. */
+/** A list's backing array and range. A plain array has no spare capacity. */
 export function partOf(list: unknown[]): Part {
   return parts.get(list) ?? { base: list, offset: 0, length: list.length, capacity: list.length };
 }

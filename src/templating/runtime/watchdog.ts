@@ -1,4 +1,4 @@
-/** Stops work that does not come back: what fuel does not see, because it happens inside one native. */
+/** Kills work that runs too long inside one native function, where the fuel limit cannot stop it. */
 import vm from "node:vm";
 
 interface Sandbox {
@@ -8,14 +8,14 @@ interface Sandbox {
 
 let sandbox: Sandbox | undefined;
 
-/** Whether an error is the watchdog's. */
+/** Whether `watched` threw this error because of its timeout. */
 export function isWatchdogTimeout(error: unknown): boolean {
   return (error as { code?: unknown } | null)?.code === "ERR_SCRIPT_EXECUTION_TIMEOUT";
 }
 
 /**
- * Runs work and ends it after `ms`, wherever it is; see isWatchdogTimeout. A generator that was running stays "already
- * running" for ever: drop it. Costs about 0.15 ms a call, so it belongs around a slice, not around each component.
+ * Runs `work` and kills it after `ms` (see `isWatchdogTimeout`). A generator that was killed can never be resumed, so
+ * discard it. Each call costs about 0.15 ms, so wrap a whole time slice instead of each snippet instance.
  */
 export function watched<T>(ms: number, work: () => T): T {
   sandbox ??= {

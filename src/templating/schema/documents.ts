@@ -2,18 +2,19 @@
 import type { ObjectType } from "../check/types.ts";
 import { type Resolve, resourceType, type Schema } from "./object-type.ts";
 
-/** Schemas of resources, whatever documents they came from. */
+/** The schemas of Kubernetes resources, from any supported kind of document. */
 export interface Schemas {
   /**
-   * The type of a watched resource. `apiVersion` is `group/version` or `version`, `plural` the resource's name in URLs,
-   * (or its kind), `alias` the name templates use. Undefined when there is no schema: the resource is then untyped.
+   * The type of a watched resource. `apiVersion` is `group/version` or `version`, `plural` is the resource's name in
+   * URLs or its kind, and `alias` is its name in templates. Undefined if there is no schema; the resource is then
+   * untyped.
    */
   resource(apiVersion: string, plural: string, alias: string): ObjectType | undefined;
   /** Whether a document describes the resource in this version, and no CRD marks the version as not served. */
   serves(apiVersion: string, plural: string): boolean;
   /** Whether the resource's schema allows a field. Arrays are descended implicitly. Undefined when there is no schema. */
   hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined;
-  /** Documents that held no schema of a resource, by their position: worth a warning where a person named them. */
+  /** The indexes of the documents that contained no resource schema, so that the caller can warn about them. */
   readonly unused: readonly number[];
 }
 
@@ -37,7 +38,7 @@ class SchemaTable implements Schemas {
   readonly #byPlural = new Map<string, Found>();
   /** By `apiVersion kind` in lower case. */
   readonly #byKind = new Map<string, Found>();
-  /** Kinds that paths of the API name, by `apiVersion plural`. */
+  /** The kinds that OpenAPI paths name, by `apiVersion plural`. */
   readonly #kinds = new Map<string, string>();
 
   resource(apiVersion: string, plural: string, alias: string): ObjectType | undefined {
@@ -60,7 +61,7 @@ class SchemaTable implements Schemas {
     const exact = this.#byPlural.get(`${apiVersion} ${plural}`);
     if (exact !== undefined) return exact;
     const kind = this.#kinds.get(`${apiVersion} ${plural}`);
-    // Without paths the kind is guessed from the plural, as people make them.
+    // Without OpenAPI paths, guess the kind from the English plural.
     const guesses = kind !== undefined ? [kind] : singulars(plural);
     for (const guess of guesses) {
       const found = this.#byKind.get(`${apiVersion} ${guess.toLowerCase()}`);
@@ -69,7 +70,7 @@ class SchemaTable implements Schemas {
     return undefined;
   }
 
-  /** Whether the document held anything of use. */
+  /** Adds a document's schemas, and returns whether it had any. */
   add(document: unknown): boolean {
     if (!isMap(document)) return false;
     if (document["kind"] === "CustomResourceDefinition") return this.#addDefinition(document);
@@ -128,7 +129,7 @@ class SchemaTable implements Schemas {
     return used;
   }
 
-  /** `/apis/GROUP/VERSION/…/PLURAL`, of a collection or of one object, with the kind its operations name. */
+  /** Learns the kind of each plural from the OpenAPI paths `/apis/GROUP/VERSION/…/PLURAL[/{name}]`. */
   #addPaths(paths: unknown): boolean {
     let used = false;
     for (const [path, operations] of Object.entries(isMap(paths) ? paths : {})) {
@@ -162,7 +163,7 @@ function allowsPath(schema: unknown, path: readonly string[], resolve: Resolve, 
 
 const unescaped = (part: string): string => decodeURIComponent(part).replaceAll("~1", "/").replaceAll("~0", "~");
 
-/** A JSON pointer within one document. */
+/** Resolves a JSON pointer within one document. */
 function pointer(document: unknown, reference: string): Schema | undefined {
   if (!reference.startsWith("#/")) return undefined;
   let at: unknown = document;
@@ -170,7 +171,7 @@ function pointer(document: unknown, reference: string): Schema | undefined {
   return at as Schema | undefined;
 }
 
-/** Kinds, in lower case, whose plural this may be. */
+/** The lowercase kinds that could have this plural. */
 function singulars(plural: string): string[] {
   const guesses = [plural];
   if (plural.endsWith("ies")) guesses.push(`${plural.slice(0, -3)}y`);
@@ -180,9 +181,10 @@ function singulars(plural: string): string[] {
 }
 
 /**
- * Reads parsed documents: what `/openapi/v3/apis/GROUP/VERSION` of a cluster answers, CustomResourceDefinitions (also a List
- * of them), `definitions` by name, or one schema with `x-kubernetes-group-version-kind`. Of two schemas of one resource the
- * later counts. Never throws: a document that holds none is told in `unused`.
+ * Reads schemas from parsed documents: a cluster's `/openapi/v3/apis/GROUP/VERSION` response, a
+ * CustomResourceDefinition or a List of them, a `definitions` map, or one schema with
+ * `x-kubernetes-group-version-kind`. The last schema of a resource wins. Never throws: documents without a schema are
+ * listed in `unused`.
  */
 export function readSchemas(documents: readonly unknown[]): Schemas {
   const table = new SchemaTable();

@@ -1,4 +1,4 @@
-/** The static type of a resource and of the objects in it: known fields, by their JSON names and their Go-style names. */
+/** Derives template types from OpenAPI schemas. Each field is available by its JSON name and by a Go-style name. */
 import type { ObjectField, ObjectType, Type } from "../check/types.ts";
 import { ANY, ANY_SLICE, BOOL, FLOAT, INT, STRING } from "../check/types.ts";
 
@@ -20,17 +20,17 @@ export interface Schema {
   readonly "x-kubernetes-group-version-kind"?: unknown;
 }
 
-/** Follows `$ref` within its document; undefined when it leads nowhere. */
+/** Resolves a `$ref` within its document. Returns undefined if the target is missing. */
 export type Resolve = (reference: string) => Schema | undefined;
 
-/** The Go-style name of a field: the first letter upper case, other characters than letters, digits and _ as _. */
+/** The Go-style name of a field: capitalized, with `_` for every character that is not a letter or digit. */
 export function goName(json: string): string {
   const safe = json.replace(/[^\p{L}\p{N}_]/gu, "_");
   const [first = ""] = safe;
   return first.toUpperCase() + safe.slice(first.length);
 }
 
-/** What every object has in `metadata` (metav1.ObjectMeta), where a schema does not say it. */
+/** The standard `metadata` fields (metav1.ObjectMeta), for schemas that do not describe them. */
 const METADATA: Schema = {
   type: "object",
   properties: {
@@ -91,7 +91,7 @@ class SchemaObject implements ObjectType {
   readonly #fields = new Map<string, ObjectField>();
   readonly #jsonNames = new Map<string, string>();
 
-  /** `prefix` = the name that nested types begin with: `resources.gateways.`, `resources.gateways.Spec`. */
+  /** `prefix` starts the names of nested types: `resources.gateways.`, `resources.gateways.Spec`. */
   constructor(name: string, prefix: string, schema: Schema, resolve: Resolve, resource: ObjectType["resource"]) {
     this.name = name;
     this.resource = resource;
@@ -111,7 +111,8 @@ class SchemaObject implements ObjectType {
     if (json === undefined) return undefined;
     let field = this.#fields.get(json);
     if (field === undefined) {
-      // An object within another one says what it is; a whole resource need not, as its address does.
+      // An embedded resource must have apiVersion and kind. A top-level object may omit them, because its URL implies
+      // them.
       const embedded = this.resource?.kind === "" && (json === "apiVersion" || json === "kind");
       const optional = !embedded && !(this.#schema.required ?? []).includes(json);
       field = { json, type: typeOf(this.#property(json), this.#prefix + goName(json), this.#resolve), optional };
@@ -133,7 +134,7 @@ class SchemaObject implements ObjectType {
   }
 
   nested(name: string): ObjectType | undefined {
-    // Longer field names first: SpecListeners may begin with the field Spec or be one of its own.
+    // Try longer field names first: SpecListeners may be `spec.listeners` or a field `specListeners`.
     const fields = this.names().toSorted((a, b) => b.length - a.length);
     for (const json of fields) {
       const own = goName(json);
@@ -151,7 +152,7 @@ class SchemaObject implements ObjectType {
 const allowsOthers = (schema: Schema): boolean =>
   schema.additionalProperties !== undefined && schema.additionalProperties !== false;
 
-/** Follows references; what stands beside one (descriptions, defaults) does not matter here. */
+/** Follows `$ref` chains. Keywords next to a reference, such as descriptions and defaults, are ignored. */
 function resolved(schema: Schema, resolve: Resolve): Schema {
   let at = schema;
   for (let steps = 0; steps < 20; steps++) {
@@ -162,7 +163,7 @@ function resolved(schema: Schema, resolve: Resolve): Schema {
   return {};
 }
 
-/** The type of what a schema describes. `name` = how its objects are called. */
+/** Converts a schema to a template type. `name` becomes the name of an object type. */
 function typeOf(given: Schema, name: string, resolve: Resolve): Type {
   const schema = resolved(given, resolve);
   if (schema["x-kubernetes-int-or-string"] === true) return ANY;

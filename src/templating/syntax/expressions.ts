@@ -1,4 +1,4 @@
-/** Parser of expressions and types over the tokens of one tag. */
+/** Parses the expressions and types in the tokens of one tag. */
 import { SyntaxFault } from "./problems.ts";
 import type { Token } from "./tokens.ts";
 import type { Element, Expression, Field, Named, Param, Statement, TypeNode } from "./tree.ts";
@@ -29,18 +29,18 @@ const PRECEDENCE: ReadonlyMap<string, number> = new Map([
   ["or", 1],
 ]);
 const UNARY: ReadonlySet<string> = new Set(["-", "+", "!", "not", "^", "*", "&"]);
-/** Expressions nested deeper than this are refused before they can exhaust the stack. */
+/** Expressions nested deeper than this are rejected before they can overflow the stack. */
 const MAX_NESTING = 200;
-/** Operators or members in one row. */
+/** The maximum length of a chain of binary operators, or of selectors and calls. */
 const MAX_CHAIN = 500;
 
 export class ExpressionParser {
   protected readonly tokens: readonly Token[];
   protected position = 0;
-  /** Offset of the tag's end: where "unexpected end" points to. */
+  /** The offset of the tag's end, for "unexpected end of tag" errors. */
   protected readonly endAt: number;
   private nesting = 0;
-  /** In the header of a block with braces, a brace after a name opens the block and not a literal. */
+  /** True in an `if`, `for` or `switch` header, where `name {` opens the block instead of a composite literal. */
   protected inHeader = false;
 
   constructor(tokens: readonly Token[], endAt: number) {
@@ -108,7 +108,7 @@ export class ExpressionParser {
     while (this.token?.kind === "semicolon" && this.token.text === "\n") this.position++;
   }
 
-  /** Guards against input made to exhaust the stack. */
+  /** Runs a nested parse step, and limits the depth so that input cannot overflow the stack. */
   protected deeper<T>(work: () => T): T {
     if (++this.nesting > MAX_NESTING) throw new SyntaxFault(this.token?.at ?? this.endAt, "code is nested too deeply");
     const result = work();
@@ -187,7 +187,7 @@ export class ExpressionParser {
     }
   }
 
-  /** Inside brackets the braces of literals cannot be taken for a block's. */
+  /** Parses inside brackets, where `{` can start a composite literal even in a block's header. */
   protected bracketed<T>(work: () => T): T {
     const outer = this.inHeader;
     this.inHeader = false;
@@ -212,7 +212,7 @@ export class ExpressionParser {
     return this.namedResults().types;
   }
 
-  /** `int`, `(int, error)` or `(n int, err error)`. */
+  /** Parses a function's results: `int`, `(int, error)` or `(n int, err error)`. */
   private namedResults(): { types: TypeNode[]; names: Named[] | undefined } {
     if (!this.is("(")) return { types: this.startsType() ? [this.type()] : [], names: undefined };
     const params = this.params();
@@ -221,7 +221,7 @@ export class ExpressionParser {
     return { types, names: named ? params.map(({ name, at }) => ({ name, at })) : undefined };
   }
 
-  /** `(a, b int, c ...string)` or, in types, `(int, string)`. */
+  /** Parses a parameter list: `(a, b int, c ...string)`, or `(int, string)` in a function type. */
   params(): Param[] {
     const params: Param[] = [];
     this.expect("(");
@@ -258,7 +258,7 @@ export class ExpressionParser {
 
   // --- expressions -------------------------------------------------------------------------------------------------
 
-  /** A whole right side: an expression with an optional `default`. */
+  /** Parses an expression with an optional `default` clause. */
   value(): Expression {
     const x = this.expression();
     if (!this.is("default")) return x;
@@ -359,7 +359,7 @@ export class ExpressionParser {
     throw this.unexpected("expression");
   }
 
-  /** Whether `(*T)(x)` stands here, a conversion, and not a value of a pointer. */
+  /** Whether the next tokens are the conversion `(*T)(x)` and not a dereference. */
   private parenthesizedType(): boolean {
     const from = this.position;
     try {
@@ -372,7 +372,7 @@ export class ExpressionParser {
     }
   }
 
-  /** Overridden by the statement parser, which knows how to read a body. */
+  /** Parses the body of a function literal. The statement parser overrides this. */
   protected functionBody(): Statement[] {
     throw this.unexpected("expression");
   }
@@ -490,7 +490,7 @@ export class ExpressionParser {
     return { kind: "call", fn, args, spread, piped: false, at };
   }
 
-  /** `make([]int, 3)` and `new(map[string]int)`: a slice or map type that no literal follows. */
+  /** Whether the next argument is a type and not a literal, as in `make([]int, 3)` or `new(map[string]int)`. */
   private startsTypeArgument(): boolean {
     if (!this.is("[") && !this.is("map") && !this.is("func") && !this.is("struct")) return false;
     const from = this.position;
@@ -528,7 +528,7 @@ export class ExpressionParser {
   }
 }
 
-/** The type that a name or `module.Name` stands for before the brace of a literal. */
+/** Reinterprets the expression `Name` or `module.Name` as a type, for example before the `{` of a literal. */
 export function namedType(x: Expression): TypeNode | undefined {
   if (x.kind === "name") return { kind: "named", name: x.name, at: x.at };
   if (x.kind === "selector" && x.x.kind === "name") return { kind: "named", name: `${x.x.name}.${x.name}`, at: x.x.at };

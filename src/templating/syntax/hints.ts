@@ -1,7 +1,7 @@
-/** What to do about a problem, for those problems whose place does not know it better. */
+/** Default hints by error message, for errors that were reported without a hint. */
 
 const HINTS: readonly (readonly [message: RegExp, hint: string])[] = [
-  // Texts and tags.
+  // Syntax.
   [/expecting (\}\}|%\}|%%\}|#\})$/, "close the tag"],
   [/^syntax error: comment not terminated/, "close the comment with #}; comments nest"],
   [/^syntax error: .*not terminated/, "close it with the same quote; for a multi-line string, use `…`"],
@@ -80,7 +80,7 @@ const HINTS: readonly (readonly [message: RegExp, hint: string])[] = [
   [/^duplicate argument|redeclared/, "choose another name"],
 ];
 
-/** One sentence on what to do; undefined where only the author of the message can know. */
+/** The default hint for an error message, if there is one. */
 export function hintFor(message: string): string | undefined {
   for (const [pattern, hint] of HINTS) if (pattern.test(message)) return hint;
   return undefined;

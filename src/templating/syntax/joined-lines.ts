@@ -3,7 +3,7 @@ import { lexTemplate } from "./lexer.ts";
 import type { Expression, RenderExpression, Statement } from "./tree.ts";
 
 export interface ParsedTemplates {
-  /** Templates that could be split into tags, by name. */
+  /** The syntax trees of the templates that could be lexed, by name. */
   readonly trees: ReadonlyMap<string, readonly Statement[]>;
   readonly text: (name: string) => string;
   readonly resolve: (render: RenderExpression) => readonly string[];

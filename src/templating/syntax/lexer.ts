@@ -1,10 +1,12 @@
-/** Splits a template into text and tags, and applies both white-space rules. */
+/** Splits a template into text and tags, and applies whitespace control. */
 import { SyntaxFault } from "./problems.ts";
 import { scanCode, type TagEnd } from "./tokens.ts";
 import type { Segment, TagSegment } from "./segments.ts";
 import { applyWhitespaceControl, isSpace } from "./whitespace.ts";
 
-/** Lexes a whole template. The first fault ends it: what follows an unclosed tag cannot be told apart. */
+/**
+ * Lexes a whole template. It throws at the first error, because text after an unclosed tag cannot be split reliably.
+ */
 export function lexTemplate(source: string): Segment[] {
   const steps = lexInSteps(source);
   for (;;) {
@@ -13,7 +15,7 @@ export function lexTemplate(source: string): Segment[] {
   }
 }
 
-/** Likewise, and stops on the way. */
+/** Like `lexTemplate`, but yields regularly. */
 export function* lexInSteps(source: string): Generator<void, Segment[], void> {
   const segments: Segment[] = [];
   let textStart = source.startsWith("\uFEFF") ? 1 : 0;
@@ -36,7 +38,7 @@ export function* lexInSteps(source: string): Generator<void, Segment[], void> {
       throw new SyntaxFault(open.at, "syntax error: unexpected #}", 'write {{ "#}" }} for these two characters');
     const { at } = open;
     const width = open.kind === "block" ? 3 : 2;
-    // After an opening delimiter the dash counts only before white space: `{{-1}}` is minus one.
+    // A dash after an opening delimiter is a trim marker only before whitespace: `{{-1}}` is minus one.
     const trimLeft = source[at + width] === "-" && (open.kind === "comment" || isSpace(source[at + width + 1]));
     text(at);
     if (open.kind === "comment") {
@@ -84,7 +86,7 @@ function nextDelimiter(source: string, from: number): { kind: TagSegment["kind"]
   return undefined;
 }
 
-/** Comments nest. */
+/** Returns the offset after a comment. Comments can be nested. */
 function endOfComment(source: string, at: number): number {
   let depth = 1;
   for (let i = at + 2; i < source.length; i++) {

@@ -7,7 +7,7 @@ import type { Segment, TagSegment } from "./segments.ts";
 
 export interface ParsedTemplate {
   readonly body: readonly Statement[];
-  /** A faulty tag does not hide later ones. */
+  /** All syntax errors. The parser continues with the next tag after an error. */
   readonly faults: readonly SyntaxFault[];
   /** Syntax that Scriggo rejects, but that has a clear meaning. */
   readonly warnings?: readonly SyntaxFault[];
@@ -22,7 +22,7 @@ export function parseTemplate(source: string): ParsedTemplate {
   }
 }
 
-/** Parses a template, and stops on the way, so that a long one need not be one slice. */
+/** Like `parseTemplate`, but yields regularly, so that a long template does not block the event loop. */
 export function* parseInSteps(source: string): Generator<void, ParsedTemplate, void> {
   const faults: SyntaxFault[] = [];
   let segments: Segment[];
@@ -37,7 +37,7 @@ export function* parseInSteps(source: string): Generator<void, ParsedTemplate, v
     const parser = new TemplateParser(segments, faults);
     return { body: yield* parser.template(), faults, warnings: parser.warnings };
   } catch (fault) {
-    // Only nesting that is too deep ends the parse.
+    // Only excessive nesting aborts the parse; other errors are collected.
     if (!(fault instanceof SyntaxFault)) throw fault;
     return { body: [], faults: [...faults, fault] };
   }
@@ -59,9 +59,9 @@ class TemplateParser {
   private readonly faults: SyntaxFault[];
   private position = 0;
   private depth = 0;
-  /** Tags open around the present one. */
+  /** The number of enclosing blocks. */
   private open = 0;
-  /** Segments read: it stops after some. */
+  /** Counts segments, so that the parser can yield every 32. */
   private turns = 0;
   private extending = false;
 
@@ -87,7 +87,7 @@ class TemplateParser {
     }
   }
 
-  /** Statements up to a terminating tag, which stays current, or to the end. */
+  /** Parses statements up to the end of the template or a tag such as `end` or `else`, which is not consumed. */
   private *statements(): Steps<Statement[]> {
     const body: Statement[] = [];
     for (;;) {
@@ -107,7 +107,7 @@ class TemplateParser {
     }
   }
 
-  /** Runs a step whose syntax fault is recorded, not passed on. */
+  /** Runs a parse step. A syntax error is recorded, and `otherwise` is returned. */
   private attempt<T>(work: () => T, otherwise: T): T {
     try {
       return work();
@@ -118,7 +118,7 @@ class TemplateParser {
     }
   }
 
-  /** In a file that extends another, `{% Article %}` at top level makes a macro of all that follows. */
+  /** In a file that extends another, a top-level `{% Article %}` turns the rest of the file into the macro Article. */
   private restOfFile(segment: TagSegment): Steps<Statement> | undefined {
     if (!this.extending || this.open > 0 || segment.kind !== "statement") return undefined;
     const tokens = segment.tokens.filter((token) => token.kind !== "semicolon");
@@ -132,7 +132,7 @@ class TemplateParser {
     return { kind: "macro", name, params: [], result: undefined, body, at };
   }
 
-  /** A statement, or the steps to one that reaches to a later tag. */
+  /** Parses one tag. For a block statement, which spans several tags, it returns a generator. */
   private tag(segment: TagSegment): Statement | Steps<Statement | undefined> | undefined {
     if (segment.kind === "comment") return undefined;
     const { tokens, at } = segment;
@@ -143,7 +143,7 @@ class TemplateParser {
       return this.attempt(() => {
         if (tokens.length === 0)
           throw new SyntaxFault(segment.closeAt, "syntax error: unexpected }}, expecting expression");
-        // `{{ go M() }}` renders in place; there is nothing to run in parallel with.
+        // `{{ go M() }}` is accepted, but runs sequentially.
         const from = tokens[0]!.text === "go" && tokens[0]!.kind === "keyword" ? 1 : 0;
         const show = new StatementParser(tokens.slice(from), segment.closeAt);
         const values = show.values();
@@ -187,7 +187,7 @@ class TemplateParser {
         const using = StatementParser.usingAt(header);
         if (using !== -1) return this.nested(first.at, () => this.usingTags(header, using, segment));
         const statement = this.attempt(() => {
-          // A semicolon that a line end put in is not one the author wrote.
+          // Drop the trailing semicolons that the lexer inserted at line ends.
           let end = tokens.length;
           while (end > 0 && tokens[end - 1]!.kind === "semicolon" && tokens[end - 1]!.text === "\n") end--;
           return new StatementParser(tokens.slice(0, end), segment.closeAt).single();
@@ -210,7 +210,7 @@ class TemplateParser {
     return statement;
   }
 
-  /** `{% show itea; using macro(x int) %}…{% end using %}`. */
+  /** Parses `{% show itea; using macro(x int) %}…{% end using %}`. */
   private *usingTags(tokens: TagSegment["tokens"], semicolon: number, segment: TagSegment): Steps<Statement> {
     const { at } = segment.tokens[0]!;
     const bad: Statement = { kind: "expression", x: { kind: "bad", at }, at };

@@ -1,13 +1,13 @@
-/** Positions in template texts and the problems found there. */
+/** Source locations in templates, and the formatting of errors at them. */
 import { hintFor } from "./hints.ts";
 import type { TemplateProblem, TemplateSource } from "../../common/template-source.ts";
 
-/** A place in a template: its source and a UTF-16 offset. `from` is the include or macro call that led here. */
+/** A template and a UTF-16 offset in it. `from` is the render or macro call that led here. */
 export interface SourceLocation {
   readonly source: TemplateSource;
   readonly offset: number;
   readonly from?: SourceLocation | undefined;
-  /** It is the call of a macro that was compiled in place. */
+  /** This location is the call of an inlined macro. */
   readonly called?: true;
 }
 
@@ -28,7 +28,7 @@ export function lineColumn(text: string, offset: number): { line: number; column
   return { line, column, lineStart };
 }
 
-/** Raised by the lexer and parser; the compiler turns it into a TemplateProblem and goes on with the next tag. */
+/** A syntax error from the lexer or parser. The compiler converts it to a TemplateProblem. */
 export class SyntaxFault extends Error {
   readonly offset: number;
   readonly detail: string | undefined;
@@ -40,19 +40,19 @@ export class SyntaxFault extends Error {
   }
 }
 
-/** `from NAME:line:column`, and the file's line where the template came from a file. */
+/** Formats `from NAME:line:column`, followed by `(FILE:line)` if the template came from a file. */
 export function formatChainStep(location: SourceLocation): string {
   const { line, column } = lineColumn(location.source.text, location.offset);
   const file = fileLocation(location.source.origin, line);
   return `from ${location.source.name}:${line}:${column}${file === undefined ? "" : ` (${file.file}:${file.line})`}`;
 }
 
-/** Where a line of a template stands in the file it came from. */
+/** Maps a template's line to the line in the file that contains the template. */
 function fileLocation(origin: TemplateSource["origin"], line: number): TemplateProblem["file"] {
   return origin?.file === undefined ? undefined : { file: origin.file, line: (origin.line ?? 1) + line - 1 };
 }
 
-/** Include and macro calls that lead to a place, innermost first. */
+/** Formats the renders and macro calls that lead to a location, innermost first. */
 export function formatCallChain(location: SourceLocation): string[] {
   const chain: string[] = [];
   for (let at = location.from; at !== undefined && chain.length < 16; at = at.from) chain.push(formatChainStep(at));
@@ -75,13 +75,13 @@ export function makeProblem(
   given?: string | null,
   chain: readonly string[] = formatCallChain(location),
 ): TemplateProblem {
-  // null = the message says it all.
+  // Null suppresses the default hint.
   const hint = given === null ? undefined : (given ?? hintFor(message));
   const { source } = location;
   const { line, column, lineStart } = lineColumn(source.text, location.offset);
   const lineEnd = source.text.indexOf("\n", lineStart);
   const raw = maskCredentials(source.text.slice(lineStart, lineEnd === -1 ? undefined : lineEnd).replace(/\r$/, ""));
-  // A very long line is shown around the caret only.
+  // Show only the part of a long line that is around the caret.
   const cut = Math.max(0, location.offset - lineStart - 100);
   const shown = (cut > 0 ? "…" : "") + raw.slice(cut, cut + 200);
   const before = (cut > 0 ? "…" : "") + raw.slice(cut, location.offset - lineStart);
@@ -119,7 +119,10 @@ const CREDENTIALS = [
   /("headers":\s*map\[string\]\w+\{)([^}]+)/g,
 ];
 
-/** Source lines end up in logs and Events. The length is kept for the caret. */
+/**
+ * Masks credentials, because source lines end up in logs and Events. The length is kept, so that the caret still
+ * aligns.
+ */
 function maskCredentials(line: string): string {
   return CREDENTIALS.reduce(
     (text, pattern) => text.replace(pattern, (_, prefix: string, secret: string) => prefix + "*".repeat(secret.length)),

@@ -1,4 +1,7 @@
-/** Parser of statements written with braces (inside `{%% %%}` and function bodies) and of the headers both forms share. */
+/**
+ * Parses statements in brace syntax (inside `{%% %%}` and function bodies), and the headers that tag syntax shares with
+ * it.
+ */
 import { ExpressionParser } from "./expressions.ts";
 import { SyntaxFault } from "./problems.ts";
 import type { Token } from "./tokens.ts";
@@ -34,7 +37,7 @@ export interface SwitchHeader {
 }
 
 export class StatementParser extends ExpressionParser {
-  /** Statements to the end of the tokens: the body of `{%% %%}`. */
+  /** Parses all remaining tokens as statements: the body of `{%% %%}`. */
   sequence(): Statement[] {
     const body: Statement[] = [];
     for (;;) {
@@ -45,14 +48,14 @@ export class StatementParser extends ExpressionParser {
     }
   }
 
-  /** The one statement of a `{% %}` tag that is not a block statement. */
+  /** Parses the single statement of a `{% %}` tag that does not open a block. */
   single(): Statement {
     const statement = this.statement();
     this.finish();
     return statement;
   }
 
-  /** Nothing may follow but the semicolon of a line end. */
+  /** Throws unless only newlines remain. */
   finish(): void {
     this.skipNewlines();
     if (!this.done) throw this.unexpected("end of tag");
@@ -72,7 +75,7 @@ export class StatementParser extends ExpressionParser {
     return this.bracketed(() => this.bracedStatements());
   }
 
-  /** A header before braces: there a brace after a name opens the block. */
+  /** Parses the header of a braced block, in which `name {` opens the block instead of a composite literal. */
   private headed<T>(work: () => T): T {
     const outer = this.inHeader;
     this.inHeader = true;
@@ -123,7 +126,7 @@ export class StatementParser extends ExpressionParser {
         case "extends":
           return this.extendsStatement();
         case "go":
-          // There is nothing to run in parallel with: the call is made in place.
+          // `go` is accepted, but the call runs sequentially.
           this.position++;
           return { kind: "expression", x: this.expression(), at };
         case "using":
@@ -208,7 +211,7 @@ export class StatementParser extends ExpressionParser {
     return { ...header, body, fallthrough: falls, at };
   }
 
-  /** `case a, b:` or `default:`; the colon is optional in tags. */
+  /** Parses `case a, b:` or `default:`. The colon is optional. */
   caseHeader(ofType: boolean): { values: Expression[] | undefined; types: TypeNode[] | undefined } {
     let values: Expression[] | undefined;
     let types: TypeNode[] | undefined;
@@ -236,7 +239,7 @@ export class StatementParser extends ExpressionParser {
     return { kind: "if", ...header, body, otherwise, at };
   }
 
-  /** `init; condition` or `condition`, after `if`. */
+  /** Parses the header of an `if`: `condition` or `init; condition`. */
   condition(): { init: Statement | undefined; condition: Expression } {
     if (this.done || this.is("{") || this.is(";")) {
       if (!this.is(";"))
@@ -337,7 +340,7 @@ export class StatementParser extends ExpressionParser {
     return { init, tag: statement.x, binding: undefined, ofType: false };
   }
 
-  /** `var x T = …`, `const a, b = …`, and in `{%% %%}` also groups in parentheses. */
+  /** Parses `var x T = …`, `const a, b = …`, or a group of them in parentheses. */
   declaration(): Statement {
     const { text, at } = this.tokens[this.position++]!;
     const constant = text === "const";
@@ -354,7 +357,7 @@ export class StatementParser extends ExpressionParser {
     }
   }
 
-  /** One row of a declaration. In a group of constants a row without values repeats those of the row before. */
+  /** Parses one row of a declaration. In a `const` group, a row without values repeats the previous row's. */
   private specification(
     constant: boolean,
     at: number,
@@ -401,7 +404,7 @@ export class StatementParser extends ExpressionParser {
     return { kind: "extends", path: path.text, pathAt: path.at, at };
   }
 
-  /** What stands after `using`: nothing, a format, or `macro` with parameters. */
+  /** Parses `using` and what follows it: nothing, a format type, or `macro` with parameters. */
   usingHeader(): { params: Param[] | undefined } {
     this.expect("using");
     if (this.accept("macro")) {
@@ -420,7 +423,7 @@ export class StatementParser extends ExpressionParser {
     );
   }
 
-  /** Expression statement, assignment, definition, `++`, `op=`. */
+  /** Parses a simple statement: an expression, `=`, `:=`, `++`, `--` or `op=`. */
   simple(): Statement {
     const at = this.token?.at ?? this.endAt;
     const left = [this.value()];
@@ -456,7 +459,7 @@ export class StatementParser extends ExpressionParser {
     return { name, params, result };
   }
 
-  /** One of the formats a text can have. */
+  /** Parses a macro's result type, which must be `string` or a format type such as `html`. */
   private textType(): string {
     const at = this.token!.at;
     const type = this.type();

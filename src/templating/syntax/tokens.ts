@@ -6,7 +6,7 @@ export type TokenKind = "name" | "keyword" | "string" | "int" | "float" | "rune"
 
 export interface Token {
   readonly kind: TokenKind;
-  /** The spelling; for strings the unquoted value. */
+  /** The source text, or the unquoted value of a string. */
   readonly text: string;
   /** Offset of the first character in the template. */
   readonly at: number;
@@ -53,7 +53,7 @@ export interface ScannedCode {
   readonly tokens: readonly Token[];
   /** Offset after the closing delimiter. */
   readonly next: number;
-  /** Whether a dash stood before the closing delimiter. */
+  /** Whether the closing delimiter has a trim marker (a dash). */
   readonly trimRight: boolean;
   /** Offset of the closing delimiter (of its dash, if any). */
   readonly closeAt: number;
@@ -64,7 +64,7 @@ function match(pattern: RegExp, source: string, at: number): string | undefined 
   return pattern.exec(source)?.[0];
 }
 
-/** Scans code from `at` up to and with its closing delimiter. Semicolons are inserted at line ends as in Go. */
+/** Scans code from `at` through its closing delimiter. Semicolons are inserted at line ends, as in Go. */
 export function scanCode(source: string, at: number, close: TagEnd, openedAt: number): ScannedCode {
   const tokens: Token[] = [];
   let i = at;
@@ -109,7 +109,7 @@ export function scanCode(source: string, at: number, close: TagEnd, openedAt: nu
     }
     if (c === "-" && source.startsWith(close, i + 1) && !(close === "}}" && braces > 0)) return finish(true);
     if (close === "}}") {
-      // Braces that are still open take the first "}": `{{ map[string]int{"a": 1}["a"] }}`.
+      // Inside an open brace, "}}" does not close the tag: `{{ map[string]int{"a": 1}["a"] }}`.
       if (c === "}" && source[i + 1] === "}" && (braces === 0 || (braces === 1 && source[i + 2] !== "}"))) {
         if (braces === 0) return finish(false);
       }
@@ -185,7 +185,9 @@ function endOfQuoted(source: string, at: number, quote: string, what: string): n
   }
 }
 
-/** Value of a quoted literal. Bytes written with `\x` and octal escapes are read as UTF-8 when they form it, else kept. */
+/**
+ * Unescapes a quoted literal. `\x` and octal escapes are decoded as UTF-8 if valid, and kept as raw bytes otherwise.
+ */
 function unquote(source: string, from: number, to: number, quote: string): string {
   const body = source.slice(from, to);
   if (!body.includes("\\")) return body;

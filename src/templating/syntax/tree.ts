@@ -5,7 +5,7 @@ export type TypeNode =
   | { readonly kind: "slice"; readonly element: TypeNode; readonly at: number }
   | { readonly kind: "map"; readonly key: TypeNode; readonly element: TypeNode; readonly at: number }
   | { readonly kind: "pointer"; readonly element: TypeNode; readonly at: number }
-  /** `[3]T`; without a length `[...]T`, which takes it from the literal. */
+  /** `[3]T`, or `[...]T`, whose length is undefined here and comes from the literal. */
   | {
       readonly kind: "array";
       readonly length: Expression | undefined;
@@ -80,7 +80,7 @@ export type Expression =
       readonly kind: "func";
       readonly params: readonly Param[];
       readonly results: readonly TypeNode[];
-      /** Names of the results, when they have some: variables that a bare return gives. */
+      /** The names of named results, which a bare `return` returns. */
       readonly resultNames?: readonly Named[];
       readonly body: readonly Statement[];
       readonly at: number;
@@ -90,7 +90,7 @@ export type Expression =
   | { readonly kind: "paren"; readonly x: Expression; readonly at: number }
   | RenderExpression
   | { readonly kind: "default"; readonly x: Expression; readonly otherwise: Expression; readonly at: number }
-  /** Stands where an expression could not be read; the problem is recorded already. */
+  /** Replaces an expression that could not be parsed. Its error has already been recorded. */
   | { readonly kind: "bad"; readonly at: number };
 
 export interface RenderExpression {
@@ -105,7 +105,7 @@ export interface RenderExpression {
 }
 
 export interface Case {
-  /** undefined = default. In a type switch: types. */
+  /** Undefined for `default`, and in a type switch, which uses `types`. */
   readonly values: readonly Expression[] | undefined;
   readonly types: readonly TypeNode[] | undefined;
   readonly body: readonly Statement[];
@@ -197,7 +197,7 @@ export type Statement =
     }
   | { readonly kind: "return"; readonly values: readonly Expression[]; readonly at: number }
   | { readonly kind: "block"; readonly body: readonly Statement[]; readonly at: number }
-  /** The statements of one `{%% %%}` tag: no scope of their own. */
+  /** The statements of one `{%% %%}` tag. Unlike a block, it opens no scope. */
   | { readonly kind: "sequence"; readonly body: readonly Statement[]; readonly at: number }
   | MacroStatement
   | {
@@ -217,7 +217,10 @@ export type Statement =
       readonly type: TypeNode;
       readonly at: number;
     }
-  /** `{% statement; using %}body{% end %}`: in the statement `itea` is the body's text, or the macro of these parameters. */
+  /**
+   * `{% statement; using %}body{% end %}`. In the statement, `itea` is the body's output, or a macro if `params` is
+   * set.
+   */
   | {
       readonly kind: "using";
       readonly statement: Statement;

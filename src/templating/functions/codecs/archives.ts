@@ -1,4 +1,4 @@
-/** Archives. */
+/** The template function `untar_gz`, with limits on the number and size of entries. */
 import { gunzipSync } from "node:zlib";
 import { bytesOfText, textOfBytes } from "../../runtime/bytes.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
@@ -29,7 +29,7 @@ function inflated(packed: Buffer): Buffer {
   }
 }
 
-/** Text of a header's field: up to the first NUL. */
+/** Reads a NUL-terminated field of a tar header. */
 function field(header: Buffer, from: number, length: number): string {
   const bytes = header.subarray(from, from + length);
   const end = bytes.indexOf(0);
@@ -41,14 +41,14 @@ function octal(header: Buffer, from: number, length: number): number {
   return /^[0-7]+$/.test(text) ? Number.parseInt(text, 8) : reject("invalid tar header");
 }
 
-/** Whether the header's checksum is right: the sum of its bytes, its own field counted as blanks. */
+/** A tar checksum is the sum of the header's bytes, with the checksum field counted as spaces. */
 function hasValidChecksum(header: Buffer): boolean {
   let sum = 0;
   for (let i = 0; i < BLOCK; i++) sum += i >= 148 && i < 156 ? 32 : header[i]!;
   return sum === octal(header, 148, 8);
 }
 
-/** Records `LENGTH KEY=VALUE\n` of a pax header that matter here. */
+/** Reads `path` and `size` from the `LENGTH KEY=VALUE\n` records of a pax header. */
 function paxRecords(body: Buffer): { readonly path?: string; readonly size?: number } {
   const found: { path?: string; size?: number } = {};
   let at = 0;

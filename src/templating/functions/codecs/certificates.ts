@@ -1,32 +1,37 @@
-/** Certificates. Nothing here throws for what a text holds, and nothing shows a key. */
+/**
+ * Template functions that inspect certificates and public keys. Their results and errors never contain a private key.
+ */
 import { createPrivateKey, createPublicKey, hash, X509Certificate, type KeyObject } from "node:crypto";
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";
 import { textOf } from "../../runtime/text.ts";
 
-/** What certificate_info gives. Every member is always there. */
+/** The result of `certificate_info`. Every field is always present. */
 interface CertificateInfo {
   /** Whether HAProxy can load the pair. An expired certificate is still valid in this sense. */
   valid: boolean;
-  /** Why not; "" when valid. */
+  /** Why the pair is invalid; "" if it is valid. */
   reason: string;
   /** Whether the key belongs to the first certificate. */
   matches: boolean;
-  /** Whether now lies outside notBefore … notAfter of the first certificate. */
+  /** Whether the current time is outside the first certificate's validity period. */
   expired: boolean;
   notBefore: string;
   notAfter: string;
-  /** `CN=a, O=b` */
+  /** For example `CN=a, O=b`. */
   subject: string;
   dnsNames: string[];
   selfSigned: boolean;
-  /** Of a valid pair, as public_key_info names it: RSA, ECDSA, Ed25519. */
+  /** Set for a valid pair. The names match `public_key_info`: RSA, ECDSA, Ed25519. */
   keyAlgorithm: string;
 }
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
-/** OpenSSL's security level 2, which distributions set: smaller keys make HAProxy refuse its whole configuration. */
+/**
+ * The minimum sizes of OpenSSL's security level 2, which distributions use. A smaller key makes HAProxy reject its
+ * configuration.
+ */
 const MIN_RSA_BITS = 2048;
 const MIN_EC_BITS = 224;
 const CURVE_BITS: Readonly<Record<string, number>> = {
@@ -44,8 +49,8 @@ function blocks(text: string, label: (name: string) => boolean): string[] {
 }
 
 /**
- * Why OpenSSL would stumble over a text although each block that is looked at is good: a block that is cut off, does not begin
- * its line, or is of a kind that HAProxy reads as something else (a certificate among the keys, parameters). "" when it would not.
+ * Finds PEM blocks that make HAProxy's load fail even if the pair itself is valid: a truncated block, one that starts
+ * in the middle of a line, or one of the wrong type, such as a certificate in the key text. Returns the reason, or "".
  */
 function strayBlock(what: string, text: string, kinds: RegExp): string {
   if (text.replaceAll(BLOCK, "").includes("-----")) return `the ${what} text contains a truncated PEM block`;
@@ -61,7 +66,7 @@ function attempt<T>(work: () => T): T | undefined {
   try {
     return work();
   } catch {
-    // The reason is told by the caller: OpenSSL's texts help nobody, and must not quote what they read.
+    // The caller supplies the reason. OpenSSL's messages are unhelpful and could quote key material.
     return undefined;
   }
 }
@@ -73,7 +78,7 @@ function date(text: string): Date | undefined {
 
 const isoText = (at: Date | undefined): string => at?.toISOString().replace(".000Z", "Z") ?? "";
 
-/** Why HAProxy would not take a public key of this kind; "" when it would. */
+/** Returns why the key is too small for HAProxy, or "". */
 function weakness(key: KeyObject): string {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   const type = key.asymmetricKeyType ?? "";
@@ -84,18 +89,20 @@ function weakness(key: KeyObject): string {
   return "";
 }
 
-/** A judgement without regard to the time. */
+/** The part of a certificate's validation that does not depend on the current time. */
 interface PairValidation {
   readonly info: CertificateInfo;
   readonly from: Date | undefined;
   readonly to: Date | undefined;
 }
 
-/** Judgements kept, by digest of both texts: a root that lists certificates judges all of them at each change of one. */
+/**
+ * The size of the validation cache. A root template that lists certificates validates all of them whenever one changes.
+ */
 const KEPT = 8192;
 const validations = new Map<string, PairValidation>();
 
-/** Judges a certificate (chain) and its key, both PEM texts. `now` in milliseconds; without it nothing is expired. */
+/** Validates a PEM certificate chain and its key. `now` is in milliseconds; without it, `expired` is false. */
 export function certificateInfo(certificate: string, keyText: string, now: number | undefined): CertificateInfo {
   const digest = hash("sha256", `${certificate.length}:${certificate}${keyText}`, "base64");
   let validation = validations.get(digest);

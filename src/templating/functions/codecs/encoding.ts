@@ -1,4 +1,4 @@
-/** Encodings, hashes, JSON, YAML and random bytes. */
+/** Template functions for encodings, hashes, JSON, YAML and random bytes. */
 import { createHash, createHmac } from "node:crypto";
 import { parseDocument, visit } from "yaml";
 import { bytesOfText, textOfBytes } from "../../runtime/bytes.ts";
@@ -17,7 +17,7 @@ const hash = (name: string) => (runtime: Runtime, s: string) => (
   createHash(name).update(bytesOfText(s)).digest("hex")
 );
 
-/** A text's bytes, or the bytes of a []byte. */
+/** Converts a scalar or a []byte argument to bytes. */
 function bytesGiven(v: unknown, fn: string): Buffer {
   if (!Array.isArray(v)) return bytesOfText(scalarText(v, fn));
   for (const byte of v as unknown[])
@@ -250,14 +250,14 @@ export const encodingFunctions: readonly TemplateFunction[] = [
   }),
 ];
 
-/** What JSON writes so that it may stand in HTML, as Go's encoder does. */
+/** Escapes the characters that make JSON unsafe inside HTML, as Go's encoder does. */
 const forWeb = (json: string): string =>
   json.replace(/[<>&\u2028\u2029]/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
-/** A whole number: an int where 64 bits hold it, else a float. */
+/** Converts an integer to an int if it fits in 64 bits, otherwise to a float. */
 const exactly = (v: bigint): number | bigint => (BigInt.asIntN(64, v) === v ? short(v) : Number(v));
 
-/** JSON whose whole numbers are exact. */
+/** Parses JSON without losing the precision of 64-bit integers. */
 function exactJson(text: string): unknown {
   const revive = (_: string, v: unknown, { source }: { source?: string }): unknown =>
     typeof v === "number" && source !== undefined && /^-?\d{16,}$/.test(source) ? exactly(BigInt(source)) : v;

@@ -1,4 +1,4 @@
-/** IP networks. */
+/** The template function `cidr_partition`. */
 import { TemplateFault } from "../../runtime/faults.ts";
 import { setMember } from "../../runtime/guards.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
@@ -66,7 +66,7 @@ const contains = (outer: Network, inner: Network): boolean =>
   outer.prefix <= inner.prefix &&
   inner.base >> BigInt(inner.bits - outer.prefix) === outer.base >> BigInt(outer.bits - outer.prefix);
 
-/** Blocks of a network such that every network inside it is a union of whole blocks. */
+/** Splits a network into disjoint blocks, so that each network in `inside` is a union of whole blocks. */
 function partition(network: Network, inside: readonly Network[], runtime: Runtime): Network[] {
   runtime.charge(1 + inside.length);
   const smaller = inside.filter((other) => other.prefix > network.prefix && contains(network, other));

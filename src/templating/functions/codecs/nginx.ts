@@ -1,4 +1,4 @@
-/** Parses NGINX's configuration syntax. It knows no directive. */
+/** Parses NGINX's configuration syntax, without interpreting any directive. */
 import { TemplateFault } from "../../runtime/faults.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { define, type TemplateFunction } from "../define.ts";

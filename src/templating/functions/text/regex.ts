@@ -12,28 +12,28 @@ const cache = new Map<string, RememberedTest>();
 const CACHE_SIZE = 500;
 const LONGEST = 4096;
 /**
- * Answers that are remembered, over all patterns, before those that nobody asked for since the last time are let go. An object that is
- * rendered again, or is named by another one, has its names and addresses asked the same as before.
+ * The number of match results cached across all patterns per generation. A result that goes unused for a whole
+ * generation is evicted. The cache helps because a re-rendered object tests the same names and addresses again.
  */
 const GENERATION = 16_384;
-/** Longest text whose answer is remembered, in characters. */
+/** Results for longer texts, in characters, are not cached. */
 const REMEMBERED_TEXT = 256;
-/** Answers of the present generation. */
+/** The number of cached results in the current generation. */
 let young = 0;
 
 interface RememberedTest {
   readonly test: Test;
-  /** Lets go of what was not asked for since the last time. */
+  /** Starts a new generation, and evicts the results that the last one did not use. */
   readonly age: () => void;
   readonly forget: () => void;
 }
 
-/** A test for an RE2 pattern. Literal text with optional anchors needs no engine. */
+/** Returns a cached test function for an RE2 pattern. A literal with optional anchors bypasses the regex engine. */
 export function regexTest(pattern: string): Test {
   const known = cache.get(pattern);
   if (known !== undefined) return known.test;
   const made = makeTest(pattern);
-  // Pure values by pattern: the oldest go when many patterns are computed.
+  // Templates can compute any number of patterns, so evict the oldest.
   if (cache.size >= CACHE_SIZE) {
     const [oldest, { forget }] = cache.entries().next().value!;
     cache.delete(oldest);
@@ -61,7 +61,10 @@ function literalTest(atStart: boolean, literal: string, atEnd: boolean): Test {
   return (text) => text.includes(literal);
 }
 
-/** The test with its last answers at hand: the engine takes microseconds, and many times that when its code has left the caches. */
+/**
+ * Caches a test's results. The regex engine takes microseconds per match, and far longer when its code is not in the
+ * CPU cache.
+ */
 function remembering(test: Test): RememberedTest {
   let now = new Map<string, boolean>();
   let before = new Map<string, boolean>();
@@ -91,12 +94,12 @@ function remembering(test: Test): RememberedTest {
   };
 }
 
-/** The same text that keeps no other one alive: V8 has parts of a text look into the whole of it. */
+/** Copies a string. In V8, a substring of 13 or more characters keeps its whole parent string alive. */
 function copyString(text: string): string {
   return text.length < 13 ? text : (JSON.parse(JSON.stringify(text)) as string);
 }
 
-/** An RE2 pattern, compiled; a fault for a bad one. */
+/** Compiles an RE2 pattern. Throws TemplateFault if it is invalid or too long. */
 export function compiledRegex(pattern: string): RE2JS {
   if (pattern.length > LONGEST) throw new TemplateFault(`regular expression is longer than ${LONGEST} characters`);
   try {
@@ -109,7 +112,7 @@ export function compiledRegex(pattern: string): RE2JS {
   }
 }
 
-/** `major.minor` of a version text, or undefined. */
+/** Parses the major and minor number of a version. Returns undefined if the text is not a version. */
 function version(text: string): [number, number] | undefined {
   const parts = /^v?(\d+)(?:\.(\d+))?/.exec(text.trim());
   return parts === null ? undefined : [Number(parts[1]), Number(parts[2] ?? 0)];

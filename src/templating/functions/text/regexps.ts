@@ -1,10 +1,13 @@
-/** Regexp values: what regexp() gives. RE2 syntax, linear time, Go's rules for empty matches and replacements. */
+/**
+ * The Regexp objects that `regexp()` returns: RE2 syntax, linear time, and Go's rules for empty matches and
+ * replacements.
+ */
 import type { RE2JS } from "re2js";
 import { hostObject, type HostObject } from "../../runtime/host.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
 import { textOf } from "../../runtime/text.ts";
 
-/** Positions of a match and its groups, start and end by turns; -1 = the group took no part. */
+/** Start and end offsets of a match and then of each group. A group that did not participate has -1. */
 type Match = readonly number[];
 
 function* matches(pattern: RE2JS, text: string): Generator<Match> {
@@ -13,7 +16,7 @@ function* matches(pattern: RE2JS, text: string): Generator<Match> {
   while (matcher.find()) {
     const found: number[] = [];
     for (let group = 0; group <= matcher.groupCount(); group++) found.push(matcher.start(group), matcher.end(group));
-    // An empty match right after another one counts as none.
+    // As in Go, ignore an empty match that directly follows another match.
     if (found[0] === found[1] && found[0] === last) continue;
     last = found[1]!;
     yield found;
@@ -32,7 +35,9 @@ function take<T>(items: Iterable<T>, n: number): T[] {
 const groupText = (text: string, match: Match, group: number): string =>
   match[2 * group] === undefined || match[2 * group]! < 0 ? "" : text.slice(match[2 * group], match[2 * group + 1]);
 
-/** `$1`, `${1}`, `$name`, `${name}` and `$$` in a replacement; the longest name counts, an unknown one is empty. */
+/**
+ * Expands `$1`, `${1}`, `$name`, `${name}` and `$$` in a replacement. Names are greedy; an unknown one expands to "".
+ */
 export function expand(
   replacement: string,
   text: string,
@@ -61,7 +66,7 @@ function replaceMatches(pattern: RE2JS, text: string, by: (match: Match) => stri
   return out + text.slice(at);
 }
 
-/** Makes the value; `source` is what it shows. */
+/** Creates a Regexp object. `source` is the pattern text, which its String method returns. */
 export function makeRegexp(runtime: Runtime, source: string, pattern: RE2JS): HostObject {
   const names = pattern.namedGroups() as Readonly<Record<string, number>>;
   const charge = (text: string): void => runtime.charge(8 + 4 * text.length * (1 + (source.length >> 4)));
@@ -107,7 +112,7 @@ export function makeRegexp(runtime: Runtime, source: string, pattern: RE2JS): Ho
       let at = 0;
       for (const match of matches(pattern, text)) {
         if (n > 0 && parts.length === n - 1) break;
-        // Go does not cut before the first character.
+        // Go does not split before the first character.
         if (match[1] === 0) continue;
         if (match[0] === match[1] && match[0] === text.length) continue;
         parts.push(text.slice(at, match[0]));

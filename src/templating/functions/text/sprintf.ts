@@ -1,4 +1,4 @@
-/** Go's formatting verbs. */
+/** The template function `sprintf`, with Go's formatting verbs. */
 import { bytesOfText } from "../../runtime/bytes.ts";
 import { nanosecondsOf } from "../../runtime/durations.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
@@ -14,9 +14,9 @@ const DIRECTIVE = /%([-+# 0]*)([1-9]\d*|(?:\[\d+\])?\*)?(?:\.((?:\[\d+\])?\*|\d*
 interface Directive {
   readonly verb: string;
   readonly flags: string;
-  /** Negative: left-aligned. */
+  /** A negative width aligns to the left. */
   readonly width: number;
-  /** Negative: none. */
+  /** Negative if no precision is given. */
   readonly precision: number;
 }
 
@@ -136,7 +136,7 @@ function formatString(whole: string, { verb, flags, precision }: Directive): str
   return verb === "X" ? hex.toUpperCase() : hex;
 }
 
-/** A Go literal. The flag `+` escapes everything outside ASCII. */
+/** Quotes text as a Go literal. The flag `+` escapes everything outside ASCII. */
 function quote(text: string, mark: string, flags: string): string {
   const escaped = text.replace(/["'\\]|[^ -~]/gu, (c) => {
     if (c === mark || c === "\\") return `\\${c}`;
@@ -150,7 +150,7 @@ function quote(text: string, mark: string, flags: string): string {
   return mark + escaped + mark;
 }
 
-/** U+FFFD for an invalid code point. */
+/** Returns the character of a code point, or U+FFFD for an invalid one. */
 function character(point: bigint): string {
   return point >= 0 && point <= 0x10ffff ? String.fromCodePoint(Number(point)).toWellFormed() : "\uFFFD";
 }

@@ -1,4 +1,4 @@
-/** Strings. Functions marked lenient take any scalar and make text of it first. */
+/** Template functions for strings. Those with an `any` parameter convert any scalar to a string first. */
 import { createHash } from "node:crypto";
 import { editDistance } from "../../../common/spelling.ts";
 import { TemplateFault } from "../../runtime/faults.ts";
@@ -12,7 +12,7 @@ const SPACE = "\\t-\\r \\u0085\\u00a0\\u1680\\u2000-\\u200a\\u2028\\u2029\\u202f
 const LEADING_SPACE = new RegExp(`^[${SPACE}]+`, "u");
 const STARTS_WITH_SPACE = new RegExp(`^[${SPACE}]`, "u");
 
-/** Without leading and trailing white space as Unicode defines it. */
+/** Removes leading and trailing Unicode whitespace. */
 export function stripped(s: string): string {
   const start = LEADING_SPACE.exec(s)?.[0].length ?? 0;
   let end = s.length;
@@ -21,7 +21,7 @@ export function stripped(s: string): string {
 }
 
 function mapCase(s: string, convert: (c: string) => string): string {
-  // A character whose other case has two characters keeps its own, so that lengths in characters stay.
+  // A character that would map to several, such as ß, is left unchanged, so that the character count stays the same.
   if (!/[^\0-\x7f]/.test(s)) return convert(s);
   return Array.from(s, (c) => {
     const converted = convert(c);
@@ -64,10 +64,10 @@ function trimSet(s: string, cutset: string, left: boolean, right: boolean): stri
 
 const byteIndex = (s: string, at: number): number => (at < 0 ? -1 : byteLength(s.slice(0, at)));
 
-/** What stands between words: all but letters, digits and underscores; beyond ASCII only white space. */
+/** Whether a character separates words: any ASCII character but letters, digits and `_`, and Unicode whitespace. */
 const separates = (c: string): boolean => (c <= "\x7f" ? !/[0-9A-Za-z_]/.test(c) : STARTS_WITH_SPACE.test(c));
 
-/** The first character that separates no words in upper case. */
+/** Uppercases the first character that is not a word separator. */
 function capital(s: string): string {
   let start = 0;
   for (const c of s) {
@@ -77,7 +77,7 @@ function capital(s: string): string {
   return s;
 }
 
-/** Every character after a separator in upper case. */
+/** Uppercases the first character of each word. */
 function capitals(s: string): string {
   let before = " ";
   return Array.from(s, (c) => {
@@ -87,7 +87,7 @@ function capitals(s: string): string {
   }).join("");
 }
 
-/** Words begin at an upper-case letter next to a lower-case one, and after anything that is no letter or digit. */
+/** A new word starts at an uppercase letter next to a lowercase one, and after any character but a letter or digit. */
 function kebab(s: string): string {
   const points = Array.from(s);
   const isLower = (c: string | undefined): boolean => c !== undefined && /^\p{Ll}$/u.test(c);
@@ -104,7 +104,10 @@ function kebab(s: string): string {
 
 const BLANKS_AT_END = /[ \n\r\t\f]+$/;
 
-/** Scriggo's rule: a text of n characters or more (and more than n bytes) is cut at a blank within its first n - 2. */
+/**
+ * Follows Scriggo: a text of at least n characters and more than n bytes is cut at whitespace in its first n - 2
+ * characters.
+ */
 function abbreviated(given: string, n: number): string {
   const s = given.replace(BLANKS_AT_END, "");
   if (byteLength(s) <= n) return s;

@@ -1,7 +1,7 @@
-/** Go's layouts of dates: a layout shows how the reference time `Mon Jan 2 15:04:05 2006 -0700` would be written. */
+/** Go's time layouts. A layout shows how the reference time `Mon Jan 2 15:04:05 2006 -0700` would be written. */
 import { TemplateFault } from "../../runtime/faults.ts";
 
-/** A civil date and time with its zone. */
+/** A calendar date and wall-clock time in a time zone. */
 export interface Civil {
   readonly year: number;
   /** 1 … 12. */
@@ -51,7 +51,7 @@ function fractionText(token: string, nanosecond: number): string {
   return kept === "" ? "" : token[0]! + kept;
 }
 
-/** Writes a time by a layout. */
+/** Formats a time with a Go layout. */
 export function formatLayout(layout: string, t: Civil): string {
   return layout.replace(TOKENS, (token) => {
     switch (token) {
@@ -135,7 +135,7 @@ function tokenPattern(token: string): string {
   return token === "15" || token.length === 2 ? "\\d{2}" : "\\d{1,2}";
 }
 
-/** What a text says, read by a layout. Missing parts are those of January 1st, year 0, midnight, UTC. */
+/** Parses a time with a Go layout. Missing parts default to January 1 of year 0, midnight, UTC. */
 export function parseLayout(layout: string, text: string): Omit<Civil, "weekday" | "yearDay"> {
   const tokens: string[] = [];
   let pattern = "";

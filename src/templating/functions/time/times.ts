@@ -1,4 +1,7 @@
-/** Dates and times. Those that read the clock cannot be used where output is kept: in incremental snippets. */
+/**
+ * Template functions for dates and times. Incremental snippets are cached, so they cannot call those that read the
+ * clock.
+ */
 import { TemplateFault } from "../../runtime/faults.ts";
 import { hostObject, type HostObject } from "../../runtime/host.ts";
 import type { Runtime } from "../../runtime/runtime.ts";
@@ -7,7 +10,7 @@ import { durationOf, makeDuration, nanosecondsOf } from "../../runtime/durations
 import { type Civil, formatLayout, MONTHS, DAYS, parseLayout } from "./layouts.ts";
 
 const SECOND = 1_000_000_000n;
-/** Instants that JavaScript's dates reach, in nanoseconds. */
+/** The range of JavaScript's Date, in nanoseconds before and after 1970. */
 const MAX_NANOSECONDS = 8_640_000_000_000_000n * 1_000_000n;
 /** Go's zero time, January 1st of year 1, in nanoseconds since 1970. */
 const ZERO = -62_135_596_800n * SECOND;
@@ -25,7 +28,7 @@ const fixedZone = (offset: number, abbreviation: string): Zone => ({
   at: () => ({ offset, abbreviation }),
 });
 
-/** A zone of the IANA database. `Local` is UTC: what a template gives must not depend on the machine. */
+/** Looks up an IANA time zone. `Local` is UTC, because output must not depend on the machine. */
 function zoneOf(name: string): Zone {
   if (name === "" || name === "UTC" || name === "Local") return UTC;
   let format: Intl.DateTimeFormat;
@@ -73,7 +76,7 @@ function civil(ns: bigint, zone: Zone): Civil {
   };
 }
 
-/** Instant of civil parts, which may be out of range (month 13 is next January). */
+/** Converts calendar fields to nanoseconds since 1970. Fields may overflow: month 13 is next January. */
 function instant(
   parts: readonly [year: number, month: number, day: number, hour: number, minute: number, second: number],
   nanosecond: number,
@@ -85,7 +88,8 @@ function instant(
   at.setUTCHours(hour, minute, second);
   const local = at.getTime();
   if (Number.isNaN(local)) throw new TemplateFault("date: the year is out of range");
-  // The offset depends on the instant that is looked for: the second look is right but within a gap, where either is.
+  // The UTC offset depends on the instant being computed, so look it up twice. In a daylight-saving gap either offset
+  // will do.
   const guess = zone.at(local - zone.at(local).offset * 1000).offset;
   return BigInt(local - guess * 1000) * 1_000_000n + BigInt(nanosecond);
 }
@@ -162,10 +166,10 @@ function makeTime(ns: bigint, zone: Zone): HostObject {
   return made;
 }
 
-/** RFC 3339 in seconds, as Kubernetes writes times. */
+/** Formats a time as Kubernetes does: RFC 3339 with whole seconds. */
 export const kubernetesTime = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, "Z");
 
-/** The instant of the render; a fault where the host gives none. */
+/** The render time in milliseconds. Throws TemplateFault if the run has no clock. */
 function clockOf(runtime: Runtime, name: string): number {
   const now = runtime.now();
   if (now === undefined) throw new TemplateFault(`${name} is not available: this run has no clock`);
