@@ -197,7 +197,7 @@ plain("admission denies broken policies and the routes that name them", async ()
     );
   assert.is(await admit("routePolicies", "key"), "admitted");
   assert.match(await admit("routePolicies", "mutable"), "Set immutable: true");
-  assert.match(await admit("routePolicies", "malformed"), "spec.sourceAddress.allow is invalid");
+  assert.match(await admit("routePolicies", "malformed"), "spec.sourceAddress.allow[0] is invalid");
   assert.match(await admit("httpRoutes", "missing"), 'the HAProxyRoutePolicy "missing" does not exist');
   assert.is(await admit("httpRoutes", "broken"), "admitted");
 });

@@ -67,6 +67,7 @@ const objects = [
   site("relayed", sticky("/", {}, { retry: { attempts: 2 }, timeouts: { request: "30s" } })),
   site("later", sticky("/", { cookie: { name: "new", path: "/shop" }, idleTimeout: "1m" })),
   site("reserved", sticky("/", { type: "Header", sessionName: "Content-Length" })),
+  site("endless", sticky("/", { absoluteTimeout: "1d" })),
   invalid,
 ];
 
@@ -208,8 +209,10 @@ trafficSuite(
       assert.equal(reasons(rendered, "HTTPRoute default/later"), ["UnsupportedField"]);
     });
 
-    test("a bad name is denied at admission, and otherwise ignored with an Event", async (get, { rendered }) => {
-      for (const name of ["invalid", "reserved"]) {
+    test("a bad name or timeout is denied at admission, and otherwise ignored with an Event", async (get, {
+      rendered,
+    }) => {
+      for (const name of ["invalid", "reserved", "endless"]) {
         assert.equal(await distinct(() => get(name)), ["blue-1", "blue-2", "blue-3"]);
         assert.equal(reasons(rendered, `HTTPRoute default/${name}`), ["InvalidSessionPersistence"]);
       }

@@ -4,7 +4,7 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { configMap, native, opaque } from "../annotations/fixtures.ts";
 import { gateway, listener, problems, routeProblems, statusOf } from "../gateway/objects.ts";
-import { trafficSuite } from "../harness/index.ts";
+import { reasons, trafficSuite } from "../harness/index.ts";
 import { annotated, BCRYPT, withEdge } from "../routes/site.ts";
 import {
   apiKey,
@@ -76,7 +76,9 @@ for (const [kinds, reason, mutable, frozen] of [
     };
     add("missing", /does not exist/);
     add("mutable", /Set immutable: true/, (name) => mutable(name, { [entry]: valid }));
-    add("empty", /unusable|has no entry/, (name) => frozen(name, { other: valid }));
+    add("empty", new RegExp(`"${kind}-empty" (needs the|has no) entry "?${entry}`), (name) =>
+      frozen(name, { other: valid }),
+    );
     for (const [index, text] of malformed.entries())
       add(index, /unusable|malformed|two consumers|weak RSA/, (name) => frozen(name, { [entry]: text }));
   }
@@ -84,7 +86,7 @@ cases.push({ name: "waf", reason: "WAFPolicyNotFound", message: /does not exist/
 
 const forwards = (...headers) => jwt({ forwardClaims: headers.map((header) => ({ claim: "sub", header })) });
 for (const [index, [message, spec]] of [
-  [/allow is invalid/, { sourceAddress: { allow: ["10.0.0.0/33"] } }],
+  [/allow\[1\] is invalid/, { sourceAddress: { allow: ["10.0.0.1", "10.0.0.0/33"] } }],
   [/both lists and a configMapRef/, { sourceAddress: { deny: ["10.0.0.1"], configMapRef: { name: "a" } } }],
   [/needs basic, apiKey or jwt/, { authentication: { satisfy: "any" } }],
   [/header Authorization/, forwards("Authorization")],
@@ -167,6 +169,22 @@ test("a disabled service closes the rule", async () => {
     assert.is(routeProblems(rendered, "app"), "Accepted=False/UnsupportedValue");
     assert.match(await denial(live, "routePolicies", "app"), message);
   }
+});
+
+test("a mistyped target or filter is reported with its fix", async () => {
+  const extensionRef = { group: "haproxy-haptic.org", kind: "RoutePolicy", name: "edge" };
+  const targets = { edge: target("edge"), gateway: target("egde"), listener: target("edge", "htp") };
+  const live = withEdge().put(
+    serviceOf("web"),
+    Object.entries(targets).map(([name, spec]) => policy(name, { ...spec, sourceAddress: { deny: ["10.0.0.1"] } })),
+    site("app", "web", { filters: [{ type: "ExtensionRef", extensionRef }] }),
+  );
+  const rendered = await live.render();
+  assert.equal(
+    Object.keys(targets).map((name) => reasons(rendered, `${KIND} default/${name}`)),
+    [[], ["TargetNotFound"], ["TargetNotFound"]],
+  );
+  assert.match(await denial(live, "httpRoutes", "app"), "and the kind HAProxyRoutePolicy");
 });
 
 test.run();

@@ -5,6 +5,7 @@ templateSnippets:
       {%- import "util-route-sessions" for PodCookie, Session -%}
       {%%
         const token = "^[-!#$%&'*+.^`|~\\w]+$"
+        const durationPattern = `^(\d{1,5}(h|m|s|ms)){1,4}$`
         const protocolHeaders = `host|connection|keep-alive|upgrade|te|trailer|transfer-encoding|expect|(set-)?cookie`
 
         // A rule's name keeps its sessions when the rules are reordered.
@@ -12,8 +13,11 @@ templateSnippets:
           settings := rule.sessionPersistence
           id := sprint(route.kind, "/", route.metadata.namespace, "/", route.metadata.name, "/")
           id += tostring(fallback(rule.name, "#" + position))
-          timeout, _ := parseDuration(fallback(settings.absoluteTimeout, "0s"))
-          session := Session{Seed: tostring(route.metadata.uid) + id, Timeout: toint(timeout.Milliseconds())}
+          session := Session{Seed: tostring(route.metadata.uid) + id}
+          if regex_search(tostring(settings.absoluteTimeout), durationPattern) {
+            timeout, _ := parseDuration(settings.absoluteTimeout)
+            session.Timeout = toint(timeout.Milliseconds())
+          }
           if settings["type"] == "Header" {
             session.IsHeader = true
             session.Name = settings.header.name | fallback(settings.sessionName) | fallback("X-Session")
@@ -41,7 +45,7 @@ templateSnippets:
             return toJSON(abbreviate(session.Name, 60)) + " is no valid name. Use letters, digits, - and _"
           case isReserved:
             return "the name " + toJSON(session.Name) + " is reserved. Choose another"
-          case not regex_search(tostring(fallback(settings.absoluteTimeout, "0s")), `^(\d{1,5}(h|m|s|ms)){1,4}$`):
+          case not regex_search(tostring(fallback(settings.absoluteTimeout, "0s")), durationPattern):
             return "absoluteTimeout must be a duration such as 1h"
           case session.IsPermanent and session.Timeout == 0:
             return "a Permanent cookie needs an absoluteTimeout"

@@ -80,6 +80,8 @@ templateSnippets:
             text = sprint(each.requestRedirect)
           case "ExternalAuth":
             return externalAuthError(each.externalAuth)
+          case "ExtensionRef":
+            return "an ExtensionRef needs the group haproxy-haptic.org and the kind HAProxyRoutePolicy"
           case "URLRewrite", "CORS", "RequestMirror":
             text = sprint(each)
           default:

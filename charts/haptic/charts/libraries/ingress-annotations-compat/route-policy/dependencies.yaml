@@ -119,8 +119,15 @@ templateSnippets:
           return ""
         }
 
+        contents := map[string]string{
+          "apiKey": "the entry keys with one API key per line",
+          "basic": "the entry auth with an htpasswd file (MD5, SHA-1, SHA-crypt or bcrypt)",
+          "jwt": "the entry pubkey.pem with a public key for the JWT algorithm",
+        }
+        needs := []string{}
         for method in []string{"apiKey", "basic", "jwt"} | filter(each => object.spec.authentication[each]) {
           name := tostring(object.spec.authentication[method].secretRef.name)
+          needs = append(needs, toJSON(name) + " needs " + contents[method])
           if message := secretError(method, name); message != "" and not policy.unresolved {
             subject := "spec.authentication." + method + ": the Secret " + toJSON(name)
             policy["unresolved"] = Problem("InvalidCredentialRef", subject + " " + message)
@@ -133,8 +140,7 @@ templateSnippets:
         a := map[string]any{}
         _ = render "route-policy-guards" inherit_context
         if a.closed {
-          needs := "auth with password hashes, keys with API keys, or pubkey.pem with a key for the JWT algorithm"
-          message := "spec.authentication: a Secret is unusable. It needs " + needs
+          message := "spec.authentication: a Secret is unusable. " + join(needs, ", and ")
           policy["unresolved"] = Problem("InvalidCredentialRef", message)
         }
       -%%}

@@ -178,6 +178,13 @@ templateSnippets:
                 expected = "the name of a Secret in the policy's namespace"
               }
             }
+            if expected != "" and entry["type"] == "networks" {
+              for index, address := range toStringSlice(given) {
+                if _, wanted := ParseValue(entry, address); wanted != "" {
+                  return nil, sprintf("spec.%s[%d] is invalid. Use an IP address or a CIDR", field, index)
+                }
+              }
+            }
             if expected != "" {
               return nil, "spec." + field + " is invalid. Use " + expected
             }

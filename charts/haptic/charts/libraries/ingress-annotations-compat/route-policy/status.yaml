@@ -1,7 +1,10 @@
 templateSnippets:
   status-patches-610-route-policies:
     requires: [gatewayClasses, gateways, referenceGrants, routePolicies]
-    incremental: {source: routePolicies, consumes: [gateway-parents, route-inputs, routes], effects: [statusPatch]}
+    incremental:
+      source: routePolicies
+      consumes: [gateway-parents, route-inputs, routes]
+      effects: [recordEvent, statusPatch]
     template: |
       {%- import "util-gateway" -%}
       {%- import "util-gateway-status-entries" for PatchStatusEntries -%}
@@ -51,6 +54,9 @@ templateSnippets:
             problem = Problem("TargetNotFound", "The Gateway " + ref.name + " does not exist")
           } else if listener != "" and map_extract(toSlice(parent.listeners), "name") not contains listener {
             problem = Problem("TargetNotFound", "The Gateway " + ref.name + " has no listener " + listener)
+          }
+          if problem.reason == "TargetNotFound" {
+            recordEvent(object, "TargetNotFound", problem.message + ". It is not protected. Check spec.targetRefs.")
           }
           wide, narrow := TargetingPolicies(gateway, listener)
           precedence := []string{"the rule's policy"}
