@@ -1,7 +1,8 @@
 /** Who may get which entry, and who may talk to Varnish and the origin port. */
 import * as assert from "uvu/assert";
-import { opaque } from "../annotations/fixtures.ts";
-import { send, startBackend, workload } from "../harness/index.ts";
+import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
+import { native, opaque, withTls } from "../annotations/fixtures.ts";
+import { ingress, send, startBackend, workload } from "../harness/index.ts";
 import { serve } from "../harness/proxy.ts";
 import { APIS, basic, BCRYPT } from "../routes/site.ts";
 import { cached, cacheSuite, ORIGIN_PORT, SHARD_PORT, startOrigin, TOKEN, web } from "./fleet.ts";
@@ -11,7 +12,16 @@ const auth = await startBackend("auth", {
   handle: ({ headers }, response) => (response.statusCode = headers["x-session"] ? 200 : 401),
 });
 const login = { "auth-type": "basic", "auth-secret": "users" };
+const authority = await createAuthority("ca", new Date());
+const mutual = {
+  "auth-tls-secret": "ca",
+  "auth-tls-verify-client": "optional",
+  "cache-enable": true,
+  "cache-ttl": 600,
+};
 const objects = [
+  opaque("ca", { "ca.crt": authority.certificate }),
+  ingress("mutual", { "mutual.test/": "web" }, withTls, native(mutual)),
   workload(other),
   workload(auth),
   opaque("users", { auth: `ann:${BCRYPT}\nbob:${BCRYPT}` }),
@@ -91,6 +101,16 @@ cacheSuite("cache isolation", objects, { extraContext: { annotations: { allowSni
       assert.is(serials.size, targets.length);
     });
   }
+
+  test("client certificates never share an entry, even with the same subject", async ({ results }) => {
+    const requests = [{ tls: true, port: 8443 }];
+    for (const name of ["ann", "ann", "bob"]) {
+      const { certificate, key } = await authority.issue([name], "client");
+      requests.push({ tls: { cert: certificate, key }, port: 8443 });
+    }
+    assert.is(await results("mutual", requests), "MISS MISS MISS MISS");
+    assert.is(await results("mutual", requests), "HIT HIT HIT HIT");
+  });
 
   test("a hit counts against the rate limit", async ({ get }) => {
     const outcomes = [];
