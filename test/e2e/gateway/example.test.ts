@@ -69,7 +69,7 @@ test("the Gateway example serves its route, reports status, takes changes withou
     const targetRefs = [{ group: "gateway.networking.k8s.io", kind: "Gateway", name: "edge" }];
     assert.match(
       await createPolicy({ targetRefs, sourceAddress: { allow: ["10.0.0.0/33"] } }).then(() => "admitted", String),
-      "spec.sourceAddress.allow is invalid",
+      "spec.sourceAddress.allow[0] is invalid",
     );
     await createPolicy({ targetRefs, request: { allowedMethods: ["POST"] } });
     const ancestor = () => api.objects.get({ apiVersion, kind, name: "edge" }).status?.ancestors?.[0];
