@@ -1,6 +1,8 @@
 /**
- * The agent: owner of one pod's file tree and of its way to HAProxy. Recovers what a kill left, finds the worker, brings
- * it to the claimed set, then takes one apply at a time; files follow by folds, reloads are paced.
+ * The agent's root machine. It owns the files and runtime sockets of one HAProxy pod. It recovers from a crash,
+ * connects to the worker and brings it up to date, then runs one apply at a time. Files are written later, at
+ * checkpoints (`fold`), and reloads are rate limited.
+ *
  * Reads: APPLY.REQUESTED and START.REQUESTED (the HTTP server and the local socket), WORKER.LOST (the connection ended),
  * REMOVALS.QUEUED (an apply left servers or backends to remove).
  * Emits: nothing; requests are answered by its actions and actors.

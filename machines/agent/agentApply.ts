@@ -1,5 +1,7 @@
 /**
- * One apply inside the agent: verify, write the journal entry, run the operations, make it the tail and answer.
+ * Runs one apply in the agent: validates the request, writes a journal entry, runs the runtime operations, commits and
+ * responds.
+ *
  * Reads: nothing but the answers of its actors. Emits: nothing; its output tells the agent whether a reload must follow
  * (the requester is answered by then, unless a reload follows).
  */

@@ -1,7 +1,9 @@
 /**
- * One drain. HAProxy reports "not ready" and serves until no new connection has come for the quiet period. It then closes
- * client connections after their next response, until none is idle. After that, or at the limit, the caller is answered
- * and may stop HAProxy. The agent disconnects once HAProxy stops listening, because its connection would keep it alive.
+ * Drains HAProxy before shutdown. HAProxy reports "not ready" and serves until no new connection has arrived for the
+ * quiet period. It then closes client connections after their next response, until none is idle. After that, or at the
+ * time limit, the caller gets a response and may stop HAProxy. The agent disconnects once HAProxy stops listening,
+ * because its connection would keep HAProxy alive.
+ *
  * Lives from the wish to drain until HAProxy has been let go, or was not stopped after all.
  * Reads: nothing. Emits: nothing; `answer` tells how the drain ended.
  */

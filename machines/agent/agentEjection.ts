@@ -1,6 +1,7 @@
 /**
  * Takes failing servers out of the rotation and brings them back, in rounds. Runs as long as the agent. A round without
  * failures costs two runtime commands, however many backends there are.
+ *
  * Reads: nothing. Emits: nothing.
  */
 import { fromPromise, setup } from "xstate";

@@ -1,6 +1,7 @@
 /**
  * Stops old workers that have had only idle connections at two inspections in a row. By then, every busy client has
  * moved to the new worker, and the others see an ordinary keep-alive timeout. Runs as long as the agent.
+ *
  * Reads: WORKER.REPLACED (a reload, or a newly found worker). Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";

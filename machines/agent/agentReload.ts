@@ -1,6 +1,8 @@
 /**
- * One reload inside the agent: put the set into the files, ask the master, hear the verdict, find the new worker; on a
- * refusal bring the former set back, and load it again if the worker had taken operations of the refused one.
+ * Runs one reload in the agent: writes the files, asks the HAProxy master to reload, and connects to the new worker. If
+ * HAProxy rejects the files, it restores the previous ones, and reloads those if the worker had already run operations
+ * of the rejected apply.
+ *
  * Reads: nothing but the answers of its actors. Emits: nothing; its output says how it ended.
  */
 import { assign, fromPromise, setup } from "xstate";

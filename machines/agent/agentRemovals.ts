@@ -1,6 +1,7 @@
 /**
  * Deletes servers and backends from the worker once their streams have ended. Runs while the worker is known, and
  * starts with the deletions that an earlier agent process left.
+ *
  * Reads: REMOVALS.QUEUED (an apply removed more). Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";

@@ -1,5 +1,5 @@
 /**
- * Follows the configuration object and the libraries it refers to, and assembles them.
+ * Watches the HAProxyTemplateConfig and the libraries that it references, and assembles them into one configuration.
  *
  * Lives with the process.
  * Reads: SOURCE.CHANGED, SOURCE.GONE, from its own stream actor only.

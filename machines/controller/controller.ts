@@ -1,5 +1,6 @@
 /**
- * The root: which component lives how long.
+ * The controller's root machine. It starts, restarts and stops all components, and tests each new configuration before
+ * activating it. An accepted configuration is called an iteration.
  *
  * process: configLoader, discovery, leaderElection (and the watchers, shared by reference count).
  * iteration (one accepted configuration): reconciler.

@@ -1,5 +1,5 @@
 /**
- * Fetches the sources of `http.Fetch` and validates new content, both beside reconciliation.
+ * Fetches the sources of `http.Fetch` and validates new content, without blocking reconciliation.
  *
  * Lives with the process.
  * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.

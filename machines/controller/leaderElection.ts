@@ -1,6 +1,6 @@
 /**
- * Which replica leads: it alone holds the Lease and works on the pods. Without election (`enabled: false`) this replica leads whoever
- * holds the Lease (`standalone`); the epoch of its term is taken by the same rule.
+ * Elects the leader: the one replica that holds the Lease and deploys to the pods. With `enabled: false`, this replica
+ * leads regardless of the Lease's holder, and picks the epoch of its term by the same rule.
  *
  * Lives with the process, beside what lives with the term: a renewal re-enters `held`, and nobody else hears of it.
  * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REFUSED, TERM.DEPOSED, CONTROLLER.STOPPING; from its own watch LEASE.SEEN.

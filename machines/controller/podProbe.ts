@@ -1,5 +1,5 @@
 /**
- * Asks one candidate pod's agent who it is, until it answers.
+ * Requests the HAProxy version from one candidate pod's agent, and retries until it responds.
  *
  * Child of `discovery`, one a candidate; ends when the candidate is gone.
  * Reports (to its parent): POD.ADMITTED, POD.REJECTED.

@@ -1,5 +1,5 @@
 /**
- * Turns what happened into reasons to render.
+ * Turns events, such as resource and pod changes, into render triggers.
  *
  * Lives with one iteration (an accepted configuration).
  * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED.

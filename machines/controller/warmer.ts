@@ -1,5 +1,6 @@
 /**
- * Keeps the render graph of a replica warm that does not lead: it renders what the leader renders, and nothing comes of it.
+ * Runs the same renders on a standby replica as the leader does, without deploying them, so that its render cache is
+ * warm at a failover.
  *
  * Lives with the time between two terms of this replica.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED.

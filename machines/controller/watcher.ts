@@ -1,5 +1,6 @@
 /**
- * Watches one resource: one list+watch stream, folded into its stores outside XState, and the debounce of its changes.
+ * Runs the list and watch stream of one resource, and debounces its changes. The stream updates the stores outside
+ * XState.
  *
  * Lives with the process (shared by reference count between configurations that watch the same thing).
  * Reads: STREAM.SYNCED, STREAM.DIRTY, STREAM.FAULTED, STREAM.RECOVERED, from its own stream actor only.

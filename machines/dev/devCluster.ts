@@ -1,5 +1,5 @@
 /**
- * `haptic dev`: the order in which a whole cluster on this machine comes up, and goes.
+ * Starts and stops the parts of the local `haptic dev` cluster in order.
  *
  * Root of its process.
  * Reads: CLUSTER.STOP, POD.CHANGED (from its pods), CONTAINER.CHANGED (from the controllers' containers).

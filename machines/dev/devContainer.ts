@@ -1,5 +1,6 @@
 /**
- * One container of a pod on this machine: a process that is started, probed, and started again when it ends, as a kubelet does.
+ * Runs one container of `haptic dev` as a local process. Like a kubelet, it probes the process and restarts it when it
+ * exits.
  *
  * Child of `devPod`.
  * Reads: CONTAINER.STOP (from its parent), PROBE.PASSED, PROBE.FAILED (from its probe).

@@ -1,5 +1,5 @@
 /**
- * One HAProxy pod on this machine: an agent's and a HAProxy's container, and the Pod object that tells of them.
+ * Runs one HAProxy pod of `haptic dev`: the agent and HAProxy containers. It reports their state in the Pod's status.
  *
  * Child of `devCluster`.
  * Reads: POD.STOP (from its parent), CONTAINER.CHANGED (from its containers).

@@ -1,6 +1,6 @@
 /**
- * Plays the cluster's own controllers for the demo's workloads: brings sample backends, Pods and EndpointSlices to what the
- * Deployments and Services say, and looks again after each change.
+ * Stands in for Kubernetes' workload controllers in `haptic dev`: keeps sample backends, Pods and EndpointSlices in
+ * line with the Deployments and Services.
  *
  * Lives with `devCluster`'s `running`.
  * Reads: WORKLOADS.CHANGED (from its watches and from pods that came or went).

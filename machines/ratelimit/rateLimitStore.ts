@@ -1,6 +1,7 @@
 /**
  * The rate limiter's connection to Valkey. The store is used only in `ready`. In every other state requests are
  * answered at once as degraded, so that a hanging store delays only the requests that were already waiting for it.
+ *
  * Reads: nothing. Emits: nothing.
  */
 import { assign, fromPromise, setup } from "xstate";

@@ -7,6 +7,7 @@
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { chartOf, toMermaid } from "./model.ts";
+import { splitIntoPictures } from "./pictures.ts";
 import { toSvg } from "./svg.ts";
 import { describeChange } from "./diff.ts";
 import { loadMachines } from "./load.ts";
@@ -28,14 +29,23 @@ const directory = new URL("../../machines/diagrams/", import.meta.url);
 const check = process.argv.includes("--check");
 mkdirSync(directory, { recursive: true });
 
+/** Returns the first paragraph of the file's header comment. */
+function readPurpose(file: string): string {
+  const source = readFileSync(new URL(`../${file}`, directory), "utf8");
+  const paragraph = /^\/\*\*\n((?: \* .+\n)+)/.exec(source)?.[1];
+  if (paragraph === undefined) throw new Error(`machines/${file} must start with a comment that states its purpose`);
+  return paragraph.replaceAll(/^ \* /gm, "").trimEnd();
+}
+
 const wanted = new Map<string, string>();
 for (const { file, machine } of await loadMachines()) {
-  const chart = chartOf(machine);
-  wanted.set(
-    `${machine.id}.md`,
-    `# ${machine.id}\n\nGenerated from \`machines/${file}\` by \`npm run charts\`; do not edit.\n\n\`\`\`mermaid\n${toMermaid(chart)}\`\`\`\n`,
+  const pictures = splitIntoPictures(chartOf(machine));
+  const sections = pictures.map(
+    (picture, index) => `${index === 0 ? "" : `## ${picture.id}\n\n`}\`\`\`mermaid\n${toMermaid(picture)}\`\`\``,
   );
-  wanted.set(`${machine.id}.svg`, await toSvg(chart));
+  const origin = `Generated from \`machines/${file}\` by \`npm run charts\`; do not edit.`;
+  wanted.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
+  wanted.set(`${machine.id}.svg`, await toSvg(pictures));
 }
 
 let drift = 0;

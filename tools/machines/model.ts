@@ -7,6 +7,10 @@ export interface ChartTransition {
   readonly actions: readonly string[];
   /** Id of the target state; undefined = stays. */
   readonly target: string | undefined;
+  /** Names the real target when the picture has no arrow that ends at it. */
+  readonly targetLabel?: string;
+  /** The ids by which the live page highlights this arrow, one for each merged transition. */
+  readonly edgeIds?: readonly string[];
 }
 
 export interface ChartNode {
@@ -15,6 +19,8 @@ export interface ChartNode {
   readonly type: AnyStateNode["type"];
   /** Id of the initial child. */
   readonly initial?: string;
+  /** A placeholder for a state of another picture. */
+  readonly isReference?: boolean;
   readonly entry: readonly string[];
   readonly exit: readonly string[];
   readonly invoke: readonly string[];
@@ -22,10 +28,18 @@ export interface ChartNode {
   readonly states: readonly ChartNode[];
 }
 
+interface ActionReference {
+  readonly type?: string;
+  readonly params?: unknown;
+  readonly event?: { readonly type?: string };
+  readonly delay?: unknown;
+}
+
 const nameOf = (reference: unknown): string => {
   if (typeof reference === "string") return reference;
-  const { type, params } = reference as { type?: string; params?: unknown };
+  const { type, params, event, delay } = reference as ActionReference;
   if (type === undefined) return "inline";
+  if (type === "xstate.raise" && delay === undefined && event?.type !== undefined) return `raise(${event.type})`;
   return typeof params === "object" && params !== null ? `${type}(${Object.values(params).join(", ")})` : type;
 };
 
@@ -75,24 +89,48 @@ const visit = (node: AnyStateNode): ChartNode => {
 
 export const chartOf = (machine: AnyStateMachine): ChartNode => visit(machine.root);
 
-export const labelOf = ({ event, guard, actions }: ChartTransition): string =>
-  `${event}${guard === undefined ? "" : ` [${guard}]`}${actions.length === 0 ? "" : ` / ${actions.join(", ")}`}`;
+const LABEL_COLUMNS = 20;
+const FACT_COLUMNS = 110;
 
-/** What a state shows beside its name: invokes, entry, exit, transitions that stay. */
-export const factsOf = (node: ChartNode): string[] => [
-  ...node.invoke.map((invoke) => `invoke ${invoke}`),
-  ...node.entry.map((action) => `entry / ${action}`),
-  ...node.exit.map((action) => `exit / ${action}`),
-  ...node.transitions
-    // The root has no box around it in which an edge of its own could begin.
-    .filter((transition) => transition.target === undefined || !node.id.includes("."))
-    .map((transition) => `${labelOf(transition)}${transition.target === undefined ? "" : ` → ${transition.target}`}`),
+/** Joins words into lines of at most `columns` characters. A longer word gets a line of its own. */
+function wrap(words: readonly string[], columns: number): string[] {
+  const lines: string[] = [];
+  for (const word of words) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + word.length < columns) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
+}
+
+const wordsOf = ({ event, guard, actions, targetLabel }: ChartTransition): string[] => [
+  ...event.split(/(?<=,) /),
+  ...(guard === undefined ? [] : [`[${guard}]`]),
+  ...(actions.length === 0 ? [] : `/ ${actions.join(", ")}`.split(/(?<=,) /)),
+  ...(targetLabel === undefined ? [] : [`→ ${targetLabel}`]),
 ];
+
+/** The lines of an arrow's label. */
+export const labelOf = (transition: ChartTransition): string[] => wrap(wordsOf(transition), LABEL_COLUMNS);
+
+/** The lines below a state's name: its invokes, entry and exit actions, and transitions without an arrow. */
+export const factsOf = (node: ChartNode): string[] =>
+  [
+    ...node.invoke.map((invoke) => [`invoke ${invoke}`]),
+    ...node.entry.map((action) => [`entry / ${action}`]),
+    ...node.exit.map((action) => [`exit / ${action}`]),
+    ...node.transitions.filter(({ target }) => target === undefined).map(wordsOf),
+  ].flatMap((words) =>
+    wrap(words, node.states.length === 0 ? 2 * LABEL_COLUMNS : FACT_COLUMNS).map((line, index) =>
+      index === 0 ? line : `… ${line}`,
+    ),
+  );
 
 /** Mermaid reads `:` as the end of a name, and `"` as the end of a text. */
 const mermaidText = (text: string): string => text.replaceAll(":", "∶").replaceAll('"', "'");
 const mermaidId = (id: string): string => id.replace(/[^A-Za-z0-9_]/g, "_");
 
+/** Prints one picture of `splitIntoPictures`. */
 export function toMermaid(root: ChartNode): string {
   const lines: string[] = ["stateDiagram-v2"];
   /** Mermaid cannot draw an edge between states of two composites inside one of them: those go last, at the root. */
@@ -115,7 +153,7 @@ export function toMermaid(root: ChartNode): string {
     for (const child of node.states) {
       for (const transition of child.transitions) {
         if (transition.target === undefined) continue;
-        const line = `${mermaidId(child.id)} --> ${mermaidId(transition.target)}: ${mermaidText(labelOf(transition))}`;
+        const line = `${mermaidId(child.id)} --> ${mermaidId(transition.target)}: ${labelOf(transition).map(mermaidText).join("<br/>")}`;
         if (node.states.some((state) => state.id === transition.target)) lines.push(`${pad}  ${line}`);
         else last.push(`  ${line}`);
       }
@@ -124,9 +162,5 @@ export function toMermaid(root: ChartNode): string {
   };
 
   print(root, 1);
-  for (const transition of root.transitions) {
-    if (transition.target === undefined) continue;
-    last.push(`  ${mermaidId(root.id)} --> ${mermaidId(transition.target)}: ${mermaidText(labelOf(transition))}`);
-  }
   return `${[...lines, ...last].join("\n")}\n`;
 }

@@ -1,4 +1,4 @@
-/** Lays a chart out with ELK and draws it as an SVG whose states carry `data-id`, so that the live page can colour them. */
+/** Lays out a statechart with ELK and draws it as an SVG. States carry `data-id`, so that the live page can highlight them. */
 import elkModule from "elkjs/lib/elk.bundled.js";
 import type { ElkEdgeSection, ElkExtendedEdge, ElkNode } from "elkjs/lib/elk-api.js";
 import { factsOf, labelOf } from "./model.ts";
@@ -6,7 +6,8 @@ import type { ChartNode } from "./model.ts";
 
 const Elk = elkModule as unknown as new () => { layout(graph: ElkNode): Promise<ElkNode> };
 const LINE = 16;
-const widthOf = (text: string): number => Math.ceil(text.length * 6.7) + 16;
+/** Estimates the width in pixels. Capital letters are wider. */
+const widthOf = (text: string): number => Math.ceil(text.length * 6.5 + text.replace(/[^A-Z]/g, "").length * 1.6) + 16;
 const escape = (text: string): string => text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 const round = (value: number): string => value.toFixed(1);
 
@@ -23,22 +24,28 @@ const ORDERED = {
   "elk.layered.cycleBreaking.strategy": "MODEL_ORDER",
 };
 
-const toElk = (node: ChartNode, ordered: boolean): ElkNode => {
+/** NETWORK_SIMPLEX keeps arrows straight. SIMPLE bends more of them, but gives a narrower picture. */
+type Placement = "NETWORK_SIMPLEX" | "SIMPLE";
+const PAGE_WIDTH = 1_000;
+
+const toElk = (node: ChartNode, ordered: boolean, placement: Placement): ElkNode => {
   const facts = factsOf(node);
   const height = 26 + facts.length * LINE;
   const width = Math.max(70, widthOf(node.key) + 10, ...facts.map(widthOf));
   if (node.states.length === 0) return { id: node.id, width, height: Math.max(34, height) };
-  const children = node.states.map((child) => toElk(child, ordered));
+  const children = node.states.map((child) => toElk(child, ordered, placement));
   const edges: ElkExtendedEdge[] = node.states.flatMap((child) =>
     child.transitions.flatMap((transition, index) => {
       if (transition.target === undefined) return [];
-      const text = labelOf(transition);
+      const label = labelOf(transition);
       return [
         {
-          id: `${child.id}#${index}`,
+          id: transition.edgeIds?.join(" ") ?? `${child.id}@summary${index}`,
           sources: [child.id],
           targets: [transition.target],
-          labels: [{ text, width: widthOf(text), height: LINE }],
+          labels: [
+            { text: label.join("\n"), width: Math.max(...label.map(widthOf)) - 12, height: label.length * LINE },
+          ],
         },
       ];
     }),
@@ -53,7 +60,9 @@ const toElk = (node: ChartNode, ordered: boolean): ElkNode => {
     edges,
     layoutOptions: {
       "elk.algorithm": "layered",
-      "elk.direction": node.type === "parallel" ? "RIGHT" : "DOWN",
+      "elk.direction": "DOWN",
+      "elk.aspectRatio": "0.8",
+      "elk.layered.nodePlacement.strategy": placement,
       "elk.padding": `[top=${height + 8},left=14,bottom=14,right=14]`,
       "elk.nodeSize.constraints": "MINIMUM_SIZE",
       "elk.nodeSize.minimum": `(${width}, 60)`,
@@ -65,8 +74,14 @@ const toElk = (node: ChartNode, ordered: boolean): ElkNode => {
   };
 };
 
-/** Byte-identical for equal charts, on any machine. */
-export async function toSvg(root: ChartNode): Promise<string> {
+interface Drawing {
+  readonly width: number;
+  readonly height: number;
+  readonly elements: readonly string[];
+}
+
+/** Draws one picture, starting `offset` pixels from the top. */
+async function drawPicture(root: ChartNode, offset: number, placement: Placement): Promise<Drawing> {
   const nodes = new Map<string, ChartNode>();
   const index = (node: ChartNode): void => {
     nodes.set(node.id, node);
@@ -76,18 +91,17 @@ export async function toSvg(root: ChartNode): Promise<string> {
   const ordered = !crosses(root);
   const layout = await new Elk().layout({
     id: "@page",
-    children: [toElk(root, ordered)],
+    children: [toElk(root, ordered, placement)],
     layoutOptions: {
       "elk.algorithm": "layered",
       "elk.hierarchyHandling": ordered ? "SEPARATE_CHILDREN" : "INCLUDE_CHILDREN",
       "elk.randomSeed": "1",
-      // Where composites are laid out together this one direction holds for all: downwards they fit a page, regions go side by side.
-      ...(!ordered && root.type !== "parallel" && { "elk.direction": "DOWN" }),
+      "elk.direction": "DOWN",
     },
   });
   const boxes: string[] = [];
   const lines: string[] = [];
-  const origins = new Map<string, readonly [number, number]>([["@page", [0, 0]]]);
+  const origins = new Map<string, readonly [number, number]>([["@page", [0, offset]]]);
 
   const path = ({ startPoint, bendPoints, endPoint }: ElkEdgeSection, x: number, y: number): string =>
     [startPoint, ...(bendPoints ?? []), endPoint]
@@ -109,8 +123,10 @@ export async function toSvg(root: ChartNode): Promise<string> {
           `<text x="${round(x + 10)}" y="${round(y + 34 + line * LINE)}" class="f">${escape(fact)}</text>`,
       )
       .join("");
+    const attributes =
+      node.isReference === true ? 'class="reference"' : `class="state ${node.type}" data-id="${escape(node.id)}"`;
     boxes.push(
-      `<g class="state ${node.type}" data-id="${escape(node.id)}"><rect x="${round(x)}" y="${round(y)}" ` +
+      `<g ${attributes}><rect x="${round(x)}" y="${round(y)}" ` +
         `width="${round(box.width ?? 0)}" height="${round(box.height ?? 0)}" rx="8"/>` +
         `<text x="${round(x + 10)}" y="${round(y + 18)}" class="k">${escape(node.key)}</text>${facts}</g>`,
     );
@@ -121,29 +137,45 @@ export async function toSvg(root: ChartNode): Promise<string> {
       const container = (edge as { container?: string }).container ?? box.id;
       const [x, y] = origins.get(container) ?? [0, 0];
       for (const section of edge.sections ?? []) {
-        lines.push(`<path d="${path(section, x, y)}" class="e" data-edge="${escape(edge.id)}" marker-end="url(#a)"/>`);
+        for (const id of edge.id.split(" ")) {
+          lines.push(`<path d="${path(section, x, y)}" class="e" data-edge="${escape(id)}" marker-end="url(#a)"/>`);
+        }
       }
       for (const label of edge.labels ?? []) {
-        lines.push(
-          `<text x="${round(x + (label.x ?? 0))}" y="${round(y + (label.y ?? 0) + 12)}" class="l">${escape(label.text ?? "")}</text>`,
-        );
+        for (const [row, text] of (label.text ?? "").split("\n").entries()) {
+          const baseline = y + (label.y ?? 0) + 12 + row * LINE;
+          lines.push(`<text x="${round(x + (label.x ?? 0))}" y="${round(baseline)}" class="l">${escape(text)}</text>`);
+        }
       }
     }
     for (const child of box.children ?? []) drawEdges(child);
   };
-  for (const child of layout.children ?? []) draw(child, 0, 0);
+  for (const child of layout.children ?? []) draw(child, 0, offset);
   drawEdges(layout);
 
-  const width = Math.ceil(layout.width ?? 0);
-  const height = Math.ceil(layout.height ?? 0);
+  return { width: Math.ceil(layout.width ?? 0), height: Math.ceil(layout.height ?? 0), elements: [...boxes, ...lines] };
+}
+
+/** Stacks the pictures in one SVG. Equal pictures give identical bytes on any machine. */
+export async function toSvg(pictures: readonly ChartNode[]): Promise<string> {
+  const elements: string[] = [];
+  let width = 0;
+  let height = 0;
+  for (const picture of pictures) {
+    const straight = await drawPicture(picture, height, "NETWORK_SIMPLEX");
+    const drawing = straight.width <= PAGE_WIDTH ? straight : await drawPicture(picture, height, "SIMPLE");
+    elements.push(...drawing.elements);
+    width = Math.max(width, drawing.width);
+    height += drawing.height;
+  }
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" width="${width}" height="${height}">`,
     '<defs><marker id="a" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="8" markerHeight="8" orient="auto">' +
       '<path d="M0 0L8 4L0 8z"/></marker></defs>',
     "<style>rect{fill:#fff;stroke:#334155}text{font:12px ui-sans-serif,system-ui,sans-serif}.k{font-weight:600}" +
-      ".f,.l{fill:#475569}.e{fill:none;stroke:#475569}.on>rect{fill:#dbeafe;stroke:#1d4ed8;stroke-width:2}</style>",
-    ...boxes,
-    ...lines,
+      ".f,.l{fill:#475569}.e{fill:none;stroke:#475569}.on>rect{fill:#dbeafe;stroke:#1d4ed8;stroke-width:2}" +
+      ".reference>rect{stroke-dasharray:4 3}</style>",
+    ...elements,
     "</svg>",
     "",
   ].join("\n");

@@ -1,5 +1,5 @@
 /**
- * Renders: one at a time, the newest wins, no reason is lost.
+ * Runs the leader's renders, one at a time. Triggers that arrive during a render are merged into the next one.
  *
  * Lives with a term; takes over the warm render graph of the serving iteration.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED, PODS.SETTLED.

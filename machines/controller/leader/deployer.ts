@@ -1,5 +1,5 @@
 /**
- * Fans a deployment out: one child `podApply` a pod, each with its own newest-wins slot.
+ * Sends each deployment to all HAProxy pods and collects the results. It runs one `podApply` child for each pod.
  *
  * Lives with a term.
  * Reads: DEPLOYMENT.SCHEDULED, PLAN.PASSED, PLAN.ABANDONED, PODS.CHANGED; from its children POD.SETTLED, POD.DEPOSED.

@@ -1,5 +1,5 @@
 /**
- * Asks for a look at every pod when nothing was deployed for an interval.
+ * Requests a drift check of every pod when no deployment has completed for the configured interval.
  *
  * Lives with a term.
  * Reads: DEPLOYMENT.COMPLETED (any deployment looked at the pods, so the timer starts anew), ITERATION.ACCEPTED (brings the

@@ -1,5 +1,6 @@
 /**
- * Writes queued Kubernetes Events in batches, and repeats standing warnings, because the API server deletes Events after an hour.
+ * Writes queued Kubernetes Events in batches, and repeats active warnings, because the API server deletes Events after
+ * an hour.
  *
  * Lives with a term.
  * Reads: EVENTS.QUEUED from its queue. Emits: EVENTS.RECORDED, EVENTS.FAILED.

@@ -1,5 +1,6 @@
 /**
- * Brings one HAProxy pod to a plan, and keeps its plan blob and its rollback baseline up to date.
+ * Deploys plans to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a validated plan to be
+ * the pod's rollback target.
  *
  * Child of `deployer`, one an admitted pod.
  * Reads (from its parent): POD.APPLY, POD.PROMOTE, POD.REVERT. Reports (to its parent): POD.SETTLED, POD.DEPOSED.

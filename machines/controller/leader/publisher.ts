@@ -1,5 +1,6 @@
 /**
- * Publishes what is in force as objects that people and tools read: the accepted configuration, its files, and what each pod runs.
+ * Publishes the accepted configuration, its files and each pod's deployed plan as Kubernetes objects, for users and
+ * tools to read.
  *
  * Lives with a term.
  * Reads: whatever may change what is published (publisherReads).

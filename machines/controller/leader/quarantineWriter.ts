@@ -1,5 +1,6 @@
 /**
- * Stores the quarantine after it changed, so that a restarted or newly elected controller gives the same answers.
+ * Stores the list of quarantined objects after it changes, so that a restarted or newly elected controller excludes the
+ * same objects.
  *
  * Lives with a term.
  * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them, and a term's first render has taken over

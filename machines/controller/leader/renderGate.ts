@@ -1,5 +1,6 @@
 /**
- * Has HAProxy judge every plan, beside its deployment when all is well, before it otherwise.
+ * Validates plans with `haproxy -c`. While checks pass (`open`), plans are deployed at once and checked in the
+ * background. In all other states a plan must pass before it is deployed.
  *
  * Lives with a term.
  * Reads: PLAN.RENDERED, POD.FAILED.

@@ -1,5 +1,6 @@
 /**
- * One deployment in flight, one waiting, the newest wins. No rate limit: reloads are paced by the agents.
+ * Schedules deployments: one runs at a time, and only the newest plan waits. There is no rate limit here, because the
+ * agents limit reloads.
  *
  * Lives with a term.
  * Reads: PLAN.RELEASED, PLAN.EXPEDITED, PLAN.REFUSED, PODS.CHANGED, DEPLOYMENT.COMPLETED.

@@ -1,6 +1,6 @@
 /**
- * Writes the `Validated` condition of the configuration object: only when it differs from what the object says, and what came
- * meanwhile in one write.
+ * Writes the `Validated` condition of the HAProxyTemplateConfig when it is out of date. Changes during a write are
+ * merged into the next write.
  *
  * Lives with a term.
  * Reads: whatever may change the verdict (statusWriterReads). Emits: STATUS.WRITTEN, STATUS.FAILED.

@@ -1,5 +1,5 @@
 /**
- * Works off a queue of writes to the cluster. Runs as `statusPatcher`, `resourceApplier` and `endpointUpdater`.
+ * Processes a queue of writes to the cluster. Runs as `statusPatcher`, `resourceApplier` and `endpointUpdater`.
  *
  * Lives with a term.
  * Reads: the outcomes of renders and deployments (writeBackReads); WORK.QUEUED from its own watches. Emits: nothing.
