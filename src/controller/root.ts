@@ -68,7 +68,7 @@ export function createRootActor(services: ControllerServices, components: readon
           renderGateMachine.provide({
             actors: {
               check: fromPromise<CheckVerdict, { planId: string }>(({ input, signal }) =>
-                planChecker.judge(input.planId, signal),
+                planChecker.check(input.planId, signal),
               ),
             },
           }),
@@ -95,7 +95,7 @@ export function createRootActor(services: ControllerServices, components: readon
     bus,
     actors,
     // A configuration that was refused is tried again some seconds after them.
-    { atLeisure: ["RESOURCES.CHANGED"] },
+    { deferred: ["RESOURCES.CHANGED"] },
   );
 
   return createActor(machine, {

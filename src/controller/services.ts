@@ -35,7 +35,7 @@ export interface ControllerServices {
   readonly actors: RunningActors;
   readonly faults: FaultRegistry;
   readonly faultReporter: FaultReporter;
-  readonly notes: ConfigWarnings;
+  readonly configWarnings: ConfigWarnings;
   readonly source: ConfigSource;
   readonly pool: WatchPool;
   readonly resolver: ApiResolver;
@@ -98,7 +98,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     observedGeneration: () => source.config?.status?.observedGeneration,
     isWatched: (watch) => pool.holds(watch),
   });
-  const notes = new ConfigWarnings(log);
+  const configWarnings = new ConfigWarnings(log);
   const http = new HttpSources(() => clock.now(), ports.httpAllowList);
   const plans = new PlanCache();
   const planChecker = new PlanChecker(ports, plans, (planId, { passed, tookMs }) => {
@@ -149,7 +149,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       configName,
       compile: ports.compile,
       onTypings: (typings) => {
-        notes.noteTypings(typings);
+        configWarnings.noteTypings(typings);
       },
       capabilities: () => capabilities,
       deployed: new DeployedStateTracker(ports, plans, bus),
@@ -219,7 +219,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
     actors,
     faults,
     faultReporter,
-    notes,
+    configWarnings,
     source,
     pool,
     resolver,

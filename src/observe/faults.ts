@@ -33,8 +33,9 @@ export class FaultRegistry {
     const after = faults.map((fault) => ({ ...fault, since: sinceOf.get(keyOf(fault)) ?? since }));
     if (after.length === 0) this.#bySource.delete(source);
     else this.#bySource.set(source, after);
-    const told = new Set(before.map((old) => `${keyOf(old)}\u0000${old.message}`));
-    for (const fault of after) if (!told.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began");
+    const alreadyReported = new Set(before.map((old) => `${keyOf(old)}\u0000${old.message}`));
+    for (const fault of after)
+      if (!alreadyReported.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began");
     const stands = new Set(after.map(keyOf));
     for (const old of before) if (!stands.has(keyOf(old))) this.#onChange(old, "ended");
   }

@@ -338,14 +338,14 @@ export class ControllerMetrics {
   }
 
   /** A render's life is over. */
-  ended(life: RenderTrace): void {
+  ended(trace: RenderTrace): void {
     const counters = this.#counters;
     counters.reconciliations.inc();
-    counters.queueSeconds.observe(life.renderBeganMs / 1_000);
-    if (life.completedMs === undefined) return;
-    counters.reconciliationSeconds.observe(life.completedMs / 1_000);
-    if (life.scheduledMs !== undefined)
-      counters.deploymentSeconds.observe((life.completedMs - life.scheduledMs) / 1_000);
+    counters.queueSeconds.observe(trace.renderBeganMs / 1_000);
+    if (trace.completedMs === undefined) return;
+    counters.reconciliationSeconds.observe(trace.completedMs / 1_000);
+    if (trace.scheduledMs !== undefined)
+      counters.deploymentSeconds.observe((trace.completedMs - trace.scheduledMs) / 1_000);
   }
 
   /** A pod that is gone leaves no series behind. */

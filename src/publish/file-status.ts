@@ -34,7 +34,7 @@ const OWN = "=";
 const cut = (text: string): string => (text.length <= SHORT ? text : `${text.slice(0, SHORT - 1)}…`);
 
 type Ready = Pick<Condition, "status" | "reason" | "message">;
-interface Told {
+interface Reported {
   readonly pods: readonly FileOnPod[];
   readonly ready: Ready;
   /** The same for equal ones. */
@@ -80,7 +80,7 @@ class FilesOnPods {
   /** Of each plan that a pod has or runs. */
   readonly #others: ReadonlyMap<string, RenderPlan | undefined>;
   /** What is told of files that the same plans have. */
-  readonly #alike = new Map<string, Told>();
+  readonly #alike = new Map<string, Reported>();
 
   constructor(news: FileUpdate) {
     this.#news = news;
@@ -92,15 +92,15 @@ class FilesOnPods {
   }
 
   /** The status that the file's object lacks; undefined = it says all of it. */
-  lacking(file: ReportedFile, told: string, now: string): FileStatus | undefined {
+  lacking(file: ReportedFile, reported: string, now: string): FileStatus | undefined {
     if (this.#published !== undefined) {
       // Another content of this path: it is about to be deleted.
       const own = this.#published.files.get(file.path);
       const checksum = own === undefined ? "" : this.#news.checksum(own);
       if (checksum !== undefined && checksum !== file.checksum) return undefined;
     }
-    const { pods, ready, key } = this.#toldOf(file);
-    if (key === told) return undefined;
+    const { pods, ready, key } = this.#reportedOf(file);
+    if (key === reported) return undefined;
     const live = file.status?.conditions?.find(({ type }) => type === "Ready");
     return {
       observedGeneration: GENERATION,
@@ -116,7 +116,7 @@ class FilesOnPods {
     };
   }
 
-  #toldOf(file: ReportedFile): Told {
+  #reportedOf(file: ReportedFile): Reported {
     const own = this.#published?.files.get(file.path);
     const had = new Map<string, string>();
     for (const [id, plan] of this.#others) had.set(id, this.#inPlan(id, plan, own, file.path));
@@ -140,7 +140,7 @@ class FilesOnPods {
     return there.digest === own.digest && there.size === own.size ? OWN : (this.#news.checksum(there) ?? "");
   }
 
-  #make(file: ReportedFile, had: ReadonlyMap<string, string>): Told {
+  #make(file: ReportedFile, had: ReadonlyMap<string, string>): Reported {
     const former = new Map((file.status?.deployedToPods ?? []).map((entry) => [entry.podName, entry]));
     let having = 0;
     let running = 0;
@@ -173,14 +173,14 @@ class FilesOnPods {
 
 /** Statuses of files whose objects say something else, by the object's key. `key` of a file is what `toldBy` gives of it. */
 export function lackingStatuses(
-  files: Iterable<readonly [string, { readonly told: (ReportedFile & { readonly key: string }) | undefined }]>,
+  files: Iterable<readonly [string, { readonly reported: (ReportedFile & { readonly key: string }) | undefined }]>,
   news: FileUpdate,
   now: string,
 ): ReadonlyMap<string, FileStatus> {
   const onPods = new FilesOnPods(news);
   const lacking = new Map<string, FileStatus>();
-  for (const [key, { told }] of files) {
-    const status = told === undefined ? undefined : onPods.lacking(told, told.key, now);
+  for (const [key, { reported }] of files) {
+    const status = reported === undefined ? undefined : onPods.lacking(reported, reported.key, now);
     if (status !== undefined) lacking.set(key, status);
   }
   return lacking;

@@ -210,14 +210,15 @@ function entryOf(
   plans: PodPlans,
   checksum: (planId: string) => string | undefined,
 ): DeployedToPod {
-  const heard = outcome?.appliedPlanID ?? "";
-  const appliedPlanID = plans.applied !== "" ? plans.applied : heard !== "" ? heard : (former?.appliedPlanID ?? "");
+  const reportedPlanId = outcome?.appliedPlanID ?? "";
+  const appliedPlanID =
+    plans.applied !== "" ? plans.applied : reportedPlanId !== "" ? reportedPlanId : (former?.appliedPlanID ?? "");
   const runningPlanID = plans.running !== "" ? plans.running : former?.runningPlanID;
   const isFormer = former?.appliedPlanID === appliedPlanID;
   // Who looked and found the plan there keeps what is said of how it came there.
   const kept = outcome?.took === true || !isFormer ? undefined : former;
   const sum = checksum(appliedPlanID) ?? (isFormer ? former?.checksum : undefined);
-  const mode = kept?.mode ?? (outcome?.mode || (heard === "" ? "" : "noop"));
+  const mode = kept?.mode ?? (outcome?.mode || (reportedPlanId === "" ? "" : "noop"));
   const deployedAt = kept?.deployedAt ?? outcome?.deployedAt ?? (isFormer ? former?.deployedAt : undefined);
   const lastReloadAt = outcome?.lastReloadAt ?? former?.lastReloadAt;
   const silent = outcome === undefined ? former : undefined;

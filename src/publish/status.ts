@@ -86,13 +86,13 @@ export function statusOf(
     const live = before?.conditions?.find((each) => each.type === type);
     if (said === undefined) return live === undefined ? [] : [live];
     const { status, reason } = said;
-    const told = type === "Synced" && PASSING.has(reason) && live?.reason === reason;
+    const isAlreadyReported = type === "Synced" && PASSING.has(reason) && live?.reason === reason;
     return [
       {
         type,
         status,
         reason,
-        message: told ? (live?.message ?? "") : cut(said.message),
+        message: isAlreadyReported ? (live?.message ?? "") : cut(said.message),
         observedGeneration: generation,
         lastTransitionTime: live?.status === status ? live.lastTransitionTime : now,
       },

@@ -30,10 +30,10 @@ export interface Held {
   readonly intact: boolean;
   readonly version: string;
   /** Of a kind that has a status: what it says. */
-  told: Told | undefined;
+  reported: Reported | undefined;
 }
 
-export interface Told extends ReportedFile {
+export interface Reported extends ReportedFile {
   /** `toldBy` of it. */
   readonly key: string;
 }
@@ -62,7 +62,7 @@ function withoutContent(object: KubeObject): HAProxyCfg {
   return { ...cfg, spec: { ...cfg.spec, content: "" } };
 }
 
-const toldOf = (file: ReportedFile): Told => ({ ...file, key: toldBy(file) });
+const reportedOf = (file: ReportedFile): Reported => ({ ...file, key: toldBy(file) });
 
 const WITHHELD = {
   content:
@@ -106,7 +106,7 @@ export class PublishedObjects {
         const { name, uid = "", generation = 1, resourceVersion: version = "" } = object.metadata;
         const isOurs = cfg !== undefined && ownersOf(object).some((owner) => owner.uid === cfg.metadata.uid);
         const known = before?.files.get(keyOf(resource, name));
-        const told = known?.uid === uid && known.version === version ? known.told : undefined;
+        const reported = known?.uid === uid && known.version === version ? known.reported : undefined;
         files.set(keyOf(resource, name), {
           target,
           kind,
@@ -114,11 +114,11 @@ export class PublishedObjects {
           uid,
           intact: isOurs && generation === 1,
           version,
-          told,
+          reported,
         });
       }
     }
-    const unread = [...files].filter(([, { kind, told }]) => kind !== "Secret" && told === undefined);
+    const unread = [...files].filter(([, { kind, reported }]) => kind !== "Secret" && reported === undefined);
     await abreast(unread, async ([key, held]) => {
       signal.throwIfAborted();
       const object = await this.#client.get(held.target, held.name, signal).catch((error: unknown) => {
@@ -127,7 +127,7 @@ export class PublishedObjects {
       });
       if (object === undefined) return void files.delete(key);
       const { path, checksum } = object["spec"] as { path: string; checksum: string };
-      held.told = toldOf({ path, checksum, status: object["status"] as FileStatus | undefined });
+      held.reported = reportedOf({ path, checksum, status: object["status"] as FileStatus | undefined });
     });
     return { cfg, files };
   }
@@ -198,13 +198,13 @@ export class PublishedObjects {
     await abreast([...lacking], async ([key, status]) => {
       signal.throwIfAborted();
       const held = found.files.get(key);
-      if (held?.told === undefined) return;
-      const { target, kind, name, uid, told } = held;
+      if (held?.reported === undefined) return;
+      const { target, kind, name, uid, reported } = held;
       const metadata = { name, namespace: this.#namespace, ...(uid !== "" && { uid }) };
       const object: KubeObject = { apiVersion: API_VERSION, kind, metadata, status };
       const written = await this.#client.apply(target, object, { subresource: "status", force: true, signal });
       const version = written.metadata.resourceVersion ?? "";
-      found.files.set(key, { ...held, version, told: toldOf({ ...told, status }) });
+      found.files.set(key, { ...held, version, reported: reportedOf({ ...reported, status }) });
     });
     return lacking.size;
   }
@@ -266,9 +266,9 @@ export class PublishedObjects {
       throw new PublishError("Conflict", `${what} already exists`, `delete it if nobody else needs it`, error);
     });
     const { uid = "", resourceVersion: version = "" } = made.metadata;
-    const told =
-      kind === "Secret" || "members" in file ? undefined : toldOf({ path: file.path, checksum, status: undefined });
-    found.files.set(key, { target, kind, name, uid, intact: true, version, told });
+    const reported =
+      kind === "Secret" || "members" in file ? undefined : reportedOf({ path: file.path, checksum, status: undefined });
+    found.files.set(key, { target, kind, name, uid, intact: true, version, reported });
   }
 
   async #remove({ target, name, uid }: Held, signal: AbortSignal): Promise<void> {

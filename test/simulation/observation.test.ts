@@ -32,7 +32,7 @@ function attach(world: World) {
 
 /** The feed looks ten times a second of real time. */
 const looked = (ms = 260): Promise<void> => new Promise((done) => setTimeout(done, ms));
-const livesOf = (world: World): readonly RenderTrace[] => world.controller.observation.lives.list();
+const livesOf = (world: World): readonly RenderTrace[] => world.controller.observation.traces.list();
 
 const begun = async (seed: number): Promise<World> => {
   const world = await startWorld(seed, (empty) => {
@@ -123,8 +123,8 @@ test("a page is told everything once, then what changes: charts, events, lives, 
     changed.some(({ name, edges: taken }) => name === "coordinator" && taken.includes("coordinator.idle#0")),
     "edges are named as the drawing names them",
   );
-  const lives = ticks.flatMap((tick) => tick["lives"] as RenderTrace[]);
-  assert.is(lives.at(0)?.state, "in force");
+  const traces = ticks.flatMap((tick) => tick["lives"] as RenderTrace[]);
+  assert.is(traces.at(0)?.state, "in force");
   const panels = ticks.map((tick) => tick["panels"]).find((one) => one !== undefined) as {
     pods: { applied: string; last: { mode: string } }[];
     stores: object[];

@@ -84,7 +84,7 @@ export class Iteration {
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));
     this.validators = new ValidatorSet(config.assembled.spec.validators ?? []);
-    this.check = this.validators.before((plan, signal) => deps.planChecker.judgePlan(plan, signal));
+    this.check = this.validators.before((plan, signal) => deps.planChecker.checkPlan(plan, signal));
     this.checkChange = this.validators.before((plan, signal) => deps.planChecker.checkChange(plan, signal));
     this.inputs = new AcceptedInputs({
       catalog: createCatalog(config.assembled.spec),

@@ -75,7 +75,7 @@ export class ConfigSource {
       this.#notifyChanged = () => sendBack({ type: "SOURCE.CHANGED" });
       const seen = new Map<string, KubeObject>();
       const synced = { haproxytemplateconfigs: false, haproxytemplatelibraries: false };
-      let told = "";
+      let reportedIdentity = "";
       const look = (): void => {
         if (!synced.haproxytemplateconfigs || !synced.haproxytemplatelibraries) return;
         const config = seen.get(`haproxytemplateconfigs/${name}`) as HAProxyTemplateConfig | undefined;
@@ -93,8 +93,8 @@ export class ConfigSource {
                 .map(({ metadata: { name: each, uid, generation } }) => `${each} ${uid} ${generation}`)
                 .sort()
                 .join(",");
-        if (identity === told) return;
-        told = identity;
+        if (identity === reportedIdentity) return;
+        reportedIdentity = identity;
         const event: ConfigLoaderEvent = config === undefined ? { type: "SOURCE.GONE" } : { type: "SOURCE.CHANGED" };
         sendBack(event);
       };

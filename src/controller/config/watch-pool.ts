@@ -178,7 +178,7 @@ function openWatch(
   let count = 0;
   const named = new Set<string>();
   /** The chart was told that there is something, and has not taken it yet. */
-  let told = false;
+  let isDirtyReported = false;
   let isSynced = false;
   let fault: Error | undefined;
   const listeners = new Set<(error: Error) => void>();
@@ -190,7 +190,7 @@ function openWatch(
     const tally = { count, revision: stores.reduce((sum, { revision }) => sum + revision, 0), objects: [...named] };
     count = 0;
     named.clear();
-    told = false;
+    isDirtyReported = false;
     return tally;
   };
 
@@ -198,7 +198,7 @@ function openWatch(
   const most = (change: (store: ObjectStore) => number): number => Math.max(0, ...stores.map(change));
 
   const reading = fromCallback<{ type: "unused" }, { watch: string }>(({ sendBack }) => {
-    const tell = (event: WatcherEvent): void => {
+    const send = (event: WatcherEvent): void => {
       sendBack(event);
     };
     let listed = false;
@@ -206,9 +206,9 @@ function openWatch(
       count += changes;
       if (changes > 0 && object !== undefined && named.size < NAMED_OBJECTS)
         named.add(`${object.kind} ${objectId(object).replace(/^\//, "")}`);
-      if (changes === 0 || !isSynced || told) return;
-      told = true;
-      tell({ type: "STREAM.DIRTY" });
+      if (changes === 0 || !isSynced || isDirtyReported) return;
+      isDirtyReported = true;
+      send({ type: "STREAM.DIRTY" });
     };
     const subscription = kube
       .listWatch(target, { labelSelector, namespaces, ...serverSideSelector([...requests.values()]) })
@@ -216,13 +216,13 @@ function openWatch(
         next: (signal) => {
           if (signal.type === "FAULT") {
             fault = signal.error;
-            tell({ type: "STREAM.FAULTED", message: signal.error.message, refused: isRefusal(signal.error) });
+            send({ type: "STREAM.FAULTED", message: signal.error.message, refused: isRefusal(signal.error) });
             for (const listener of listeners) listener(signal.error);
             return;
           }
           if (fault !== undefined && signal.type !== "RELIST") {
             fault = undefined;
-            tell({ type: "STREAM.RECOVERED" });
+            send({ type: "STREAM.RECOVERED" });
           }
           switch (signal.type) {
             case "RELIST":
@@ -238,7 +238,7 @@ function openWatch(
               if (!isSynced) take();
               isSynced = true;
               settle();
-              tell({ type: "STREAM.SYNCED" });
+              send({ type: "STREAM.SYNCED" });
               break;
             case "DELETED":
               changed(

@@ -58,10 +58,10 @@ function skewOf({ api_version: version, features }: AgentState): string | undefi
   return features.includes("worker_fence") ? undefined : "the agent does not report the worker's runtime state";
 }
 
-export const proofsOf = (told: AgentState | ApplyResult): PodState["proofs"] => ({
-  applied: told.applied_plan_proof ?? "",
-  workerOps: told.worker_ops_plan_proof ?? "",
-  lastGood: told.lkg_plan_proof ?? "",
+export const proofsOf = (response: AgentState | ApplyResult): PodState["proofs"] => ({
+  applied: response.applied_plan_proof ?? "",
+  workerOps: response.worker_ops_plan_proof ?? "",
+  lastGood: response.lkg_plan_proof ?? "",
 });
 
 /** The pod's state as the agent tells it. */

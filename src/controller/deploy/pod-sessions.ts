@@ -241,15 +241,15 @@ export class PodSessions {
   }
 
   async #read(session: Session, verify: boolean, signal: AbortSignal): Promise<PodState> {
-    const told = await session.port.state({ verify, plan: false }, signal);
-    const state = podStateOf(told);
+    const agentState = await session.port.state({ verify, plan: false }, signal);
+    const state = podStateOf(agentState);
     this.#learn(session, state);
-    this.#hear(session, told.own_reload);
+    this.#recordOwnReload(session, agentState.own_reload);
     return state;
   }
 
   /** A reload that nobody here asked for, heard of for the first time; its reason. What was before us another has told. */
-  #hear(session: Session, reload: OwnReload | undefined): readonly string[] {
+  #recordOwnReload(session: Session, reload: OwnReload | undefined): readonly string[] {
     const before = session.heardReload;
     session.heardReload = reload?.at ?? before ?? "";
     if (reload === undefined || before === undefined || before === reload.at) return [];
@@ -357,7 +357,7 @@ export class PodSessions {
       return { kind: "answer", reply: { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" } };
     }
     const { result } = answer;
-    const heard = result.own_reload === undefined ? [] : this.#hear(session, result.own_reload);
+    const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
     this.#learn(session, afterApply(session.state, result));
     const message = result.ok ? "" : this.#redact(refusalOf(result), manifest.plan_id);
@@ -367,7 +367,7 @@ export class PodSessions {
       mode: result.mode,
       ok: result.ok,
       reasons: [
-        ...heard,
+        ...ownReloadReasons,
         ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
           ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
               (reason) => this.#redact(reason, manifest.plan_id),

@@ -52,14 +52,14 @@ const REASONS_ROOM = 960;
 
 /** Whole reasons, as many as there is room for, and how many more there are. */
 export function joinedReasons(reasons: readonly string[]): string {
-  const told: string[] = [];
+  const included: string[] = [];
   let room = REASONS_ROOM;
   for (const reason of reasons) {
     room -= reason.length + 3;
-    if (room < 0 && told.length > 0) break;
-    told.push(reason.slice(0, REASONS_ROOM));
+    if (room < 0 && included.length > 0) break;
+    included.push(reason.slice(0, REASONS_ROOM));
   }
   const last = /^and (\d+) more$/.exec(reasons.at(-1) ?? "");
-  const left = reasons.length - told.length + (last === null ? 0 : Number(last[1]) - 1);
-  return told.length === reasons.length ? told.join(" | ") : `${told.join(" | ")} | and ${left} more`;
+  const left = reasons.length - included.length + (last === null ? 0 : Number(last[1]) - 1);
+  return included.length === reasons.length ? included.join(" | ") : `${included.join(" | ")} | and ${left} more`;
 }

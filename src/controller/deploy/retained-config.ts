@@ -24,7 +24,7 @@ async function loadPublished({ ports, planChecker }: ControllerServices, signal:
     fileDigest,
   );
   const plan = assemblePlan({ ...emptyTrees(), files });
-  const { passed, message } = await planChecker.judgePlan(plan, signal);
+  const { passed, message } = await planChecker.checkPlan(plan, signal);
   if (!passed) throw new ControllerError(`HAProxy rejects the published configuration: ${message}`);
   return plan;
 }
@@ -100,7 +100,7 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
     return results.filter((result) => result.status === "fulfilled" && result.value).length;
   };
   const isNeeded = (): boolean => {
-    const { config, render, refusal } = faultReporter.book;
+    const { config, render, refusal } = faultReporter.conditionState;
     return iterations.serving === undefined ? config?.status === "False" : render !== "" || refusal !== "";
   };
   const machine = retainedConfigMachine.provide({ actors: { restore: fromPromise(({ signal }) => restore(signal)) } });

@@ -42,30 +42,30 @@ export class PlanChecker {
     return this.#verdicts.get(plan.id) ?? this.changes.check(plan, this.#checkChange, signal);
   }
 
-  async judge(planId: string, signal: AbortSignal): Promise<CheckVerdict> {
+  async check(planId: string, signal: AbortSignal): Promise<CheckVerdict> {
     const plan = this.#plans.get(planId);
     if (plan === undefined && !this.#verdicts.has(planId))
       throw new ControllerError(`plan ${planId.slice(0, 12)} is no longer cached`);
-    return plan === undefined ? (this.#verdicts.get(planId) as CheckVerdict) : this.judgePlan(plan, signal);
+    return plan === undefined ? (this.#verdicts.get(planId) as CheckVerdict) : this.checkPlan(plan, signal);
   }
 
   /**
    * Checks the whole plan, one plan at a time. The plan must be in the cache and is held there: a check may outlast many renders, and
    * the receivers of its verdict need the plan.
    */
-  async judgePlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+  async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     this.#asked += 1;
-    const asker = `judge:${this.#asked}`;
-    this.#plans.hold(asker, plan.id);
+    const holder = `judge:${this.#asked}`;
+    this.#plans.hold(holder, plan.id);
     try {
-      return await this.#judge(plan, signal);
+      return await this.#runCheck(plan, signal);
     } finally {
       this.#plans.hold("judged", plan.id);
-      this.#plans.hold(asker, "");
+      this.#plans.hold(holder, "");
     }
   }
 
-  async #judge(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+  async #runCheck(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     for (;;) {
       signal.throwIfAborted();
       const remembered = this.#verdicts.get(plan.id);

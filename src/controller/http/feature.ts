@@ -108,7 +108,7 @@ export function httpContentFeature(services: ControllerServices): Feature {
     },
   });
   const isPromotionDue = (): boolean => iterations.serving?.http.isPromotionDue === true;
-  const wired = onBus(machine, httpContentReads, bus, actors, { atLeisure: httpContentReads });
+  const wired = onBus(machine, httpContentReads, bus, actors, { deferred: httpContentReads });
   return {
     components: [component("process", wired, () => ({ isPromotionDue }))],
     variables: { httpSources: () => listSources(services) },

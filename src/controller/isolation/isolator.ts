@@ -96,7 +96,7 @@ export function isolatorFeature(services: ControllerServices): Feature {
   const hasRejections = (): boolean => (iterations.serving?.inputs.quarantine.size ?? 0) > 0;
   return {
     components: [
-      component("process", onBus(machine, isolatorReads, bus, actors, { atLeisure: isolatorReads }), () => ({
+      component("process", onBus(machine, isolatorReads, bus, actors, { deferred: isolatorReads }), () => ({
         hasRejections,
       })),
     ],

@@ -77,7 +77,7 @@ export class LeaseLock {
   }
 
   /** Calls `tell` at each change of the Lease; without election nobody wants to know. */
-  watch(settings: ElectionSettings, tell: (lease: LeaseView | undefined) => void): () => void {
+  watch(settings: ElectionSettings, onChange: (lease: LeaseView | undefined) => void): () => void {
     this.#settings = settings;
     if (!settings.enabled) return () => {};
     const subscription = watchLease(this.#ports.kube, {
@@ -86,7 +86,7 @@ export class LeaseLock {
     }).subscribe({
       next: (lease) => {
         this.#note(lease);
-        tell(lease === undefined ? undefined : this.#view(lease));
+        onChange(lease === undefined ? undefined : this.#view(lease));
       },
       error: (error: unknown) => {
         throw error;

@@ -36,13 +36,13 @@ export interface BusOptions {
 
 export interface SubscribeOptions {
   /** Types that may wait until what is under way has been begun; default: none. */
-  readonly atLeisure?: readonly BusEventType[];
+  readonly deferred?: readonly BusEventType[];
 }
 
 interface Subscription {
   readonly name: string;
   readonly handle: (event: BusEvent, origin: Origin) => void;
-  readonly atLeisure: readonly BusEventType[];
+  readonly deferred: readonly BusEventType[];
   active: boolean;
 }
 
@@ -59,7 +59,7 @@ export class Bus {
   readonly #all: Subscription[] = [];
   readonly #failures = new Map<string, number>();
   #queue: Entry[] = [];
-  #atLeisure: Entry[] = [];
+  #deferred: Entry[] = [];
   #delivering: BusEvent | undefined;
   #head = 0;
   #draining = false;
@@ -82,9 +82,9 @@ export class Bus {
     name: string,
     types: readonly T[],
     handle: (event: BusEventOf<T>) => void,
-    { atLeisure = [] }: SubscribeOptions = {},
+    { deferred = [] }: SubscribeOptions = {},
   ): () => void {
-    const subscription: Subscription = { name, handle: handle as (event: BusEvent) => void, atLeisure, active: true };
+    const subscription: Subscription = { name, handle: handle as (event: BusEvent) => void, deferred, active: true };
     for (const type of types) this.#byType.set(type, [...(this.#byType.get(type) ?? []), subscription]);
     return () => {
       subscription.active = false;
@@ -99,7 +99,7 @@ export class Bus {
 
   /** Hears everything, before those that named their types: for ledgers and logs, which answer nothing. */
   observe(name: string, handle: (event: BusEvent, origin: Origin) => void): () => void {
-    const subscription: Subscription = { name, handle, atLeisure: [], active: true };
+    const subscription: Subscription = { name, handle, deferred: [], active: true };
     this.#all.push(subscription);
     return () => {
       subscription.active = false;
@@ -110,7 +110,7 @@ export class Bus {
   metrics(): BusMetrics {
     return {
       published: this.#published,
-      depth: this.#queue.length - this.#head + this.#atLeisure.length,
+      depth: this.#queue.length - this.#head + this.#deferred.length,
       maxAgeMs: this.#maxAgeMs,
       failures: Object.fromEntries(this.#failures),
       subscribers: new Set([this.#all, ...this.#byType.values()].flat()).size,
@@ -142,19 +142,19 @@ export class Bus {
   #deliver(entry: Entry): void {
     for (const subscription of this.#all.slice()) this.#hand(subscription, entry);
     for (const subscription of this.#byType.get(entry.event.type) ?? []) {
-      if (subscription.atLeisure.includes(entry.event.type)) this.#keep({ ...entry, only: subscription });
+      if (subscription.deferred.includes(entry.event.type)) this.#keep({ ...entry, only: subscription });
       else this.#hand(subscription, entry);
     }
   }
 
   #keep(entry: Entry): void {
-    this.#atLeisure.push(entry);
-    if (this.#atLeisure.length > 1) return;
+    this.#deferred.push(entry);
+    if (this.#deferred.length > 1) return;
     // After what is sent in this turn, and after what waits for the end of this turn to be sent.
     setImmediate(() => {
       setImmediate(() => {
-        this.#queue.push(...this.#atLeisure);
-        this.#atLeisure = [];
+        this.#queue.push(...this.#deferred);
+        this.#deferred = [];
         this.#drain();
       });
     });

@@ -18,22 +18,22 @@ export function onBus<M extends AnyStateMachine>(
   reads: readonly BusEventType[],
   bus: Bus,
   registry: ActorRegistry,
-  { name = machine.id, atLeisure = [] }: SubscribeOptions & { readonly name?: string } = {},
+  { name = machine.id, deferred = [] }: SubscribeOptions & { readonly name?: string } = {},
 ): M {
   const start = machine.start.bind(machine);
   type Start = (snapshot: unknown, scope: { readonly self: AnyActorRef }) => void;
   (machine as { start: Start }).start = (snapshot, scope) => {
     const { self } = scope;
-    const hear = (event: BusEvent): void => {
+    const forward = (event: BusEvent): void => {
       self.send(event);
     };
-    const leave = bus.subscribe(name, reads, hear, { atLeisure });
+    const unsubscribe = bus.subscribe(name, reads, forward, { deferred });
     const silence = self.on("*", (event: unknown) => {
       bus.publish(event as BusEvent, name);
     });
     registry.add(name, self);
     const end = (): void => {
-      leave();
+      unsubscribe();
       silence.unsubscribe();
       registry.remove(name, self);
     };

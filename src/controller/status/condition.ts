@@ -23,7 +23,7 @@ export interface ConditionState {
   readonly refusal: string;
 }
 
-export const EMPTY_BOOK: ConditionState = { generation: 0, config: undefined, render: "", refusal: "" };
+export const INITIAL_CONDITION_STATE: ConditionState = { generation: 0, config: undefined, render: "", refusal: "" };
 
 /** CRD limit of `validationMessage` and of a condition's message, in characters. */
 const MAX_MESSAGE = 32_768;
@@ -33,10 +33,10 @@ const PASSED: Verdict = {
   message: "The configuration is valid",
 };
 
-export function noteEvent(book: ConditionState, event: BusEvent): ConditionState {
+export function noteEvent(state: ConditionState, event: BusEvent): ConditionState {
   const failed = (generation: number, reason: Reason, message: string): ConditionState => ({
-    ...book,
-    generation: generation === 0 ? book.generation : generation,
+    ...state,
+    generation: generation === 0 ? state.generation : generation,
     config: { status: "False", reason, message },
   });
   switch (event.type) {
@@ -50,31 +50,32 @@ export function noteEvent(book: ConditionState, event: BusEvent): ConditionState
       return { generation: event.generation, config: PASSED, render: "", refusal: "" };
     case "RENDER.FAILED": {
       // Each change renders again and repeats a rejection that was already attributed to the configuration.
-      const isAttributed = event.cause === "validatorRejected" && book.render !== "" && book.renderCause === undefined;
-      return { ...book, render: event.message, renderCause: isAttributed ? undefined : event.cause };
+      const isAttributed =
+        event.cause === "validatorRejected" && state.render !== "" && state.renderCause === undefined;
+      return { ...state, render: event.message, renderCause: isAttributed ? undefined : event.cause };
     }
     case "ISOLATION.FAILED":
-      return book.renderCause === "validatorRejected" ? { ...book, renderCause: undefined } : book;
+      return state.renderCause === "validatorRejected" ? { ...state, renderCause: undefined } : state;
     case "PLAN.RENDERED":
-      return book.render === "" ? book : { ...book, render: "" };
+      return state.render === "" ? state : { ...state, render: "" };
     case "PLAN.REFUSED":
-      return { ...book, refusal: event.message };
+      return { ...state, refusal: event.message };
     case "PLAN.PASSED":
-      return book.refusal === "" ? book : { ...book, refusal: "" };
+      return state.refusal === "" ? state : { ...state, refusal: "" };
     default:
-      return book;
+      return state;
   }
 }
 
 /** undefined = nothing can be said yet. */
-export function verdictOf(book: ConditionState): Verdict | undefined {
-  if (book.config?.status !== "True") return book.config;
-  if (book.render !== "" && book.renderCause === undefined)
-    return { status: "False", reason: "ConfigInvalid", message: book.render };
-  if (book.refusal !== "") return { status: "False", reason: "HAProxyValidationFailed", message: book.refusal };
-  if (book.render !== "" && book.renderCause === "validatorUnavailable")
-    return { ...PASSED, message: `${PASSED.message}, but changes wait for a validator that is down: ${book.render}` };
-  return book.config;
+export function verdictOf(state: ConditionState): Verdict | undefined {
+  if (state.config?.status !== "True") return state.config;
+  if (state.render !== "" && state.renderCause === undefined)
+    return { status: "False", reason: "ConfigInvalid", message: state.render };
+  if (state.refusal !== "") return { status: "False", reason: "HAProxyValidationFailed", message: state.refusal };
+  if (state.render !== "" && state.renderCause === "validatorUnavailable")
+    return { ...PASSED, message: `${PASSED.message}, but changes wait for a validator that is down: ${state.render}` };
+  return state.config;
 }
 
 const cut = (text: string): string => (text.length <= MAX_MESSAGE ? text : `${text.slice(0, MAX_MESSAGE - 1)}…`);
@@ -83,30 +84,30 @@ const liveCondition = (config: HAProxyTemplateConfig): Condition | undefined =>
   config.status?.conditions?.find((condition) => condition.type === "Validated");
 
 /** Whether the object says something else than the book; times do not count. */
-export function conditionDiffers(book: ConditionState, config: HAProxyTemplateConfig | undefined): boolean {
-  const verdict = verdictOf(book);
-  if (verdict === undefined || config === undefined || book.generation === 0) return false;
+export function conditionDiffers(state: ConditionState, config: HAProxyTemplateConfig | undefined): boolean {
+  const verdict = verdictOf(state);
+  if (verdict === undefined || config === undefined || state.generation === 0) return false;
   const live = liveCondition(config);
   return (
     live === undefined ||
     live.status !== verdict.status ||
     live.reason !== verdict.reason ||
     live.message !== cut(verdict.message) ||
-    live.observedGeneration !== book.generation ||
-    config.status?.observedGeneration !== book.generation
+    live.observedGeneration !== state.generation ||
+    config.status?.observedGeneration !== state.generation
   );
 }
 
 /** The status to apply (server-side apply: conditions of others stay). `now` is RFC 3339. */
-export function conditionStatus(book: ConditionState, config: HAProxyTemplateConfig, now: string): unknown {
-  const verdict = verdictOf(book);
+export function conditionStatus(state: ConditionState, config: HAProxyTemplateConfig, now: string): unknown {
+  const verdict = verdictOf(state);
   if (verdict === undefined) return {};
   const live = liveCondition(config);
   const message = cut(verdict.message);
   const valid = verdict.status === "True";
   const lastValidated = valid ? now : config.status?.lastValidated;
   return {
-    observedGeneration: book.generation,
+    observedGeneration: state.generation,
     validationStatus: valid ? "Valid" : "Invalid",
     validationMessage: message,
     validationErrors: valid
@@ -122,7 +123,7 @@ export function conditionStatus(book: ConditionState, config: HAProxyTemplateCon
         status: verdict.status,
         reason: verdict.reason,
         message,
-        observedGeneration: book.generation,
+        observedGeneration: state.generation,
         lastTransitionTime: live?.status === verdict.status ? live.lastTransitionTime : now,
       },
     ],

@@ -1,6 +1,6 @@
 /** Derives faults, the Validated condition, Events and counters from the events on the bus. */
 import type { BusEvent } from "../../../machines/controller/events.ts";
-import { EMPTY_BOOK, noteEvent } from "./condition.ts";
+import { INITIAL_CONDITION_STATE, noteEvent } from "./condition.ts";
 import type { ConditionState } from "./condition.ts";
 import type { PublishFailure } from "../../common/errors.ts";
 import { EventQueue } from "./event-queue.ts";
@@ -69,8 +69,8 @@ export class FaultReporter {
     deployments: 0,
   };
   readonly #deps: FaultReporterDeps;
-  #book: ConditionState = EMPTY_BOOK;
-  #toldReload = "";
+  #conditionState: ConditionState = INITIAL_CONDITION_STATE;
+  #reportedRejection = "";
   #podNames = new Map<string, string>();
   readonly #faultedWatches = new Set<string>();
   readonly objects: ObjectWarnings;
@@ -84,8 +84,8 @@ export class FaultReporter {
     return this.#deps.subject();
   }
 
-  get book(): ConditionState {
-    return this.#book;
+  get conditionState(): ConditionState {
+    return this.#conditionState;
   }
 
   #watchIsWell(watch: string): void {
@@ -96,7 +96,7 @@ export class FaultReporter {
 
   /** Hears the bus before the charts do. */
   note(event: BusEvent): void {
-    this.#book = noteEvent(this.#book, event);
+    this.#conditionState = noteEvent(this.#conditionState, event);
     const { faults } = this.#deps;
     const config = this.#deps.configName;
     switch (event.type) {
@@ -167,7 +167,7 @@ export class FaultReporter {
         faults.state("contested", []);
         return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
-        this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#book.generation);
+        this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#conditionState.generation);
         // The writers of the former term took their troubles with them.
         faults.state("publication", []);
         faults.state("unpublishable", []);
@@ -300,9 +300,9 @@ export class FaultReporter {
   /** One Event a plan, whichever and however many pods it reloads, unless their reasons differ. */
   #tellReload({ planId, reasons }: ApplyRecord): void {
     const message = `HAProxy is reloaded: ${joinedReasons(reasons)}`;
-    const told = `${planId} ${message}`;
-    if (this.#toldReload === told) return;
-    this.#toldReload = told;
+    const rejection = `${planId} ${message}`;
+    if (this.#reportedRejection === rejection) return;
+    this.#reportedRejection = rejection;
     this.eventQueue.note({ object: this.#deps.subject(), reason: "HAProxyReloaded", message });
   }
 
@@ -319,7 +319,7 @@ export class FaultReporter {
 
   /** A validator's outage has its own warning, and its rejection counts only once no object is to blame. */
   #reportRenderFailure(): void {
-    const { render, renderCause } = this.#book;
+    const { render, renderCause } = this.#conditionState;
     const isReported = render !== "" && renderCause === undefined;
     if (isReported) this.warnOnConfig("render", "RenderFailed", render);
   }

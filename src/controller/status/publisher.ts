@@ -21,7 +21,7 @@ export function publisherFeature({ ports, publishing, iterations, bus, actors }:
     publisherReads,
     bus,
     actors,
-    { atLeisure: publisherReads },
+    { deferred: publisherReads },
   );
   const input = (): PublisherInput => ({
     differs: () => publishing.differs(),

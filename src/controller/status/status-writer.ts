@@ -30,7 +30,11 @@ export function statusWriterFeature({
         write: fromPromise<void>(async ({ signal }) => {
           const config = source.config;
           if (config === undefined) return;
-          const status = conditionStatus(faultReporter.book, config, new Date(ports.wallClock()).toISOString());
+          const status = conditionStatus(
+            faultReporter.conditionState,
+            config,
+            new Date(ports.wallClock()).toISOString(),
+          );
           source.adopt(await applyStatus(kube, target, configName, status, { signal }));
         }),
       },
@@ -38,12 +42,12 @@ export function statusWriterFeature({
     statusWriterReads,
     bus,
     actors,
-    { atLeisure: statusWriterReads },
+    { deferred: statusWriterReads },
   );
   return {
     components: [
       component("term", machine, () => ({
-        differs: () => conditionDiffers(faultReporter.book, source.config),
+        differs: () => conditionDiffers(faultReporter.conditionState, source.config),
         backoffMs,
       })),
     ],

@@ -3,9 +3,21 @@ import { summarize } from "../../plan/index.ts";
 import type { ControllerServices } from "../services.ts";
 
 export function debugVariables(services: ControllerServices): Readonly<Record<string, () => unknown>> {
-  const { ports, bus, actors, faults, faultReporter, notes, source, iterations, sessions, plans, term, lease } =
-    services;
-  const { history, lives } = services.observation;
+  const {
+    ports,
+    bus,
+    actors,
+    faults,
+    faultReporter,
+    configWarnings,
+    source,
+    iterations,
+    sessions,
+    plans,
+    term,
+    lease,
+  } = services;
+  const { history, traces } = services.observation;
   const startedAt = ports.wallClock();
   return {
     counters: () => ({
@@ -24,7 +36,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
       overrides: iterations.serving?.config.assembled.overrides ?? [],
       warnings: iterations.serving?.config.warnings ?? [],
     }),
-    types: () => notes.typings,
+    types: () => configWarnings.typings,
     // Deprecated.
     notCarriedOut: () => [],
     resources: () => {
@@ -37,9 +49,9 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
       return plan === undefined ? null : summarize(plan);
     },
     templates: () => iterations.serving?.profile() ?? null,
-    renders: () => lives.list(),
+    renders: () => traces.list(),
     pipeline: () => {
-      const [newest] = lives.list();
+      const [newest] = traces.list();
       if (newest === undefined) return null;
       const { id, at, state, reasons, changes, renderBeganMs, renderedMs, judgedMs, passed, completedMs, pods } =
         newest;

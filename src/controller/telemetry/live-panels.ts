@@ -77,7 +77,7 @@ export function livePanels({
       resources: () => Object.fromEntries(stores().map(({ alias, objects }) => [alias, objects])),
       rejectedInputs: () => faults.count("quarantine") + faultReporter.objects.size,
       retained: () => faults.count("retained") > 0 || (iterations.serving !== undefined && faults.count("config") > 0),
-      validated: () => verdictOf(faultReporter.book),
+      validated: () => verdictOf(faultReporter.conditionState),
       published: () => ({ objects: publishing.objects, lagMs: publishing.lagMs }),
       gatePinned: () => gate() === "pinned",
     },

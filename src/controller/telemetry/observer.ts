@@ -56,7 +56,7 @@ interface Moment {
 
 export class ControllerObserver {
   readonly history = new EventHistory();
-  readonly lives: RenderTraces;
+  readonly traces: RenderTraces;
   readonly feed: LiveFeed;
   readonly metrics: ControllerMetrics;
   /** By pod id. */
@@ -78,13 +78,13 @@ export class ControllerObserver {
     this.#commentator = new Commentator(log);
     this.#correlator = new Correlator(Math.floor(wallClock()).toString(36).slice(-5));
     const times = { now: () => this.#at.now, wallClock: () => this.#at.wall };
-    this.lives = new RenderTraces(times, (life) => {
-      this.metrics.ended(life);
-      this.#commentator.ended(life);
+    this.traces = new RenderTraces(times, (trace) => {
+      this.metrics.ended(trace);
+      this.#commentator.ended(trace);
     });
     this.feed = new LiveFeed({
       history: this.history,
-      lives: this.lives,
+      lives: this.traces,
       wallClock,
       board: new ActorStates(actors),
       about,
@@ -102,7 +102,7 @@ export class ControllerObserver {
       const look = (): void => {
         const id = this.#correlator.note(event, cause);
         this.history.add(this.#at.wall, event, source, id);
-        this.lives.note(event, id);
+        this.traces.note(event, id);
         this.metrics.note(event);
         this.#commentator.note(event, source, id);
       };
@@ -113,10 +113,10 @@ export class ControllerObserver {
 
   #atOnce(look: () => void): void {
     this.#look();
-    this.#tell(this.#moment(), look);
+    this.#runAt(this.#moment(), look);
   }
 
-  #tell(at: Moment, look: () => void): void {
+  #runAt(at: Moment, look: () => void): void {
     this.#at = at;
     try {
       look();
@@ -138,7 +138,7 @@ export class ControllerObserver {
   #look(): void {
     const seen = this.#seen;
     this.#seen = [];
-    for (const { at, look } of seen) this.#tell(at, look);
+    for (const { at, look } of seen) this.#runAt(at, look);
   }
 
   /** The last events, newest first; with an id, those of that change, under whatever id it went on. */
@@ -152,20 +152,20 @@ export class ControllerObserver {
   renderBegan(): void {
     this.#later(() => {
       const { id, merged } = this.#correlator.renderBegan();
-      this.lives.renderBegan(id, merged);
+      this.traces.renderBegan(id, merged);
     });
   }
 
   renderMeasured(figures: RenderMetrics): void {
     this.#later(() => {
-      this.lives.renderMeasured(figures);
+      this.traces.renderMeasured(figures);
       this.metrics.renderMeasured(figures.cacheState);
     });
   }
 
   applied(note: ApplyNote): void {
     this.#atOnce(() => {
-      this.lives.applied(note);
+      this.traces.applied(note);
       this.metrics.applied(note);
       // A promotion changes nothing on the pod: what it took before says more.
       if (note.mode === "noop" && this.lastApplies.has(note.pod)) return;

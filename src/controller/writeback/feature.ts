@@ -189,7 +189,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
           log.error({ event: "writeback.failed", component: name, message }, "Write-back failed; restarting it"),
       },
     });
-    const options = { name: `writeBack:${name}`, atLeisure: writeBackReads };
+    const options = { name: `writeBack:${name}`, deferred: writeBackReads };
     return {
       ...component("term", onBus(machine, writeBackReads, bus, actors, options), () => createInput(definition)),
       name: options.name,

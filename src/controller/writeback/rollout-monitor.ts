@@ -62,7 +62,7 @@ export function createRolloutMonitor(services: ControllerServices): RolloutMonit
       }),
     },
   });
-  const logic = onBus(machine, rolloutMonitorReads, bus, actors, { atLeisure: rolloutMonitorReads });
+  const logic = onBus(machine, rolloutMonitorReads, bus, actors, { deferred: rolloutMonitorReads });
   return {
     progress: () => progress,
     component: component("term", logic, () => ({

@@ -125,28 +125,28 @@ export class Commentator {
   }
 
   /** One line for a render's whole life: what asked for it, how long each step took, where it is in force. */
-  ended(life: RenderTrace): void {
+  ended(trace: RenderTrace): void {
     const fields = {
-      correlation_id: life.id,
-      outcome: life.state,
-      reasons: life.reasons,
-      changes: life.changes,
-      ...(life.planId !== "" && { plan: short(life.planId), seq: life.seq }),
-      ...(life.figures !== undefined && {
-        cache_state: life.figures.cacheState,
-        components: life.figures.components,
-        executed: life.figures.executed,
+      correlation_id: trace.id,
+      outcome: trace.state,
+      reasons: trace.reasons,
+      changes: trace.changes,
+      ...(trace.planId !== "" && { plan: short(trace.planId), seq: trace.seq }),
+      ...(trace.figures !== undefined && {
+        cache_state: trace.figures.cacheState,
+        components: trace.figures.components,
+        executed: trace.figures.executed,
       }),
-      wait_ms: round(life.renderBeganMs),
-      render_ms: span(life.renderBeganMs, life.renderedMs),
-      held_ms: span(life.renderedMs, life.releasedMs),
-      queue_ms: span(life.releasedMs, life.scheduledMs),
-      deploy_ms: span(life.scheduledMs, life.completedMs),
-      total_ms: life.completedMs === undefined ? undefined : round(life.completedMs),
-      pods: life.pods.length,
-      modes: [...new Set(life.pods.map((pod) => pod.mode))],
+      wait_ms: round(trace.renderBeganMs),
+      render_ms: span(trace.renderBeganMs, trace.renderedMs),
+      held_ms: span(trace.renderedMs, trace.releasedMs),
+      queue_ms: span(trace.releasedMs, trace.scheduledMs),
+      deploy_ms: span(trace.scheduledMs, trace.completedMs),
+      total_ms: trace.completedMs === undefined ? undefined : round(trace.completedMs),
+      pods: trace.pods.length,
+      modes: [...new Set(trace.pods.map((pod) => pod.mode))],
     };
-    if (life.state === "failed" || life.state === "refused by HAProxy")
+    if (trace.state === "failed" || trace.state === "refused by HAProxy")
       this.#log.warn({ event: "reconcile.completed", ...fields }, "Reconciliation");
     else this.#log.info({ event: "reconcile.completed", ...fields }, "Reconciliation");
   }

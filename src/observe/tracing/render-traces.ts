@@ -102,18 +102,18 @@ const NAMED_OBJECTS = 3;
 export class RenderTraces {
   readonly #times: Times;
   readonly #limit: number;
-  readonly #onEnd: (life: RenderTrace) => void;
+  readonly #onEnd: (trace: RenderTrace) => void;
   readonly #triggers = new Map<string, Trigger>();
-  readonly #lives = new Map<string, Draft>();
+  readonly #traces = new Map<string, Draft>();
   /** Applies that were answered, until the chart tells of them: by pod and plan. */
   readonly #applies = new Map<string, ApplyNote>();
   #rendering: Draft | undefined;
   /** The plan that every pod took last; "" while a deployment runs. */
-  #inForce = "";
+  #deployedPlanId = "";
   #revision = 0;
 
   /** `onEnd` hears of each life that came to its end: in force, refused, failed. */
-  constructor(times: Times, onEnd: (life: RenderTrace) => void = () => {}, limit = 60) {
+  constructor(times: Times, onEnd: (trace: RenderTrace) => void = () => {}, limit = 60) {
     this.#times = times;
     this.#onEnd = onEnd;
     this.#limit = limit;
@@ -125,7 +125,7 @@ export class RenderTraces {
 
   /** Newest first; with `after`, only those that changed since that revision. */
   list(after = -1): readonly RenderTrace[] {
-    return [...this.#lives.values()]
+    return [...this.#traces.values()]
       .filter(({ revision }) => revision > after)
       .map(viewOf)
       .reverse();
@@ -147,40 +147,40 @@ export class RenderTraces {
         this.#triggers.clear();
         return;
       case "PLAN.RENDERED":
-        return this.#change(id, (life, atMs) => {
+        return this.#change(id, (trace, atMs) => {
           this.#rendering = undefined;
-          life.planId = event.planId;
-          life.seq = event.seq;
-          life.renderedMs = atMs;
-          life.state = "waiting for HAProxy's verdict";
+          trace.planId = event.planId;
+          trace.seq = event.seq;
+          trace.renderedMs = atMs;
+          trace.state = "waiting for HAProxy's verdict";
         });
       case "RENDER.FAILED":
-        return this.#change(id, (life) => {
+        return this.#change(id, (trace) => {
           this.#rendering = undefined;
-          life.state = "failed";
-          this.#end(life);
+          trace.state = "failed";
+          this.#end(trace);
         });
       case "PLAN.RELEASED":
-        return this.#change(id, (life, atMs) => {
-          life.releasedMs ??= atMs;
-          life.state = event.planId === this.#inForce ? "nothing to deploy" : "waiting for its turn";
-          if (life.state === "nothing to deploy") this.#end(life);
+        return this.#change(id, (trace, atMs) => {
+          trace.releasedMs ??= atMs;
+          trace.state = event.planId === this.#deployedPlanId ? "nothing to deploy" : "waiting for its turn";
+          if (trace.state === "nothing to deploy") this.#end(trace);
         });
       case "DEPLOYMENT.SCHEDULED":
-        return this.#change(id, (life, atMs) => {
-          life.scheduledMs ??= atMs;
-          life.deployment = event.deployment;
-          this.#inForce = "";
-          life.state = "deploying";
-          this.#replaceOlderThan(life);
+        return this.#change(id, (trace, atMs) => {
+          trace.scheduledMs ??= atMs;
+          trace.deployment = event.deployment;
+          this.#deployedPlanId = "";
+          trace.state = "deploying";
+          this.#replaceOlderThan(trace);
         });
       case "POD.APPLIED":
       case "POD.FAILED":
-        return this.#change(id, (life, atMs) => {
+        return this.#change(id, (trace, atMs) => {
           const apply = this.#take(event.pod, event.planId);
           const mode = event.type === "POD.APPLIED" ? event.mode : "failed";
-          life.pods = [
-            ...life.pods.filter(({ pod }) => pod !== event.pod),
+          trace.pods = [
+            ...trace.pods.filter(({ pod }) => pod !== event.pod),
             {
               pod: event.pod,
               mode: mode === "" ? "unchanged" : mode,
@@ -192,22 +192,22 @@ export class RenderTraces {
           ];
         });
       case "DEPLOYMENT.COMPLETED":
-        return this.#change(id, (life, atMs) => {
-          if (life.state !== "deploying") return;
-          life.completedMs = atMs;
+        return this.#change(id, (trace, atMs) => {
+          if (trace.state !== "deploying") return;
+          trace.completedMs = atMs;
           const everywhere = event.succeeded === event.total;
-          if (everywhere) this.#inForce = event.planId;
-          life.state = everywhere ? "in force" : "in force on some pods";
-          this.#end(life);
+          if (everywhere) this.#deployedPlanId = event.planId;
+          trace.state = everywhere ? "in force" : "in force on some pods";
+          this.#end(trace);
         });
       case "PLAN.PASSED":
       case "PLAN.REFUSED":
-        return this.#change(id, (life, atMs) => {
-          life.judgedMs ??= atMs;
-          life.passed = event.type === "PLAN.PASSED";
+        return this.#change(id, (trace, atMs) => {
+          trace.judgedMs ??= atMs;
+          trace.passed = event.type === "PLAN.PASSED";
           if (event.type !== "PLAN.REFUSED") return;
-          life.state = "refused by HAProxy";
-          this.#end(life);
+          trace.state = "refused by HAProxy";
+          this.#end(trace);
         });
       default:
     }
@@ -246,11 +246,11 @@ export class RenderTraces {
       revision: this.#revision,
       ended: false,
     };
-    this.#lives.delete(id);
-    this.#lives.set(id, this.#rendering);
-    for (const oldest of this.#lives.keys()) {
-      if (this.#lives.size <= this.#limit) break;
-      this.#lives.delete(oldest);
+    this.#traces.delete(id);
+    this.#traces.set(id, this.#rendering);
+    for (const oldest of this.#traces.keys()) {
+      if (this.#traces.size <= this.#limit) break;
+      this.#traces.delete(oldest);
     }
   }
 
@@ -293,34 +293,34 @@ export class RenderTraces {
     return trigger;
   }
 
-  #change(id: string, change: (life: Draft, atMs: number) => void): void {
-    const life = this.#lives.get(id);
-    if (life === undefined) return;
-    change(life, this.#times.now() - life.began);
+  #change(id: string, change: (trace: Draft, atMs: number) => void): void {
+    const trace = this.#traces.get(id);
+    if (trace === undefined) return;
+    change(trace, this.#times.now() - trace.began);
     this.#revision += 1;
-    life.revision = this.#revision;
+    trace.revision = this.#revision;
   }
 
   /** A life ends once, whatever is heard of it later (a plan in force may still be refused). */
-  #end(life: Draft): void {
-    if (life.ended) return;
-    life.ended = true;
-    this.#onEnd(viewOf(life));
+  #end(trace: Draft): void {
+    if (trace.ended) return;
+    trace.ended = true;
+    this.#onEnd(viewOf(trace));
   }
 
   /** One deployment at a time, the newest wins: what waited before it will not be deployed any more. */
   #replaceOlderThan(newer: Draft): void {
-    for (const life of this.#lives.values()) {
-      if (life === newer || life.seq > newer.seq) continue;
-      const waits = life.state === "waiting for its turn" || life.state === "waiting for HAProxy's verdict";
-      if (!waits && life.state !== "deploying") continue;
-      life.state = life.planId === newer.planId ? "nothing to deploy" : "replaced by a newer one";
-      this.#end(life);
-      life.revision = this.#revision + 1;
+    for (const trace of this.#traces.values()) {
+      if (trace === newer || trace.seq > newer.seq) continue;
+      const waits = trace.state === "waiting for its turn" || trace.state === "waiting for HAProxy's verdict";
+      if (!waits && trace.state !== "deploying") continue;
+      trace.state = trace.planId === newer.planId ? "nothing to deploy" : "replaced by a newer one";
+      this.#end(trace);
+      trace.revision = this.#revision + 1;
     }
   }
 }
 
-function viewOf({ began: _began, revision: _revision, ended: _ended, ...life }: Draft): RenderTrace {
-  return life;
+function viewOf({ began: _began, revision: _revision, ended: _ended, ...trace }: Draft): RenderTrace {
+  return trace;
 }

@@ -34,7 +34,7 @@ const pod = (podName: string, appliedPlanID: string, more: Partial<DeployedToPod
 const file = (status?: FileStatus): ReportedFile => ({ path: PATH, checksum: OWN, status });
 const lacking = (told: ReportedFile, pods: readonly DeployedToPod[], now = NOW): FileStatus | undefined =>
   lackingStatuses(
-    [["k", { told: { ...told, key: toldBy(told) } }]],
+    [["k", { reported: { ...told, key: toldBy(told) } }]],
     {
       pods,
       planId: "now",
@@ -97,9 +97,9 @@ test("without pods it is not ready; what is said already is not said again, and 
 test("another content of the path, which is about to be deleted, is not told anything", () => {
   const told: ReportedFile = { path: PATH, checksum: "sha256:former", status: undefined };
   const news = { pods: [pod("a", "now")], planId: "now", plan: (id: string) => plans[id], checksum: () => OWN };
-  assert.is(lackingStatuses([["k", { told: { ...told, key: "" } }]], news, NOW).size, 0);
+  assert.is(lackingStatuses([["k", { reported: { ...told, key: "" } }]], news, NOW).size, 0);
   const unneeded: ReportedFile = { path: "maps/gone.map", checksum: OWN, status: undefined };
-  assert.is(lackingStatuses([["k", { told: { ...unneeded, key: "" } }]], news, NOW).size, 0);
+  assert.is(lackingStatuses([["k", { reported: { ...unneeded, key: "" } }]], news, NOW).size, 0);
 });
 
 test("very many pods with long errors have room beside a large content", () => {

@@ -21,7 +21,7 @@ test("the pictures of a machine show all its states and transitions, and stay na
       }
     }
     const svg = readFileSync(new URL(`../../../machines/diagrams/${machine.id}.svg`, import.meta.url), "utf8");
-    assert.ok(Number(/ width="(\d+)"/.exec(svg)![1]) <= 1500, `${machine.id}.svg is too wide`);
+    assert.ok(Number(/ width="(\d+)"/.exec(svg)![1]) <= 1400, `${machine.id}.svg is too wide`);
   }
 });
 

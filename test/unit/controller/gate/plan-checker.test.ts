@@ -30,7 +30,7 @@ test("a plan is there when its verdict comes, however many were rendered during 
   const { plans, ends, told, verdicts } = rig();
   const plan = planOf("judged\n");
   plans.put(plan);
-  const verdict = verdicts.judge(plan.id, signal);
+  const verdict = verdicts.check(plan.id, signal);
   for (let i = 0; i < 20; i++) plans.put(planOf(`newer ${i}\n`));
   ends[0]!();
   assert.ok((await verdict).passed);
@@ -38,7 +38,7 @@ test("a plan is there when its verdict comes, however many were rendered during 
   assert.ok(plans.get(plan.id), "who publishes it needs it now");
   const last = planOf("the last one\n");
   plans.put(last);
-  const next = verdicts.judge(last.id, signal);
+  const next = verdicts.check(last.id, signal);
   await settled();
   ends[1]!();
   await next;
@@ -50,7 +50,7 @@ test("a plan whose check begins late takes nobody's place on the plans", async (
   const { plans, ends, verdicts } = rig();
   const [first, second, newest] = [planOf("first\n"), planOf("second\n"), planOf("newest\n")];
   for (const plan of [first, second]) plans.put(plan);
-  const asked = [verdicts.judge(first.id, signal), verdicts.judge(second.id, signal)];
+  const asked = [verdicts.check(first.id, signal), verdicts.check(second.id, signal)];
   for (let i = 0; i < 4; i++) {
     const held = planOf(`deployed ${i}\n`);
     plans.put(held);
@@ -69,7 +69,7 @@ test("nor is a plan lost while it waits for the check of another one", async () 
   const { plans, ends, verdicts } = rig();
   const [first, second] = [planOf("first\n"), planOf("second\n")];
   for (const plan of [first, second]) plans.put(plan);
-  const verdictsOfBoth = [verdicts.judge(first.id, signal), verdicts.judge(second.id, signal)];
+  const verdictsOfBoth = [verdicts.check(first.id, signal), verdicts.check(second.id, signal)];
   for (let i = 0; i < 20; i++) plans.put(planOf(`newer ${i}\n`));
   ends[0]!();
   await verdictsOfBoth[0];

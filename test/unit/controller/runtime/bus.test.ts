@@ -52,8 +52,8 @@ test("who subscribes at leisure hears the same events in the same order, after e
     (event: BusEvent): void => {
       seen.push(`${name} ${event.type}`);
     };
-  bus.subscribe("writer", ["TERM.BEGAN", "TERM.ENDED"], hear("writer"), { atLeisure: ["TERM.BEGAN", "TERM.ENDED"] });
-  bus.subscribe("partly", ["TERM.BEGAN", "TERM.ENDED"], hear("partly"), { atLeisure: ["TERM.BEGAN"] });
+  bus.subscribe("writer", ["TERM.BEGAN", "TERM.ENDED"], hear("writer"), { deferred: ["TERM.BEGAN", "TERM.ENDED"] });
+  bus.subscribe("partly", ["TERM.BEGAN", "TERM.ENDED"], hear("partly"), { deferred: ["TERM.BEGAN"] });
   bus.subscribe("actor", ["TERM.BEGAN", "TERM.ENDED"], hear("actor"));
   bus.publish(began);
   bus.publish(ended);
@@ -68,16 +68,16 @@ test("who has left hears nothing more, at leisure neither; what it says there ha
   const { bus, failures } = make();
   let heard = 0;
   const causes: unknown[] = [];
-  const leave = bus.subscribe("gone", ["TERM.BEGAN"], () => (heard += 1), { atLeisure: ["TERM.BEGAN"] });
+  const leave = bus.subscribe("gone", ["TERM.BEGAN"], () => (heard += 1), { deferred: ["TERM.BEGAN"] });
   bus.subscribe(
     "bad",
     ["TERM.BEGAN"],
     () => {
       throw new Error("no");
     },
-    { atLeisure: ["TERM.BEGAN"] },
+    { deferred: ["TERM.BEGAN"] },
   );
-  bus.subscribe("answers", ["TERM.BEGAN"], () => bus.publish(ended), { atLeisure: ["TERM.BEGAN"] });
+  bus.subscribe("answers", ["TERM.BEGAN"], () => bus.publish(ended), { deferred: ["TERM.BEGAN"] });
   bus.observe("observer", (event, { cause }) => {
     if (event.type === "TERM.ENDED") causes.push(cause);
   });

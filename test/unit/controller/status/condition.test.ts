@@ -4,7 +4,7 @@ import type { BusEvent } from "../../../../machines/controller/events.ts";
 import {
   conditionDiffers,
   conditionStatus,
-  EMPTY_BOOK,
+  INITIAL_CONDITION_STATE,
   noteEvent,
   verdictOf,
 } from "../../../../src/controller/status/condition.ts";
@@ -20,7 +20,7 @@ const accepted: BusEvent = {
   planId: "p",
   driftIntervalMs: 1,
 };
-const book = (...events: BusEvent[]): ConditionState => events.reduce(noteEvent, EMPTY_BOOK);
+const conditionState = (...events: BusEvent[]): ConditionState => events.reduce(noteEvent, INITIAL_CONDITION_STATE);
 const config = (status?: unknown): HAProxyTemplateConfig =>
   ({
     apiVersion: "haproxy-haptic.org/v1alpha1",
@@ -31,15 +31,15 @@ const config = (status?: unknown): HAProxyTemplateConfig =>
   }) as unknown as HAProxyTemplateConfig;
 
 test("nothing is written before anything is known", () => {
-  assert.is(verdictOf(EMPTY_BOOK), undefined);
-  assert.is(conditionDiffers(EMPTY_BOOK, config()), false);
+  assert.is(verdictOf(INITIAL_CONDITION_STATE), undefined);
+  assert.is(conditionDiffers(INITIAL_CONDITION_STATE, config()), false);
 });
 
 test("an accepted configuration is True; the same status again is no difference", () => {
-  const status = conditionStatus(book(accepted), config(), NOW);
-  assert.is(conditionDiffers(book(accepted), config()), true);
-  assert.is(conditionDiffers(book(accepted), config(status)), false);
-  assert.is(verdictOf(book(accepted))?.reason, "ValidationSucceeded");
+  const status = conditionStatus(conditionState(accepted), config(), NOW);
+  assert.is(conditionDiffers(conditionState(accepted), config()), true);
+  assert.is(conditionDiffers(conditionState(accepted), config(status)), false);
+  assert.is(verdictOf(conditionState(accepted))?.reason, "ValidationSucceeded");
 });
 
 test("a refused configuration is False with HAProxy's words, and the time of the change is kept while it stays so", () => {
@@ -50,14 +50,14 @@ test("a refused configuration is False with HAProxy's words, and the time of the
     reason: "HAProxyValidationFailed",
     message: "[ALERT] no\n\n[ALERT] other",
   };
-  const status = conditionStatus(book(accepted, refused), config(), NOW) as {
+  const status = conditionStatus(conditionState(accepted, refused), config(), NOW) as {
     validationErrors: string[];
     observedGeneration: number;
   };
   assert.equal(status.validationErrors, ["[ALERT] no", "[ALERT] other"]);
   assert.is(status.observedGeneration, 4);
   const later = conditionStatus(
-    book(accepted, refused, { ...refused, message: "[ALERT] third" }),
+    conditionState(accepted, refused, { ...refused, message: "[ALERT] third" }),
     config(status),
     "2027-01-01T00:00:00.000Z",
   ) as {
@@ -68,7 +68,7 @@ test("a refused configuration is False with HAProxy's words, and the time of the
 });
 
 test("renders that fail or are refused show while they last", () => {
-  const failed = book(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
+  const failed = conditionState(accepted, { type: "RENDER.FAILED", iteration: 1, message: "bad object" });
   assert.equal(verdictOf(failed), { status: "False", reason: "ConfigInvalid", message: "bad object" });
   const refused = noteEvent(
     noteEvent(failed, { type: "PLAN.RENDERED", planId: "q", seq: 2, iteration: 1, reasons: [] }),
@@ -84,7 +84,7 @@ test("renders that fail or are refused show while they last", () => {
 });
 
 test("a held configuration says that the last good one goes on", () => {
-  const held = book(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
+  const held = conditionState(accepted, { type: "CONFIG.HELD", generation: 5, message: "library at 1" });
   assert.match(verdictOf(held)?.message ?? "", /last-good.*library at 1/);
   assert.is(held.generation, 5);
 });

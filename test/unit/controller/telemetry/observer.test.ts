@@ -67,7 +67,7 @@ test("what is seen is told two turns later, with the moment in which it was seen
       [1_000_000, "RESOURCES.CHANGED"],
     ],
   );
-  const [life] = observation.lives.list();
+  const [life] = observation.traces.list();
   assert.equal([life?.at, life?.renderBeganMs, life?.renderedMs], [1_000_000, 3, 8]);
   assert.equal(
     life?.changes,
