@@ -43,7 +43,7 @@ for (const { file, machine } of await loadMachines()) {
   const sections = pictures.map(
     (picture, index) => `${index === 0 ? "" : `## ${picture.id}\n\n`}\`\`\`mermaid\n${toMermaid(picture)}\`\`\``,
   );
-  const origin = `Generated from \`machines/${file}\` by \`npm run charts\`; do not edit.`;
+  const origin = `Generated from \`machines/${file}\` by \`npm run diagrams\`; do not edit.`;
   wanted.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
   wanted.set(`${machine.id}.svg`, await toSvg(pictures));
 }
@@ -51,7 +51,7 @@ for (const { file, machine } of await loadMachines()) {
 let drift = 0;
 const complain = (name: string, what: string): void => {
   drift += 1;
-  process.stderr.write(`machines/diagrams/${name} ${what}; run npm run charts\n`);
+  process.stderr.write(`machines/diagrams/${name} ${what}; run npm run diagrams\n`);
 };
 for (const name of readdirSync(directory)) {
   if (wanted.has(name)) continue;
