@@ -1,9 +1,11 @@
 // runner: tier ci
 // runner: beside
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { appendFileSync, cpSync, existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join, relative, resolve } from "node:path";
+import { createInterface } from "node:readline";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
@@ -25,6 +27,8 @@ const env = {
   npm_config_audit: "false",
 };
 
+const binary = (project: string) => join(project, "node_modules/.bin/haptic");
+
 function run(cwd: string, program: string, ...args: string[]): string {
   const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: "utf8" });
   assert.is(status, 0, `${program} ${args.join(" ")}\n${stdout}${stderr}`);
@@ -35,21 +39,44 @@ function run(cwd: string, program: string, ...args: string[]): string {
 function addValidationTest(project: string) {
   const file = join(project, "node_modules/haptic/examples/ingress/config.yaml");
   appendFileSync(file, "  validationTests: {valid: {assertions: [{type: haproxy_valid}]}}\n");
-  assert.match(
-    run(project, "node_modules/.bin/haptic", "validate", "-f", file, `--haproxy=${testHaproxy("3.4")}`),
-    "1 passed",
-  );
+  assert.match(run(project, binary(project), "validate", "-f", file, `--haproxy=${testHaproxy("3.4")}`), "1 passed");
 }
 
 /** The bundle must find the libraries and recognize their Lua as its own. */
 function checkExplain(project: string) {
   const args = ["explain", "http://none.test/", "--library=default", `--haproxy=${testHaproxy("3.4")}`];
-  const { stdout, stderr } = spawnSync("node_modules/.bin/haptic", args, { cwd: project, env, encoding: "utf8" });
+  const { stdout, stderr } = spawnSync(binary(project), args, { cwd: project, env, encoding: "utf8" });
   assert.match(stdout, /HAProxy answers 404\nCause: +No rule on this listener has the host none.test/, stderr);
 }
 
+/** The Routes view explains in a process of its own, which has its own bundle. */
+async function checkRoutesView(project: string) {
+  const args = ["dev", "--pods=1", `--haproxy=${testHaproxy("3.4")}`];
+  const dev = spawn(binary(project), args, { cwd: project, env, stdio: ["ignore", "pipe", "inherit"] });
+  const exited = once(dev, "exit");
+  try {
+    let origin;
+    for await (const line of createInterface(dev.stdout)) {
+      origin = /live page: (http:\/\/[^/]+)/.exec(line)?.[1];
+      if (origin !== undefined) break;
+    }
+    dev.stdout.resume();
+    assert.ok(origin, "haptic dev printed no live page");
+    const response = await fetch(`${origin}/live/api/explain`, {
+      method: "POST",
+      headers: { origin, "content-type": "application/json" },
+      body: JSON.stringify({ url: "http://none.test/", method: "GET" }),
+    });
+    const answer = await response.json();
+    assert.equal([answer.status, answer.cause?.reason], [404, "no_host"], JSON.stringify(answer));
+  } finally {
+    dev.kill();
+    await exited;
+  }
+}
+
 async function checkPlayground(project: string) {
-  const command = [join(project, "node_modules/.bin/haptic")];
+  const command = [binary(project)];
   const { url, stop } = await startPlayground([`--haproxy=${testHaproxy("3.4")}`], command, { cwd: project, env });
   try {
     assert.match(await (await fetch(`${url}main.js`)).text(), "cm-editor");
@@ -69,9 +96,7 @@ async function installAndServe(source: string) {
     assert.ok(existsSync(join(project, "node_modules/haptic", file)), `the package lacks ${file}`);
   }
   addValidationTest(project);
-  const result = JSON.parse(
-    run(project, "node_modules/.bin/haptic", "dev", "--once", `--haproxy=${testHaproxy("3.4")}`),
-  );
+  const result = JSON.parse(run(project, binary(project), "dev", "--once", `--haproxy=${testHaproxy("3.4")}`));
   assert.equal([result.ok, result.failed, result.reloads], [true, 0, 0]);
   assert.ok(result.requests >= 1_000);
   await checkPlayground(project);
@@ -90,7 +115,10 @@ base.after(() => rmSync(scratch, { recursive: true, force: true }));
 
 test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
 
-test("a tarball packed in a fresh clone serves traffic and explains a URL", async () =>
-  checkExplain(await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")))));
+test("a tarball packed in a fresh clone serves traffic and explains a URL", async () => {
+  const project = await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")));
+  checkExplain(project);
+  await checkRoutesView(project);
+});
 
 test.run();
