@@ -33,6 +33,7 @@ export class Correlator {
   readonly #ids = new WeakMap<object, string>();
   readonly #bySeq = new Recent<number>();
   readonly #byPlan = new Recent<string>();
+  readonly #byDeployedPlan = new Recent<string>();
   readonly #byDeployment = new Recent<number>();
   readonly #merged = new Recent<string>();
   #config: string | undefined;
@@ -74,6 +75,7 @@ export class Correlator {
         this.#byDeployment.set(event.deployment, id);
         // Pods speak of the plan: what they say now belongs to this deployment of it.
         this.#byPlan.set(event.planId, id);
+        this.#byDeployedPlan.set(event.planId, id);
         break;
       default:
     }
@@ -110,10 +112,12 @@ export class Correlator {
       case "GATE.HELD":
       case "GATE.PINNED":
       case "GATE.RECOVERED":
+        return this.#byPlan.get(event.planId);
       case "POD.APPLIED":
       case "POD.FAILED":
       case "POD.REVERTED":
-        return this.#byPlan.get(event.planId);
+        // A later render of the same plan has not reached the pods yet.
+        return this.#byDeployedPlan.get(event.planId) ?? this.#byPlan.get(event.planId);
       case "ITERATION.ACCEPTED":
       case "ITERATION.REFUSED":
         return this.#config;

@@ -69,6 +69,8 @@ type Draft = { -readonly [Key in keyof RenderTrace]: RenderTrace[Key] } & {
   /** Grows with each change: whoever looks again sees whether there is news. */
   revision: number;
   ended: boolean;
+  /** Pods that its deployment addressed. */
+  total: number;
 };
 
 interface Trigger {
@@ -176,25 +178,12 @@ export class RenderTraces {
         });
       case "POD.APPLIED":
       case "POD.FAILED":
-        return this.#change(id, (trace, atMs) => {
-          const apply = this.#take(event.pod, event.planId);
-          const mode = event.type === "POD.APPLIED" ? event.mode : "failed";
-          trace.pods = [
-            ...trace.pods.filter(({ pod }) => pod !== event.pod),
-            {
-              pod: event.pod,
-              mode: mode === "" ? "unchanged" : mode,
-              ok: event.type === "POD.APPLIED",
-              tookMs: apply?.tookMs,
-              atMs,
-              reasons: apply?.reasons ?? [],
-            },
-          ];
-        });
+        return this.#podAnswered(event, id);
       case "DEPLOYMENT.COMPLETED":
         return this.#change(id, (trace, atMs) => {
           if (trace.state !== "deploying") return;
           trace.completedMs = atMs;
+          trace.total = event.total;
           const everywhere = event.succeeded === event.total;
           if (everywhere) this.#deployedPlanId = event.planId;
           trace.state = everywhere ? "in force" : "in force on some pods";
@@ -245,6 +234,7 @@ export class RenderTraces {
       pods: [],
       revision: this.#revision,
       ended: false,
+      total: 0,
     };
     this.#traces.delete(id);
     this.#traces.set(id, this.#rendering);
@@ -264,6 +254,28 @@ export class RenderTraces {
     for (const oldest of this.#applies.keys()) {
       if (this.#applies.size <= UNANSWERED) break;
       this.#applies.delete(oldest);
+    }
+  }
+
+  /** A deployment waits only briefly for its pods, so a late answer also completes earlier renders of the plan. */
+  #podAnswered(event: Extract<BusEvent, { type: "POD.APPLIED" | "POD.FAILED" }>, id: string): void {
+    const { pod, planId } = event;
+    const apply = this.#take(pod, planId);
+    const ok = event.type === "POD.APPLIED";
+    const outcome = { pod, ok, mode: ok ? event.mode || "unchanged" : "failed", tookMs: apply?.tookMs };
+    for (const trace of this.#traces.values()) {
+      const isPartial = trace.state === "in force on some pods" && trace.planId === planId;
+      const isAwaited = ok && isPartial && !trace.pods.some((each) => each.pod === pod && each.ok);
+      if (trace.id !== id && !isAwaited) continue;
+      this.#change(trace.id, (_, atMs) => {
+        trace.pods = [
+          ...trace.pods.filter((each) => each.pod !== pod),
+          { ...outcome, atMs, reasons: apply?.reasons ?? [] },
+        ];
+        if (!isAwaited || trace.pods.filter((each) => each.ok).length < trace.total) return;
+        trace.state = "in force";
+        trace.completedMs = atMs;
+      });
     }
   }
 
@@ -321,6 +333,6 @@ export class RenderTraces {
   }
 }
 
-function viewOf({ began: _began, revision: _revision, ended: _ended, ...trace }: Draft): RenderTrace {
+function viewOf({ began: _began, revision: _revision, ended: _ended, total: _total, ...trace }: Draft): RenderTrace {
   return trace;
 }

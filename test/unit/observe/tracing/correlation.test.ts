@@ -42,6 +42,16 @@ test("what pods, the gate and deployments say later belongs to the render whose 
   assert.is(correlator.note({ type: "PLAN.PASSED", planId: "p" }, undefined), "t-1");
 });
 
+test("a pod's answer belongs to the deployed render, not to a later render of the same plan", () => {
+  const correlator = new Correlator("t");
+  const { id } = correlator.renderBegan();
+  correlator.note(rendered("p", 1), undefined);
+  correlator.note({ type: "DEPLOYMENT.SCHEDULED", deployment: 1, planId: "p", seq: 1, verify: false }, undefined);
+  correlator.renderBegan();
+  correlator.note(rendered("p", 2), undefined);
+  assert.is(correlator.note({ type: "POD.APPLIED", pod: "x", planId: "p", mode: "reload" }, undefined), id);
+});
+
 test("triggers that nothing renders are not kept without end", () => {
   const correlator = new Correlator("t");
   for (let number = 0; number < 5_000; number += 1) correlator.note(triggered(), undefined);

@@ -114,6 +114,32 @@ test("what was overtaken, what changed nothing and what was refused end as that,
   );
 });
 
+test("pods that answer after the deployment stopped waiting complete each render of their plan", () => {
+  const { ended, at, render, schedule, life } = begin();
+  const timedOut = {
+    type: "DEPLOYMENT.COMPLETED",
+    planId: "p1",
+    total: 2,
+    succeeded: 0,
+    failed: 0,
+    pending: 2,
+  } as const;
+  render(1_000, "c1", "p1", 1);
+  schedule(1_005, "c1", "p1", 1);
+  at(2_005, "c1", { ...timedOut, deployment: 1 });
+  at(2_100, "c1", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "reload" });
+  assert.is(life("c1")!.state, "in force on some pods");
+  render(2_200, "c2", "p1", 2);
+  schedule(2_205, "c2", "p1", 2);
+  at(2_210, "c2", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "" });
+  at(2_300, "c2", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "reload" });
+  const { state, completedMs, pods } = life("c1")!;
+  assert.equal(
+    [state, completedMs, pods.map(({ mode }) => mode), ended.length],
+    ["in force", 1_300, ["reload", "reload"], 1],
+  );
+});
+
 test("only so many lives are kept, the newest, and whoever looks again gets what changed", () => {
   const { lives, at, render } = begin(3);
   for (let number = 1; number <= 5; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
