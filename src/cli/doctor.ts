@@ -28,12 +28,11 @@ export const command = defineCommand({
       await cluster.kube.resources("v1", signal);
       const release = new Release(cluster, { configName: flags["crd-name"], releaseName: flags.release }, signal);
       const report = await diagnose(release);
+      // Before the report, so that a failed command prints no healthy result.
+      if (flags.bundle !== undefined) await writeBundle(flags.bundle, release, report);
       if (flags.output === "json") printJson(report);
       else process.stdout.write(formatReport(report));
-      if (flags.bundle !== undefined) {
-        await writeBundle(flags.bundle, release, report);
-        say(`Support bundle written to ${flags.bundle}`);
-      }
+      if (flags.bundle !== undefined) say(`Support bundle written to ${flags.bundle}`);
       return report.healthy && !(flags.strict && report.findings.length > 0) ? 0 : 1;
     }),
 });

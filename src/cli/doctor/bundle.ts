@@ -5,6 +5,7 @@
 import { writeFileSync } from "node:fs";
 import manifest from "../../../package.json" with { type: "json" };
 import { leaseNameOf } from "../../config/index.ts";
+import { UsageError } from "../../common/errors.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Release } from "./release.ts";
 import type { Report } from "./report.ts";
@@ -66,5 +67,10 @@ export async function writeBundle(path: string, release: Release, report: Report
     const content = await read().catch((error: unknown) => ({ error: (error as Error).message }));
     files[`${name}.json`] = `${JSON.stringify(content, null, 2)}\n`;
   }
-  writeFileSync(path, createZip(files), { mode: 0o600 });
+  const zip = createZip(files);
+  try {
+    writeFileSync(path, zip, { mode: 0o600 });
+  } catch (error) {
+    throw new UsageError(`--bundle: ${(error as Error).message}`, "Name a file in a folder that you can write to.");
+  }
 }

@@ -144,6 +144,12 @@ test("the support bundle is a valid ZIP file without keys, templates or environm
   for (const secret of [PASSWORD, "PRIVATE KEY", ...values]) assert.ok(!text.includes(secret));
 });
 
+test("a bundle that cannot be written is an error with a fix", async () => {
+  const { code, err } = await doctor("--release=haptic", "--bundle=absent/support.zip", "-o", "json");
+  assert.equal(code, 2);
+  assert.match(err, /--bundle: .*absent\/support.zip[^]*Name a file/);
+});
+
 test("missing permissions, a wrong namespace and a wrong context are never reported as healthy", async () => {
   const denied = await doctor(
     `--kubeconfig=${installed.kubeconfigWith(installed.plane.powerlessToken, "dev")}`,
