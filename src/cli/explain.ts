@@ -86,6 +86,8 @@ export const command = defineCommand({
       const settings = content.loaded.spec.templatingSettings?.extraContext ?? {};
       const listeners = findListeners(result, sandbox.config.binds, settings, { ...probe, gateway: flags.gateway });
       const explanation = await explain(subject, sandbox, listeners, probe);
+      if (usesFiles && explanation.cause?.reason === "no_endpoints")
+        notes.push("endpoints come only from the EndpointSlices in the files, so a cluster may forward this request");
       if (flags.output === "json") printJson({ ...explanation, notes });
       else {
         for (const note of notes) say(note);

@@ -100,7 +100,8 @@ export function findCause(
   if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
   if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
     return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
-  if (status === 503 && backend?.endpoints.every(({ state }) => state !== "ready"))
+  // A relay answers 502 if the backend behind it closes the connection.
+  if ((status === 502 || status === 503) && backend?.endpoints.every(({ state }) => state !== "ready"))
     return cause("no_endpoints", BY_REASON["no_endpoints"]!);
   return cause("haproxy_rule", [
     `A rule of ${log.backend ?? log.frontend} in haproxy.cfg answers.`,

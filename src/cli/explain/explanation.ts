@@ -103,10 +103,10 @@ export async function explain(
     .filter((object) => !active.has(object))
     .map((object) => ({ object, reason: "it names the host, but none of its rules was considered on this listener" }));
 
-  const name = routeBackendOf(log);
-  const section = sandbox.config.backends.get(name ?? "");
+  const name = data.podBackend(routeBackendOf(log) ?? "");
+  const section = sandbox.config.backends.get(name);
   const cause = findCause(observed, probe, section, rules.length > 0);
-  const origin = plan.backends.get(name ?? "")?.origin;
+  const origin = plan.backends.get(name)?.origin;
   const isCustom = !data.hasRouteModel;
   const source = section !== undefined && isCustom ? await locate(section.line) : origin;
 
@@ -144,7 +144,7 @@ export async function explain(
       sources: sources?.get(text) ?? [],
     })),
     forwarded: observed.forwarded,
-    backend: section && { name: name!, source, endpoints: section.endpoints },
+    backend: section && { name, source, endpoints: section.endpoints },
     events: listWarnings(outcome, new Set(related)),
   };
 }

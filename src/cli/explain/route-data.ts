@@ -32,10 +32,18 @@ function maskField(step: string, name: string, type: string | undefined, value: 
   return URL_FIELDS.has(name) ? value.replace(/\?.+/s, "?***").replace(/(?<=^|\/\/)[^/]*@/, "***@") : value;
 }
 
+/** The pattern of a condition as its author wrote it, without the anchor that the library adds. */
+export const patternOf = ({ fields }: Step): string | undefined =>
+  fields["pattern"]?.replace(/^\(\?:(.*)\\E\)\\z$/, "$1");
+
 export function decodeRoute(value: string): RouteValue {
   const [, backend = "", id = "", , chain = ""] = value.split(":");
   return { backend, id, chain };
 }
+
+/** A backend that forwards to another through a frontend of its own. gateway/haproxy/frontends.yaml renders both. */
+export const RELAY_PREFIX = "gateway-relay-";
+const RELAY = new RegExp(String.raw`^frontend (${RELAY_PREFIX}\w+)-next [^]*?use_backend %\[str\((.+)\)\]`, "gm");
 
 export class RouteData {
   /** False for templates that do not build on the base library. */
@@ -43,6 +51,7 @@ export class RouteData {
   readonly #plan: RenderPlan;
   readonly #maps = new Map<string, ReadonlyMap<string, string>>();
   readonly #fields = new Map<string, readonly string[]>();
+  #relays: ReadonlyMap<string, string> | undefined;
 
   constructor(plan: RenderPlan) {
     this.#plan = plan;
@@ -55,7 +64,7 @@ export class RouteData {
   }
 
   #read(name: string): string {
-    const file = [...this.#plan.files.values()].find(({ path }) => path.endsWith(`/${name}`));
+    const file = [...this.#plan.files.values()].find(({ path }) => `/${path}`.endsWith(`/${name}`));
     return file === undefined ? "" : Buffer.from(joinBlocks(file.blocks)).toString();
   }
 
@@ -66,6 +75,21 @@ export class RouteData {
       this.#maps.set(name, new Map(Array.from(entries, ([, key, value]) => [key!, value!])));
     }
     return this.#maps.get(name)!;
+  }
+
+  /** The backend that has the pods: `backend` itself, or the one behind its relays. */
+  podBackend(backend: string): string {
+    if (!backend.startsWith(RELAY_PREFIX)) return backend;
+    this.#relays ??= new Map(Array.from(this.#read("haproxy.cfg").matchAll(RELAY), ([, from, to]) => [from!, to!]));
+    const next = this.#relays.get(backend);
+    return next === undefined ? backend : this.podBackend(next);
+  }
+
+  /** The ids in a value of candidate-lists.map. */
+  candidateIds(stored: string): string[] {
+    // A long list is stored in chunks, like a long chain. It has no "!", so it comes back as one step.
+    const list = stored.startsWith("@") ? (this.steps(stored)[0]?.text ?? "") : stored;
+    return list.match(/[\da-f]{16}/g) ?? [];
   }
 
   steps(chain: string): Step[] {

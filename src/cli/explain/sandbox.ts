@@ -16,6 +16,7 @@ import { type Bind, isolateConfig, type IsolatedConfig, PROBE_FILE, STUB_HEADERS
 import type { VARIABLES } from "./isolate.ts";
 import { type Certificate, replaceKeys } from "./keys.ts";
 import { findForeignScripts, PROBE } from "./lua.ts";
+import { RELAY_PREFIX } from "./route-data.ts";
 
 export interface Probe {
   readonly tls: boolean;
@@ -89,7 +90,9 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
 }
 
 function readLog(lines: readonly string[], clientPort: number): Observation["log"] | undefined {
-  const line = lines.find((each) => new RegExp(`^\\{"port": ?"?${clientPort}\\b`).test(each));
+  // A relay that passes on the client's address logs the same port, but knows nothing of the route.
+  const record = new RegExp(`^\\{"port": ?"?${clientPort}\\b(?!"?, ?"frontend": ?"${RELAY_PREFIX})`);
+  const line = lines.find((each) => record.test(each));
   if (line === undefined) return undefined;
   const fields = Object.entries(JSON.parse(line) as Record<string, string | number | null>);
   return Object.fromEntries(fields.flatMap(([name, value]) => (value ? [[name, String(value)]] : [])));

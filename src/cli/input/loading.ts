@@ -139,7 +139,8 @@ export function loadObjects(files: LoadedFiles, name: string, options: LoadOptio
     configNamespace,
   );
   const source = findConfig(members);
-  if (source === undefined) throw new InputError([ofFile(name, `no ${CONFIG_KIND} found`)]);
+  if (source === undefined)
+    throw new InputError([ofFile(name, `no ${CONFIG_KIND} found; add one, or pass --library default`)]);
   const config = source.object as HAProxyTemplateConfig;
   const libraries = members.filter((member) => member !== source).map(({ object }) => object as HAProxyTemplateLibrary);
   const checked = assembleAndCheck(config, [...(options.clusterLibraries ?? []), ...libraries]);

@@ -1,6 +1,6 @@
 /** Finds a plan's routes in its maps. base/routing.yaml and gateway/haproxy/maps.yaml have their formats. */
 import type { PlanFile, RenderPlan } from "../../plan/index.ts";
-import type { RouteData, Step } from "../explain/route-data.ts";
+import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
 import { baseName, entriesOf, forEachSliced } from "./plan-text.ts";
 
 export interface RouteEntry {
@@ -64,15 +64,12 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
   await forEachSliced(read("candidate-entries"), ([id, entry]) => void candidates.set(id, entry));
   await forEachSliced(read("candidate-lists"), ([key, stored]) => {
     const location = locate(key, "prefix", listeners);
-    // A long list is stored in chunks, like a long chain. It has no "!", so it comes back as one step.
-    const list = stored.startsWith("@") ? (data.steps(stored)[0]?.text ?? "") : stored;
-    for (const id of list.match(/[\da-f]{16}/g) ?? []) {
+    for (const id of data.candidateIds(stored)) {
       const [, chain = "", value] = /^([^:]*):(.*)/.exec(candidates.get(id) ?? "") ?? [];
       if (location === undefined || value === undefined) continue;
       const steps = data.steps(chain);
-      const pattern = steps.find(({ name }) => name === "if_path")?.fields["pattern"];
-      // Without the anchor that the library adds.
-      const path = pattern?.replace(/^\(\?:(.*)\\E\)\\z$/, "$1") ?? location.path;
+      const condition = steps.find(({ name }) => name === "if_path");
+      const path = (condition && patternOf(condition)) ?? location.path;
       entries.push({ ...location, path, conditions: steps.filter(({ name }) => name !== "if_path"), value });
     }
   });

@@ -60,11 +60,17 @@ export function ownerOf(id: string, { kinds }: ObjectWarnings): string | undefin
   return name === undefined ? undefined : `${kinds.get(kind) ?? kind} ${namespace ? `${namespace}/` : ""}${name}`;
 }
 
-function findDestination(plan: RenderPlan, backend: string, steps: readonly Step[]): Pick<Row, "backends" | "answers"> {
+function findDestination(
+  plan: RenderPlan,
+  data: RouteData,
+  backend: string,
+  steps: readonly Step[],
+): Pick<Row, "backends" | "answers"> {
   const reply = steps.find(({ name }) => /^(respond|redirect|redirect_url)$/.test(name));
   if (reply !== undefined) return { backends: [], answers: Number(reply.fields["status"]) };
   const choices = steps.flatMap(({ name, text }) => (/^(split|canary|backend)/.test(name) ? text.split(",") : []));
-  const backends = [...new Set([backend, ...choices])].flatMap((name) => healthOf(plan, name) ?? []);
+  const names = new Set([backend, ...choices].map((name) => data.podBackend(name)));
+  const backends = [...names].flatMap((name) => healthOf(plan, name) ?? []);
   return { backends, answers: backends.length === 0 ? ERROR_BACKENDS.get(backend) : undefined };
 }
 
@@ -119,13 +125,19 @@ export async function buildTable(
       object,
       policies: listPolicies(value.split(":", 4)[3] ?? "", steps),
       certificate: found && { ...found, daysLeft: Math.floor((Date.parse(found.notAfter) - now) / DAY_MS) },
-      ...findDestination(plan, backend, steps),
+      ...findDestination(plan, data, backend, steps),
       warnings: warningsOf(object),
     });
   });
   await forEachSliced(data.hasRouteModel ? [] : plan.backends.entries(), ([name, { origin: object = "" }]) => {
     if (!backends.has(name))
-      add({ ...NO_ROUTE, match: "backend", object, ...findDestination(plan, name, []), warnings: warningsOf(object) });
+      add({
+        ...NO_ROUTE,
+        match: "backend",
+        object,
+        ...findDestination(plan, data, name, []),
+        warnings: warningsOf(object),
+      });
   });
   await forEachSliced(warnings.byObject, ([object, own]) => {
     if (!objects.has(object)) add({ ...NO_ROUTE, match: "none", object, warnings: own });

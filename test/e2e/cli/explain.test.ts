@@ -36,6 +36,7 @@ const HAPTIC_API = "haproxy-haptic.org/v1alpha1";
 const POLICY = "HAProxyRoutePolicy";
 const policy = (name: string, spec: object) => ({ ...service(name), apiVersion: HAPTIC_API, kind: POLICY, spec });
 const uses = (name: string) => filter("ExtensionRef", { group: "haproxy-haptic.org", kind: POLICY, name });
+const DEADLINE = { timeouts: { request: "5s" }, retry: { attempts: 2 } };
 const sourcesOf = ({ steps }) => Object.fromEntries(steps.map(({ name, sources }) => [name, sources.join()]));
 
 const web = await startBackend("web");
@@ -63,6 +64,7 @@ folder.write({
     workload(web),
     workload({ ...web, name: "pages" }),
     service("empty"),
+    service("vacant"),
     secret("shop", identity),
     { ...service("users"), kind: "Secret", spec: undefined, data: { auth: btoa("ann:{PLAIN}hunter2") } },
     ingress("shop", { "shop.test/app": "web", "shop.test/empty": "empty", "shop.test/gone": "absent" }, { tls }),
@@ -93,7 +95,7 @@ folder.write({
       apiVersion: "gateway.networking.k8s.io/v1",
       kind: "BackendTLSPolicy",
       spec: {
-        targetRefs: [{ group: "", kind: "Service", name: "verified" }],
+        targetRefs: ["verified", "vacant"].map((name) => ({ group: "", kind: "Service", name })),
         validation: {
           hostname: "pod.test",
           wellKnownCACertificates: "System",
@@ -106,6 +108,15 @@ folder.write({
       sourceAddress: { deny: ["10.9.9.9"] },
     }),
     policy("limited", { rateLimit: { requests: 1, period: "1d" }, request: { allowedMethods: ["GET"] } }),
+    policy("hashed", { backend: { loadBalancing: "source" } }),
+    route(
+      "picky",
+      [
+        rule({ path: { value: "/a" }, headers: [{ name: "x-a", value: "1" }] }, "web"),
+        rule({ path: { type: "RegularExpression", value: "/b[0-9]" } }, "web"),
+      ],
+      { hostnames: ["picky.test"] },
+    ),
     policy("broken", { authentication: { apiKey: { secretRef: { name: "absent" } } } }),
     route(
       "guarded",
@@ -119,6 +130,11 @@ folder.write({
         }),
         rule("/session", "web", { sessionPersistence: { sessionName: "cart" } }),
         rule("/verified", "verified"),
+        rule("/deadline", "web", DEADLINE),
+        rule("/both", "verified", DEADLINE),
+        rule("/hashed", "web", { ...DEADLINE, filters: [uses("hashed")] }),
+        rule("/deserted", "empty", DEADLINE),
+        rule("/unverified", "vacant"),
       ],
       { hostnames: ["shop.test"] },
     ),
@@ -129,7 +145,7 @@ folder.write({
       metadata: { name: "haptic" },
       spec: { controllerName: "haproxy-haptic.org/controller" },
     },
-    gateway("edge", [listener("https", "HTTPS", 443, { tls: certificates("shop") })]),
+    gateway("edge", [listener("https", "HTTPS", 443, { tls: certificates("shop") }), listener("http", "HTTP", 8000)]),
     route(
       "api",
       [rule("/app", "web"), rule({ path: { value: "/app" }, headers: [{ name: "x-key", value: "hunter2" }] }, "empty")],
@@ -264,7 +280,42 @@ test("cached routes, sessions and verified backends lead to the pod", async () =
   assert.match(cached.conditions.join(), "shared cache was not asked");
   assert.match(sourcesOf(cached).cache, "cache-enable of Ingress default/cached");
   assert.is(sourcesOf(session).session, "spec.rules[3].sessionPersistence of HTTPRoute default/guarded");
-  assert.is((await ask("https://shop.test/verified")).outcome, "forwarded");
+});
+
+test("a rule behind relays shows the backend that has the pods", async () => {
+  for (const [path, name, reason] of [
+    ["verified", "verified"],
+    ["deadline", "web"],
+    ["both", "verified"],
+    ["hashed", "web"],
+    ["deserted", "empty", "no_endpoints"],
+    ["unverified", "vacant", "no_endpoints"],
+  ]) {
+    const { rule: chosen, backend, cause } = await ask(`https://shop.test/${path}`);
+    assert.equal(
+      [path, chosen?.object, backend.source, backend.endpoints.length, cause?.reason],
+      [path, "HTTPRoute default/guarded", `Service default/${name}`, reason ? 0 : 1, reason],
+    );
+  }
+});
+
+test("rules with conditions are listed with their host and path, also for another path", async () => {
+  const { cause, lostRules } = await ask("http://picky.test:8000/none");
+  assert.is(cause.reason, "no_path");
+  assert.is(lostRules[0].match, "picky.test, path /b[0-9]");
+  assert.equal(
+    lostRules.slice(1).map(({ match, reason }) => [match, reason]),
+    [["picky.test, path prefix /a, header x-a", "the path does not match"]],
+  );
+  const { rule: chosen } = await ask("http://picky.test:8000/a", { header: [["x-a", "1"]] });
+  assert.is(chosen.match, "picky.test, path prefix /a, header x-a");
+});
+
+test("files without EndpointSlices get a note about their 503", async () => {
+  folder.write({ "bare.json": list(service("web"), ingress("web", { "web.test/": "web" })) });
+  const { out, err } = await haptic("http://web.test/", "--library=default", "-f", "bare.json");
+  assert.match(out, "HAProxy answers 503");
+  assert.match(err, "only from the EndpointSlices in the files");
 });
 
 test("auth services and WAFs are conditions, and nothing reaches a real address", async () => {

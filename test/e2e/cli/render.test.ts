@@ -238,7 +238,7 @@ test("what is wrong with a configuration is told by file and line", async () => 
     ["wrong.yaml", /undefined: nothing[\s\S]*wrong\.yaml:22\)/],
     ["regex.yaml", /^regex\.yaml:25: .*postProcessing\[0\]\.params\.pattern: invalid regular expression/],
     ["yaml.yaml", /^yaml\.yaml:\d+: .*YAML: /],
-    ["empty.yaml", /^empty\.yaml: no HAProxyTemplateConfig found/],
+    ["empty.yaml", /^empty\.yaml: no HAProxyTemplateConfig found; .*--library default/],
     ["none.yaml", /none\.yaml.*cannot be read/],
   ] as const) {
     const { code, out, err } = await folder.haptic(["render", "-f", file]);

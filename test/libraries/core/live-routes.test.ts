@@ -90,6 +90,16 @@ test("expressions, streams, default backends, closed routes and objects without 
     },
   ));
 
+test("a rule behind a relay has the endpoints of its Service", () =>
+  serving(
+    withGatewayClass().put(
+      pods("web", 2),
+      gateway("edge", [listener("http", "HTTP", 80)]),
+      route("slow", [rule("/", "web", { timeouts: { request: "5s" }, retry: { attempts: 2 } })]),
+    ),
+    async ({ list }) => assert.is(summarize((await list()).rows[0]), ":80/ prefix, HTTPRoute default/slow, 2/2"),
+  ));
+
 test("the table is built on demand, once for each plan", () =>
   serving(new Libraries().put(pods("web", 1)), async ({ list, show, counts }) => {
     assert.is(counts.builds, 0);
