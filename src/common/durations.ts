@@ -13,7 +13,7 @@ const UNITS: Readonly<Record<string, number>> = {
 
 const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/gy;
 
-/** Milliseconds of a Go duration; undefined when the text is none. Only `0` may stand without a unit. */
+/** Parses a Go duration into milliseconds; undefined if it is invalid. Only `0` needs no unit. */
 export function parseDuration(text: string): number | undefined {
   const sign = text.startsWith("-") ? -1 : 1;
   const rest = text.replace(/^[+-]/, "");

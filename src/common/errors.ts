@@ -126,7 +126,7 @@ export class HaproxyNotFoundError extends HapticError {
   }
 }
 
-/** No way to reach a Kubernetes API was found, or the kubeconfig cannot be used. */
+/** No Kubernetes API server is configured, or the kubeconfig cannot be used. */
 export class KubeConfigError extends HapticError {
   constructor(message: string, options: { cause?: unknown; hint?: string } = {}) {
     super("HAPTIC_E_KUBE_CONFIG", message, options);
@@ -146,13 +146,13 @@ export type KubeErrorCode =
   | "HAPTIC_E_KUBE_PROTOCOL";
 
 /**
- * The Kubernetes API refused a request or did not answer it. The message names verb and object and holds no body.
- * `status` is the HTTP status (0 = no answer), `reason` the Status' reason (`Conflict`, `Expired`, …) or "".
+ * A Kubernetes API request failed. The message names the verb and object, never the content. `status` is the HTTP
+ * status (0 if there was no response), and `reason` is the Status reason (`Conflict`, `Expired`, …) or "".
  */
 export class KubeError extends HapticError {
   readonly status: number;
   readonly reason: string;
-  /** What the server's Retry-After asked for. */
+  /** The delay from the server's Retry-After. */
   readonly retryAfterMs: number | undefined;
 
   constructor(
@@ -220,7 +220,7 @@ export class PublishError extends HapticError {
   }
 }
 
-/** A validator sidecar gave no verdict. */
+/** A validator sidecar returned no result. */
 export class ValidatorError extends HapticError {
   readonly validator: string;
 

@@ -1,13 +1,13 @@
-/** `/metrics` on a port of its own: it is scraped from elsewhere, and tells figures only. */
+/** Serves `/metrics` on its own port, so that it can be exposed to scrapers without any other route. */
 import type { Registry } from "prom-client";
 import { listenPlain, type PlainServer } from "./plain-server.ts";
 
 export type MetricsServer = PlainServer;
 
-/** A scraper that says nothing for so long has gone. */
+/** Idle connections are closed after this long. */
 const IDLE_MS = 60_000;
 
-/** Resolves when it listens; rejects when the port is taken. `host` absent = every address. */
+/** Resolves once listening, and rejects if the port is taken. Without `host`, listens on all addresses. */
 export function startMetricsServer(
   registry: Registry,
   { host, port }: { readonly host?: string; readonly port: number },

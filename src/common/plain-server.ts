@@ -1,24 +1,24 @@
 /**
- * HTTP without TLS for a process that has to stay small: who imports `node:http` reads all that it exports, and among that is Node's
- * `fetch`, whose loading costs 9 MiB. The HTTPS server speaks HTTP on every stream that it is handed.
+ * A plain HTTP server that avoids importing `node:http`. That import evaluates every export and thereby loads Node's
+ * `fetch`, which costs 9 MiB. Instead, plain sockets are handed to an HTTPS server, which speaks HTTP on any stream.
  */
 import type { RequestListener } from "node:http";
 import { createServer as createHttpServer } from "node:https";
 import { createServer, type AddressInfo, type ListenOptions, type Socket } from "node:net";
 
 export interface PlainServer {
-  /** Of a server that listens on TCP. */
+  /** Valid only for a TCP listener. */
   readonly port: number;
-  /** Ends its connections, too. */
+  /** Also closes open connections. */
   close(): Promise<void>;
 }
 
 export interface PlainServerOptions {
-  /** Connections that say nothing for so long are ended, in milliseconds; 0 = never. */
+  /** Idle timeout for connections; 0 disables it. */
   readonly idleMs?: number;
 }
 
-/** Resolves when it listens; rejects when the address cannot be had. */
+/** Resolves once listening, and rejects if the address cannot be bound. */
 export async function listenPlain(
   where: ListenOptions,
   listener: RequestListener,

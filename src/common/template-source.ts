@@ -1,6 +1,6 @@
 /** Template sources and the problems reported in them. */
 
-/** One named template of a set. `text` is what the resource held, untouched. */
+/** A named template. `text` is exactly as written in the resource. */
 export interface TemplateSource {
   /** Registry name: `haproxy.cfg`, `map:host.map`, `file:503.http`, `cert:NAME`, `k8s:NAME`, or a snippet's own name. */
   readonly name: string;
@@ -14,7 +14,7 @@ export interface TemplateSource {
     readonly file?: string;
     /** Line of the file that holds the template's first line, 1-based. */
     readonly line?: number;
-    /** Object whose text of the same name this one overrode. */
+    /** The object whose template of the same name this one overrides. */
     readonly overrode?: string;
   };
 }
@@ -29,9 +29,9 @@ export interface TemplateProblem {
   readonly message: string;
   readonly hint?: string;
   readonly origin?: TemplateSource["origin"];
-  /** Where the place is in the file that the template came from. */
+  /** The problem's location in the file that contains the template. */
   readonly file?: { readonly file: string; readonly line: number };
-  /** The template's line, whole; the caret stands below its `column`. */
+  /** The complete source line, under which the caret marks `column`. */
   readonly sourceLine?: string;
   /** Include and macro call chain, innermost first: `from NAME:line:col`, with `(FILE:line)` where the file is known. */
   readonly chain: readonly string[];

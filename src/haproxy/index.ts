@@ -1,4 +1,6 @@
-/** The haproxy binary: where it is, what it can do, and its judgement of a configuration. */
+/**
+ * Everything that talks to HAProxy: locating the binary, its capabilities, configuration checks and the runtime API.
+ */
 export { capabilitiesOf } from "./binary/capabilities.ts";
 export {
   checkConfiguration,

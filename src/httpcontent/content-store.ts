@@ -1,7 +1,7 @@
-/** What one configuration's templates request, and the content accepted for them. Renders read it and never wait. */
+/** The HTTP requests of one configuration's templates, and the content accepted for them. Renders never wait for it. */
 import type { ExternalSource, HttpBody, HttpRequest } from "../render/index.ts";
 
-/** By `HttpRequest.source`. */
+/** Fetched content, keyed by `HttpRequest.source`. */
 export type Contents = ReadonlyMap<string, { readonly url: string; readonly body: HttpBody }>;
 
 type External = Readonly<Record<string, ExternalSource>>;
@@ -17,7 +17,7 @@ export class ContentStore {
   readonly requests = new Map<string, HttpRequest>();
   /** The requests of the last successful reconcile render, by `HttpRequest.key`. */
   readonly used = new Map<string, HttpRequest>();
-  /** Content fetched with a reader's former credentials. It stands in until the new ones yield content. */
+  /** Content fetched with a caller's previous credentials. It is served until the new credentials yield content. */
   readonly #carried = new Map<string, HttpBody>();
   readonly #unusedSince = new Map<string, number>();
   readonly #views = new WeakMap<Contents, External>();

@@ -5,7 +5,7 @@ import { download, StatusError } from "./download.ts";
 
 const CONCURRENCY = 8;
 
-/** Without an allow-list nothing is fetched. `note` is told about each source that stays empty. */
+/** Without an allow-list, nothing is fetched. `note` receives a message for each source that has no content. */
 export function directSources(
   allowList: AllowList | undefined,
   note: (message: string) => void,

@@ -17,7 +17,7 @@ interface Source {
   latest?: Download;
   /** Set once the retries are used up. */
   error?: string | undefined;
-  /** Finished attempts: all, those that failed in a row, and those since the content changed. */
+  /** Counts of finished attempts: in total, consecutive failures, and those since the content last changed. */
   attempts: number;
   failures: number;
   repeats: number;
@@ -61,7 +61,9 @@ export class Downloads {
     return latest === undefined && error === undefined;
   }
 
-  /** Starts what is due, and cancels and forgets what is not requested. Returns the ms until more is due, or Infinity. */
+  /**
+   * Starts due downloads and drops sources that are no longer requested. Returns the ms until the next, or Infinity.
+   */
   schedule(requests: readonly HttpRequest[], isServed: (source: string) => boolean): number {
     const now = this.#deps.now();
     const wanted = Map.groupBy(requests, ({ source }) => source);

@@ -1,8 +1,10 @@
-/** Pauses between attempts: they double with jitter, and start over only after an attempt lived a while. */
+/** Exponential backoff with jitter, which resets only after an attempt has lasted a while. */
 export interface BackoffOptions {
   readonly baseMs: number;
   readonly capMs: number;
-  /** An attempt that lived so long was a success. Resetting on the first answer would never back off from a server that answers and fails. */
+  /**
+   * An attempt that lasts this long resets the backoff. A response alone does not, as the server may fail right after.
+   */
   readonly livedMs: number;
   /** 0 ≤ value < 1 */
   readonly random: () => number;
@@ -18,7 +20,7 @@ export class Backoff {
     this.#options = options;
   }
 
-  /** The pause after an attempt that lived for `livedMs`: between half and all of base × 2ⁿ, at most the cap. */
+  /** The delay after an attempt that lasted `livedMs`: between half and all of base × 2ⁿ, at most the cap. */
   next(livedMs: number): number {
     const { baseMs, capMs, random } = this.#options;
     if (livedMs >= this.#options.livedMs) this.#attempts = 0;

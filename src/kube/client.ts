@@ -1,4 +1,4 @@
-/** The KubeClient: typed by path only, so that every field of every object comes through. */
+/** The Kubernetes API client. Objects are untyped JSON, so that no field of any resource is lost. */
 import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
 import type { BackoffOptions } from "./backoff.ts";
@@ -32,7 +32,7 @@ export interface KubeClientDeps {
   readonly requestTimeoutMs?: number;
   readonly recheckMs?: number;
   readonly backoff?: Omit<BackoffOptions, "random">;
-  /** Environment for proxy settings; default none are used. */
+  /** The environment that proxy variables are read from. By default, none are read. */
   readonly env?: NodeJS.ProcessEnv;
 }
 

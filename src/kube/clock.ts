@@ -1,12 +1,12 @@
-/** Time as it is injected. XState's SimulatedClock is one, too. */
+/** An injectable clock. XState's SimulatedClock also satisfies this interface. */
 export interface Clock {
-  /** Milliseconds of a clock that never goes back. */
+  /** Monotonic time in milliseconds. */
   now(): number;
   setTimeout(callback: () => void, ms: number): unknown;
   clearTimeout(timer: unknown): void;
 }
 
-/** The machine's clock: the one place where it enters; everything else is given a Clock. */
+/** The real clock. Other code takes a Clock instead of using timers directly. */
 // oxlint-disable haptic/no-ambient-time, haptic/no-timers -- see above
 export const systemClock: Clock = {
   now: () => performance.now(),

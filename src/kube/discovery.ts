@@ -1,4 +1,4 @@
-/** What the server serves: aggregated discovery in two requests, or one request a group version where that is not known. */
+/** API discovery: two requests with aggregated discovery, or one per group version on servers without it. */
 import { KubeError } from "../common/errors.ts";
 import { groupVersionPath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
@@ -31,8 +31,8 @@ interface ResourceListBody {
 }
 
 /**
- * Every served resource; the versions of a group in the server's order of preference. In the plain form a group whose
- * server does not answer is left out. Throws KubeError.
+ * Lists every served resource, with a group's versions in the server's order of preference. Without aggregated
+ * discovery, group versions that fail to respond are omitted. Throws KubeError.
  */
 export async function discover(
   transport: KubeTransport,

@@ -1,4 +1,4 @@
-/** Events on objects (core v1): one object for each story, counted up while the same thing goes on happening. */
+/** Writes core/v1 Events. A repeated Event increases the count of the existing object. */
 import { hash } from "node:crypto";
 import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
@@ -17,7 +17,7 @@ export interface EventSubject {
 export interface EventRecord {
   readonly subject: EventSubject;
   readonly type: "Normal" | "Warning";
-  /** CamelCase, short, fixed: people filter by it. */
+  /** A short, constant CamelCase word that users can filter by. */
   readonly reason: string;
   readonly message: string;
 }
@@ -33,7 +33,7 @@ export type EventOutcome =
 
 export interface EventWriterDeps {
   readonly client: KubeClient;
-  /** Who says it, e.g. `haptic`, and which of its instances (pod name). */
+  /** The reporting component, such as `haptic`, and its instance (the pod name). */
   readonly component: string;
   readonly instance: string;
   /** Milliseconds since 1970. */
@@ -42,7 +42,7 @@ export interface EventWriterDeps {
   readonly random: () => number;
 }
 
-/** The API server refuses longer ones. */
+/** The API server rejects longer messages. */
 const LONGEST_MESSAGE = 1024;
 const LONGEST_NAME = 253;
 /** Events whose repeats increase a count. The least recently written is forgotten first, and its next repeat is a new Event. */
@@ -53,7 +53,7 @@ interface Story {
   count: number;
 }
 
-/** Writes Events; remembers what it wrote so that repeats are counted. How often is the caller's business. */
+/** Writes Events and remembers them, so that repeats are counted. Rate limiting is left to the caller. */
 export class EventWriter {
   readonly #deps: EventWriterDeps;
   readonly #stories = new Map<string, Story>();
@@ -62,7 +62,7 @@ export class EventWriter {
     this.#deps = deps;
   }
 
-  /** Creates the Event, or counts up the one that said the same before. Never throws. */
+  /** Creates the Event, or increases the count of an identical earlier one. Never throws. */
   async write(record: EventRecord, signal?: AbortSignal): Promise<EventOutcome> {
     const { subject } = record;
     // An Event lives in its object's namespace; those of cluster-scoped objects live in `default`.
@@ -105,7 +105,7 @@ export class EventWriter {
         signal === undefined ? {} : { signal },
       );
     } catch (error) {
-      // Events are kept for an hour only.
+      // A 404 means that the Event has expired (after an hour), so create a new one.
       if (!(error instanceof KubeError && error.status === 404)) throw error;
       this.#stories.delete(key);
       return undefined;

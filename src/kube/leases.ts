@@ -1,18 +1,18 @@
-/** Leases (coordination.k8s.io/v1) by compare-and-swap, and the leader epoch that one of their annotations counts. */
+/** Reads and writes Leases (coordination.k8s.io/v1) by compare-and-swap, including the leader epoch annotation. */
 import { Observable } from "rxjs";
 import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
-/** Counts the terms of leaders. Agents refuse work of a smaller epoch than they have seen. */
+/** Increases with each leader's term. Agents reject requests with a lower epoch than they have seen. */
 export const EPOCH_ANNOTATION = "haproxy-haptic.org/leader-epoch";
-/** Which life of the holder holds it: two processes of one name are two. */
+/** Identifies the holder's process, to distinguish processes that have the same holder name. */
 const INSTANCE_ANNOTATION = "haproxy-haptic.org/leader-instance";
 /** Holds the leader's instance while it has no configuration to serve. A value that an earlier holder left matches no instance. */
 const YIELDING_ANNOTATION = "haproxy-haptic.org/leader-yielding";
 
 const API_VERSION = "coordination.k8s.io/v1";
-/** So often a claim is tried against others who write the same Lease; each loss means that somebody else won. */
+/** The number of attempts to claim a Lease when other writers cause conflicts. */
 const CLAIM_ATTEMPTS = 5;
 
 export interface LeaseRef {
@@ -20,28 +20,28 @@ export interface LeaseRef {
   readonly name: string;
 }
 
-/** A Lease as it was read. Times are milliseconds since 1970; undefined where the Lease says nothing readable. */
+/** A parsed Lease. Times are Unix milliseconds, and undefined if the field is missing or invalid. */
 export interface LeaseRecord extends LeaseRef {
-  /** What compare-and-swap compares. */
+  /** The version that the next write must match. */
   readonly resourceVersion: string;
   readonly holder: string;
   readonly durationSeconds: number;
   readonly acquireTimeMs: number | undefined;
   readonly renewTimeMs: number | undefined;
   readonly transitions: number;
-  /** 0 = no term yet, or an annotation that is no number. */
+  /** 0 if the annotation is missing or not a number. */
   readonly epoch: number;
-  /** Of the holder; "" = not said. */
+  /** The holder's process instance; "" if it is not recorded. */
   readonly instance: string;
   /** The holder cannot serve, and a replica that can may take the Lease at once. */
   readonly isYielding: boolean;
-  /** The whole object: what others wrote into it is written back. */
+  /** The whole object, so that updates preserve fields that others set. */
   readonly object: KubeObject;
 }
 
-/** What a write sets; everything else of the Lease stays. */
+/** The fields to write. All other fields of the Lease are preserved. */
 export interface LeaseFields {
-  /** "" = nobody. */
+  /** "" releases the Lease. */
   readonly holder?: string;
   readonly durationSeconds?: number;
   readonly acquireTimeMs?: number;
@@ -79,8 +79,8 @@ export async function readLease(
 }
 
 /**
- * Writes the fields over the Lease as it was read; `read` undefined = it must not exist yet. Throws KubeError
- * HAPTIC_E_KUBE_CONFLICT (status 409) when somebody else wrote first: nothing was changed then.
+ * Writes `fields` on top of `read`, or creates the Lease if `read` is undefined. Throws KubeError
+ * HAPTIC_E_KUBE_CONFLICT (409), with nothing changed, if another writer came first.
  */
 export async function writeLease(
   client: KubeClient,
@@ -115,40 +115,40 @@ export async function writeLease(
   );
 }
 
-/** Who wants to hold a Lease. */
+/** A process that wants to hold a Lease. */
 export interface Candidate extends LeaseRef {
   readonly holder: string;
-  /** Tells this life of the holder from its former ones, and from others of the same name. */
+  /** Distinguishes this process from earlier or concurrent ones with the same holder name. */
   readonly instance: string;
   readonly durationSeconds: number;
-  /** Milliseconds since 1970; what it says is written for people, nobody judges by it. */
+  /** Unix time in milliseconds. The Lease's timestamps are informational; expiry does not depend on them. */
   readonly now: () => number;
-  /** Asked at each write of the Lease. */
+  /** Called on each write. True if the holder cannot serve and another replica may take over. */
   readonly isYielding?: () => boolean;
 }
 
 export interface ClaimRules {
   /** Whether this Lease may be taken from its holder. */
   readonly mayTake: (lease: LeaseRecord) => boolean;
-  /** Whether one that is not there may be created: its holder may live, and create it again. */
+  /** Whether a missing Lease may be created. Its previous holder may still be alive and recreate it. */
   readonly mayCreate: boolean;
-  /** The largest epoch that is known from elsewhere; 0 = none. */
+  /** The highest epoch known from other sources; 0 if there is none. */
   readonly atLeast: number;
 }
 
 export type Claim =
   | { readonly kind: "taken" | "held"; readonly lease: LeaseRecord }
-  /** Not there, and may not be created. */
+  /** The Lease does not exist, and the rules do not allow creating it. */
   | { readonly kind: "missing" };
 
-/** Held by this life of the candidate. */
+/** Whether this very process holds the Lease. */
 export const isHeldBy = (lease: LeaseRecord, candidate: Pick<Candidate, "holder" | "instance">): boolean =>
   lease.holder === candidate.holder && lease.instance === candidate.instance;
 
 /**
- * Takes the Lease if the rules let it, with epoch = max(the Lease's, `atLeast`) + 1, by compare-and-swap: two never hold one epoch, and
- * a deleted Lease or a restored etcd cannot make agents refuse for ever. Throws KubeError when the API server refuses, a conflict after
- * several lost races included.
+ * Takes the Lease by compare-and-swap if the rules allow it. The new epoch is max(the Lease's epoch, `atLeast`) + 1, so
+ * no two leaders share an epoch, and agents still accept the leader after a deleted Lease or an etcd restore. Throws
+ * KubeError if the API server rejects the write, or after several conflicts.
  */
 export async function claimLease(
   client: KubeClient,
@@ -176,15 +176,15 @@ export async function claimLease(
     try {
       return { kind: "taken", lease: await writeLease(client, candidate, read, fields, signal) };
     } catch (error) {
-      // 409 = written, or created, by another meanwhile: look again.
+      // On a 409, another process wrote or created the Lease, so read it again.
       if (!(error instanceof KubeError && error.status === 409) || attempt >= CLAIM_ATTEMPTS) throw error;
     }
   }
 }
 
 /**
- * Renews the Lease that the candidate holds as it was read or written last; one that was deleted meanwhile is created again under the
- * same epoch. "lost" with the Lease as it is now: somebody else holds it. Throws KubeError when the API server cannot be asked.
+ * Renews `held`, the Lease as last read or written. A deleted Lease is recreated with the same epoch. Returns "lost"
+ * with the current Lease if another process holds it. Throws KubeError if the request fails.
  */
 export async function renewLease(
   client: KubeClient,
@@ -198,7 +198,7 @@ export async function renewLease(
   try {
     return { kind: "renewed", lease: await writeLease(client, candidate, held, fields, signal) };
   } catch (error) {
-    // No answer, or none that a look could explain.
+    // Without a response from the server, reading the Lease again would explain nothing.
     if (!(error instanceof KubeError) || error.status === 0) throw error;
     const read = await readLease(client, candidate, signal);
     if (read !== undefined && !isHeldBy(read, candidate)) return { kind: "lost", lease: read };
@@ -209,14 +209,14 @@ export async function renewLease(
   }
 }
 
-/** Gives the Lease back so that another may take it at once; one that the candidate does not hold is left alone. Throws KubeError. */
+/** Releases the Lease, if the candidate holds it, so that another can take it at once. Throws KubeError. */
 export async function releaseLease(client: KubeClient, candidate: Candidate, signal?: AbortSignal): Promise<void> {
   const read = await readLease(client, candidate, signal);
   if (read === undefined || !isHeldBy(read, candidate)) return;
   await writeLease(client, candidate, read, { holder: "", instance: "", renewTimeMs: candidate.now() }, signal);
 }
 
-/** The Lease as it comes and goes; undefined = it is not there. Never errors, never completes. */
+/** Emits the Lease on each change, or undefined if it does not exist. Never errors or completes. */
 export function watchLease(client: KubeClient, ref: LeaseRef): Observable<LeaseRecord | undefined> {
   return new Observable((subscriber) => {
     let listed: LeaseRecord | undefined;

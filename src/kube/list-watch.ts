@@ -1,7 +1,7 @@
 /**
- * list + watch as an Observable that never ends: a paged list, a watch from its resourceVersion with bookmarks, and again
- * from the last resourceVersion seen when the stream ends, breaks or falls silent. A new list only where the server no
- * longer knows that version (410), or where the versions it names show that it is not the same server any more.
+ * List and watch as an endless Observable: a paged list, then a watch with bookmarks that resumes from the last
+ * resourceVersion when the stream ends, breaks or goes idle. It lists again only if that version has expired (410), or
+ * if versions go backwards, which indicates a different or restored server.
  */
 import { Observable, type Subscriber } from "rxjs";
 import { KubeError } from "../common/errors.ts";
@@ -22,13 +22,13 @@ export interface ListWatchDeps {
   /** 0 ≤ value < 1 */
   readonly random: () => number;
   readonly backoff?: Omit<BackoffOptions, "random">;
-  /** Called once a request, for the counters. */
+  /** Called once per request, for the counters. */
   readonly counted?: (verb: "list" | "watch") => void;
 }
 
 const METADATA_ONLY = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json";
 const DEFAULT_IDLE_LIMIT_MS = 90_000;
-/** How long events may be handed on before other work of the process gets a turn. */
+/** How long events are emitted before yielding to the event loop. */
 const SLICE_MS = 4;
 
 type RelistReason = Extract<WatchSignal, { type: "RELIST" }>["reason"];
@@ -47,14 +47,14 @@ export function listWatch(
   return new Observable<WatchSignal>((subscriber) => {
     const session = new ListWatchSession(deps, target, options, subscriber);
     session.run().catch((error: unknown) => {
-      // run() catches whatever a server can cause; this is a defect.
+      // run() handles every server error, so this is a bug.
       if (!session.stopped) subscriber.error(error);
     });
     return () => session.stop();
   });
 }
 
-/** A reason to read the list anew, instead of an error. */
+/** Thrown to restart with a new list. It is not reported as a fault. */
 class Relist extends Error {
   readonly reason: RelistReason;
 
@@ -72,14 +72,14 @@ class ListWatchSession {
   readonly #abort = new AbortController();
   readonly #backoff: Backoff;
   readonly #idleLimitMs: number;
-  /** Resume here; undefined = a list is needed. */
+  /** The resourceVersion to resume from; undefined if a list is needed. */
   #version: string | undefined;
   #reason: RelistReason = "start";
-  /** The last attempt did not end as it should: perhaps the server is not the one that our version is of. */
+  /** True after a failed or idle attempt. The server may have been replaced, so probe it before resuming. */
   #doubtful = false;
-  /** The last signal was a FAULT: who listens is told when all is well again, also where nothing else happens. */
+  /** True after a FAULT. Recovery is then signaled even if no object changes. */
   #faulted = false;
-  /** The last attempt ended with the wish for a new list. */
+  /** True if the last attempt ended in a relist. */
   #relisted = false;
 
   constructor(deps: ListWatchDeps, target: ResourceTarget, options: WatchOptions, subscriber: Subscriber<WatchSignal>) {
@@ -124,13 +124,13 @@ class ListWatchSession {
     return true;
   }
 
-  /** Says what went wrong, if anything, and waits before the next attempt. */
+  /** Emits a FAULT if the attempt failed, and waits before the next attempt. */
   async #pause(failure: unknown, livedMs: number): Promise<void> {
     const expired = failure instanceof KubeError && failure.status === 410;
     if (expired || failure instanceof Relist) {
       this.#version = undefined;
       this.#reason = expired ? "expired" : (failure as Relist).reason;
-      // The first new list comes at once; a server that answers each watch so is not asked in a loop.
+      // The first relist is immediate. Repeated ones back off, to avoid a busy loop.
       const again = this.#relisted;
       this.#relisted = true;
       if (this.#backoff.lived(livedMs)) this.#backoff.reset();
@@ -138,8 +138,8 @@ class ListWatchSession {
       return;
     }
     this.#relisted = false;
-    // Servers end watches from time to time, and connections break: after a while of service the next attempt comes at once,
-    // since until then nothing is heard. It tells whether anything is wrong.
+    // It is normal for a long-running watch to end or break. Reconnect at once, because events are delayed until then.
+    // The next attempt reports any real fault.
     if ((failure === undefined || isBroken(failure)) && this.#backoff.lived(livedMs)) {
       this.#backoff.reset();
       return;
@@ -175,8 +175,8 @@ class ListWatchSession {
   }
 
   /**
-   * Asks for one object, to see that the server answers and is past our version. One that is behind (a restored or a new
-   * server) would wait for that version in silence.
+   * Lists one object to check that the server responds and has reached `version`. A restored or new server that is
+   * behind would let the watch wait silently.
    */
   async #probe(version: string): Promise<void> {
     const pages = readPages(this.#deps.transport, this.#target, { pageSize: 1 }, this.#abort.signal, () =>
@@ -187,7 +187,7 @@ class ListWatchSession {
     if (!first.done && goesBack(version, first.value.resourceVersion)) throw new Relist("stale");
   }
 
-  /** Watches until the server ends the stream. False = it was given up for its silence. */
+  /** Watches until the stream ends. Returns false if it was aborted for being idle. */
   async #watch(): Promise<boolean> {
     const { clock, random, transport } = this.#deps;
     const what = `watch ${objectName(this.#target)}`;
@@ -195,7 +195,7 @@ class ListWatchSession {
     const stop = (): void => abort.abort();
     this.#abort.signal.addEventListener("abort", stop, { once: true });
     if (this.stopped) stop();
-    // One timer that looks how old the last line is, not a new timer a line.
+    // One timer checks the age of the last chunk, which is cheaper than resetting a timer for each.
     let lastReceivedAt = clock.now();
     let timer: unknown;
     const guard = (): void => {
@@ -213,7 +213,7 @@ class ListWatchSession {
           watch: true,
           allowWatchBookmarks: true,
           resourceVersion: this.#version,
-          // Spread, so that many watches opened together do not end together.
+          // Add jitter, so that watches opened together do not end together.
           timeoutSeconds: Math.round(300 + random() * 300),
           labelSelector: this.#options.labelSelector,
           fieldSelector: this.#options.fieldSelector,
@@ -242,8 +242,8 @@ class ListWatchSession {
       }
       return true;
     } catch (error) {
-      // Silence is no fault yet: kube-apiserver sends no bookmarks as long as the resource saw no change since the watch
-      // began. The next attempt tells whether the connection was dead.
+      // An idle timeout is not a fault: kube-apiserver sends no bookmarks while the resource is unchanged since the
+      // watch began. The next attempt shows whether the connection was dead.
       if (abort.signal.aborted && !this.stopped) return false;
       throw error instanceof Relist ? error : unreachable(what, error);
     } finally {
@@ -279,7 +279,7 @@ class ListWatchSession {
   }
 }
 
-/** The connection ended, or there was none; the server has refused nothing. */
+/** Whether the failure is a connection error, as opposed to a rejection by the server. */
 function isBroken(failure: unknown): boolean {
   return failure instanceof KubeError && failure.code === "HAPTIC_E_KUBE_UNREACHABLE";
 }
@@ -289,7 +289,7 @@ function breathe(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Versions of one server grow (decimal numbers): a smaller one comes from another or a restored server. */
+/** Whether the resourceVersion decreased, which indicates a different or restored server. */
 function goesBack(from: string | undefined, to: string): boolean {
   if (from === undefined || !/^\d+$/.test(from) || !/^\d+$/.test(to)) return false;
   return to.length === from.length ? to < from : to.length < from.length;

@@ -16,11 +16,11 @@ interface ListBody {
 
 export interface ListPage {
   readonly items: KubeObject[];
-  /** Of the whole list: each page shows the first one's. */
+  /** The version of the whole list; it is the same on every page. */
   readonly resourceVersion: string;
 }
 
-/** The pages of a list, each asked for when the former was taken and the process had a turn for other work. */
+/** Yields the pages of a list on demand, with an event loop turn between pages. */
 export async function* readPages(
   transport: KubeTransport,
   target: ResourceTarget,
@@ -46,7 +46,7 @@ export async function* readPages(
     });
     const body = response.body as ListBody;
     const items = body.items ?? [];
-    // Items of built-in lists carry neither; those of a watch do, and both must give the same object.
+    // Items of built-in lists lack `kind` and `apiVersion`. Fill them in to match watch events.
     const kind = (body.kind ?? "").replace(/List$/, "");
     for (const item of items) {
       const writable = item as { kind?: string; apiVersion?: string };

@@ -6,7 +6,7 @@ import type { WatchSignal } from "./types.ts";
 interface NamespaceState {
   /** The identity of each known object, by name. */
   known: Map<string, KubeObject>;
-  /** The same for the list in progress. */
+  /** The identities seen in the list in progress. */
   listed: Map<string, KubeObject>;
   isSynced: boolean;
   fault: WatchSignal | undefined;
@@ -77,7 +77,7 @@ export function watchNamespaces(
     function receive(state: NamespaceState, signal: WatchSignal): WatchSignal[] {
       if (signal.type !== "RELIST") state.fault = signal.type === "FAULT" ? signal : undefined;
       const signals = translate(state, signal);
-      // Consumers take any other signal as a recovery.
+      // Consumers treat any other signal as a recovery, so repeat another namespace's unresolved fault.
       const standing = states.find((other) => other !== state && other.fault !== undefined)?.fault;
       if (standing === undefined || signal.type === "FAULT") return signals;
       const changes = signals.filter(({ type }) => type !== "BOOKMARK");

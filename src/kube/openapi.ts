@@ -1,12 +1,13 @@
 /**
- * The server's OpenAPI v3 documents, one a group version. Each is fetched once: its address holds the hash of its content, and the
- * index of `/openapi/v3` tells the present addresses. Every authenticated client may read them (ClusterRole `system:discovery`).
+ * Fetches the server's OpenAPI v3 documents, one per group version. A document is cached by its URL, which contains a
+ * content hash and comes from the `/openapi/v3` index. The ClusterRole `system:discovery` lets every authenticated
+ * client read them.
  */
 import type { KubeTransport } from "./http/transport.ts";
 import type { OpenApiResult } from "./types.ts";
 
 const INDEX = "/openapi/v3";
-/** Nobody waits longer for what can be done without. */
+/** A short timeout, because the documents are optional. */
 const LIMIT_MS = 5_000;
 
 interface IndexBody {
@@ -21,7 +22,7 @@ interface Held {
 export class OpenApiReader {
   readonly #transport: KubeTransport;
   readonly #counted: () => void;
-  /** By group version, of those that were asked for last. */
+  /** The documents of the last `read`, by group version. */
   #held: ReadonlyMap<string, Held> = new Map();
 
   constructor(transport: KubeTransport, counted: () => void) {
@@ -29,7 +30,7 @@ export class OpenApiReader {
     this.#counted = counted;
   }
 
-  /** Rejects with the signal's reason only. A server that does not answer leaves what it said last in force. */
+  /** Rejects only if aborted. If a request fails, the previously fetched document is used. */
   async read(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>> {
     const before = this.#held;
     const held = new Map<string, Held>();
@@ -47,7 +48,7 @@ export class OpenApiReader {
       const key = apiVersion.includes("/") ? `apis/${apiVersion}` : `api/${apiVersion}`;
       const listed = paths !== undefined && Object.hasOwn(paths, key) ? paths[key]?.serverRelativeURL : undefined;
       const address = paths === undefined ? old?.address : listed;
-      // An address of another server is not followed.
+      // Accept only paths on this server.
       if (typeof address !== "string" || !/^\/(?!\/)/.test(address)) {
         results.set(apiVersion, { missing: fault === "" ? `${INDEX} lists no ${key}` : fault });
         return;

@@ -4,8 +4,8 @@ import { FIELD_MANAGER } from "./client.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
 /**
- * Applies `status` of one object through its status subresource: what this manager said before and leaves out now is
- * removed, other managers' fields stay; fields in dispute are taken. Throws KubeError.
+ * Applies an object's status with server-side apply. Fields that this manager set before and now omits are removed.
+ * Other managers' fields stay, and conflicts are forced. Throws KubeError.
  */
 export function applyStatus(
   client: KubeClient,

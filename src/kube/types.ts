@@ -1,4 +1,4 @@
-/** Public shapes of Kubernetes I/O. */
+/** Public types of the Kubernetes client. */
 import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
 
@@ -16,9 +16,9 @@ export interface WatchOptions {
   readonly fieldSelector?: string;
   /** Read these namespaces one by one, instead of the whole cluster. Ignored when the target has a namespace. */
   readonly namespaces?: readonly string[] | undefined;
-  /** Objects a page; default 100, with a yield between pages. */
+  /** Objects per page; default 100. */
   readonly pageSize?: number;
-  /** Watch considered dead when nothing (not even a bookmark) came for so long; default 90 s (bookmarks come each 60 s). */
+  /** The watch is restarted after this long without any event; default 90 s, as bookmarks come every 60 s. */
   readonly idleLimitMs?: number;
   /** Objects come without spec, status and data. */
   readonly metadataOnly?: boolean;
@@ -31,13 +31,13 @@ export interface ListOptions extends WatchOptions {
   readonly filter?: (object: KubeObject) => boolean;
 }
 
-/** What a list+watch tells. Between RELIST and SYNCED come PAGEs with the full content; afterwards single changes. */
+/** The signals of a list and watch. PAGEs between RELIST and SYNCED carry all objects; single changes follow. */
 export type WatchSignal =
   | { readonly type: "RELIST"; readonly reason: "start" | "expired" | "stale" }
   | { readonly type: "PAGE"; readonly objects: readonly KubeObject[] }
   | { readonly type: "SYNCED"; readonly resourceVersion: string }
   | { readonly type: "ADDED" | "MODIFIED" | "DELETED"; readonly object: KubeObject }
-  /** Nothing was missed up to this version. Also told once when a watch goes on after a FAULT. */
+  /** Nothing was missed up to this version. Also emitted once when a watch resumes after a FAULT. */
   | { readonly type: "BOOKMARK"; readonly resourceVersion: string }
   /** The stream goes on by itself after `retryInMs`; the objects known so far stay valid. */
   | { readonly type: "FAULT"; readonly error: Error; readonly retryInMs: number };
@@ -62,7 +62,7 @@ export interface ServedResource {
 /** A group version's OpenAPI v3 document as parsed, or why there is none. */
 export type OpenApiResult = { readonly document: unknown } | { readonly missing: string };
 
-/** Errors are KubeError (HAPTIC_E_KUBE_…) with `status` (0 = no answer) and the Status `reason`. */
+/** Methods throw KubeError (HAPTIC_E_KUBE_…) with `status` (0 if there was no response) and the Status `reason`. */
 export interface KubeClient {
   get(target: ResourceTarget, name: string, signal?: AbortSignal): Promise<KubeObject>;
   list(
@@ -85,11 +85,11 @@ export interface KubeClient {
   listWatch(target: ResourceTarget, options?: WatchOptions): Observable<WatchSignal>;
   /** Everything the server serves now (aggregated discovery with fallback). */
   discover(signal?: AbortSignal): Promise<readonly ServedResource[]>;
-  /** The resources of one group version; none when it is not served. Rejects when the server cannot tell. */
+  /** The resources of one group version; empty if it is not served. Rejects if discovery fails. */
   resources(apiVersion: string, signal?: AbortSignal): Promise<readonly ServedResource[]>;
   /**
-   * What the server's OpenAPI says of these group versions (`v1`, `group/version`); the same document object as long as the server
-   * names the same hash. Rejects when aborted only.
+   * The OpenAPI documents of these group versions (`v1`, `group/version`). An unchanged document keeps its object
+   * identity. Rejects only if aborted.
    */
   openApi(apiVersions: readonly string[], signal?: AbortSignal): Promise<ReadonlyMap<string, OpenApiResult>>;
   /** Counts of requests by verb and of writes, for `/debug/vars`. */

@@ -31,7 +31,7 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
     for (const name of batch) if (awaited.has(backendOf(name))) removals.attempt(name);
     const names = batch.filter((name) => isPending(store.model, name) && !awaited.has(backendOf(name)));
     const results = await Promise.all(names.map((name) => remove(session, name, removals.attempt(name))));
-    // A reload has replaced the worker and the lists.
+    // A reload has replaced the worker and cleared the pending lists.
     if (store.session !== session) break;
     record(store, names, results, "done");
   }
@@ -54,7 +54,9 @@ async function backendsWithWaitingRequests(
 const remove = (session: RuntimeSession, name: string, cut: boolean): Promise<Removal> =>
   isServerName(name) ? removeServer(session, name, cut) : removeBackend(session, name);
 
-/** What the worker refuses to delete stays out of traffic until the next reload. */
+/**
+ * Records finished deletions. An object that the worker refuses to delete stays out of traffic until the next reload.
+ */
 function record(
   store: StateStore,
   names: readonly string[],

@@ -1,4 +1,4 @@
-/** Does the worker hold what operations were to bring about? Only the objects that they touched are read. */
+/** Read-back: verifies that runtime operations had the intended effect, reading only the objects that they touched. */
 import { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import { RuntimeError } from "../../common/errors.ts";
@@ -17,7 +17,7 @@ interface ExpectedServer {
   maint?: boolean;
 }
 
-/** What operations were to leave in the worker; later ones win. */
+/** The worker state expected after the operations. Later operations override earlier ones. */
 interface Expected {
   readonly servers: Map<string, ExpectedServer>;
   readonly entries: Map<string, { path: string; key: string; value: string | undefined }>;
@@ -28,7 +28,7 @@ interface Expected {
   readonly listed: Map<string, { path: string; cert: string; held: boolean }>;
 }
 
-/** The first difference; undefined when there is none. */
+/** The first difference between the worker and the expected result of `ops`; undefined if there is none. */
 export async function differsFrom(store: StateStore, ops: readonly Op[]): Promise<Difference | undefined> {
   const session = store.session;
   if (session === undefined) throw new RuntimeError("HAProxy is not running");
@@ -50,12 +50,12 @@ export async function differsFrom(store: StateStore, ops: readonly Op[]): Promis
   );
 }
 
-/** More than this is not looked at one by one: HAProxy has other things to do. */
+/** Only this many of the latest operations are verified, to limit the load on HAProxy. */
 const READ_OPS = 1_000;
 
 /**
- * Is the worker what the operations since the last look were to make of it? True when it is not: a reload is owed then. Where an
- * apply came between, nothing is concluded; the next look is at all of it.
+ * Verifies the operations since the last read-back. On a difference, marks a reload as pending and returns true. If an
+ * apply runs meanwhile, the result is discarded and the next read-back covers these operations too.
  */
 export async function readBack(store: StateStore): Promise<boolean> {
   const { operated, model } = store;
@@ -65,10 +65,10 @@ export async function readBack(store: StateStore): Promise<boolean> {
     store.isOperating ||
     store.model.generation !== generation ||
     store.model !== model ||
-    // A worker was loaded meanwhile.
+    // A new worker was loaded meanwhile.
     store.operated !== operated;
   if (model.pendingReload !== null || !store.sameWorker) {
-    // The reload makes up for everything.
+    // A reload replaces the runtime state anyway.
     store.operated = [];
     return false;
   }
@@ -88,9 +88,9 @@ async function backendDifference(
   { backends }: Expected,
 ): Promise<Difference | undefined> {
   for (const [name, isWanted] of backends) {
-    // One that is to go may wait for its removal.
+    // A deleted backend may still be draining.
     if (!isWanted && store.model.pendingBackends.has(name)) continue;
-    // Asked for by its name: `show backend` lists all that there are.
+    // Query by name, because `show backend` lists every backend.
     const isThere = (await readServers(session, name)) !== undefined;
     if (isThere !== isWanted)
       return { object: "backend", text: `backend ${name} is ${isThere ? "there" : "not there"}` };
@@ -143,7 +143,7 @@ async function fileDifference(
   files: Expected["files"],
 ): Promise<Difference | undefined> {
   for (const [path, { noun, held }] of files) {
-    // What is to go may be in use still.
+    // A deleted file stays loaded while it is in use.
     if (!held) continue;
     const object = noun === "cert" ? ("certificate" as const) : ("ca" as const);
     const shown = (await session.command(`show ssl ${noun} ${store.nameOf(path)}`)).text;
@@ -173,7 +173,7 @@ async function listDifference(
   return undefined;
 }
 
-/** SHA-1 of each certificate as HAProxy shows it. */
+/** The SHA-1 fingerprint of each certificate, in HAProxy's format. */
 function fingerprints(pem: Buffer): string[] {
   try {
     return pemBlocks(pem)
@@ -205,7 +205,7 @@ function expect(op: Op, { servers, entries, backends, maps, files, listed }: Exp
       servers.set(name, { ...server, maint: op.state === "maint" });
       break;
     case "server_del":
-      // Its removal is queued: it may be there still, but not in traffic.
+      // The deletion is queued: the server may still exist, but must take no traffic.
       servers.set(name, { present: false });
       break;
     case "backend_add":
@@ -260,7 +260,7 @@ function compareServer(name: string, expected: ExpectedServer, row: ServerRow | 
   return undefined;
 }
 
-/** IPv6 addresses have many spellings. */
+/** Normalizes an IPv6 address for comparison. */
 function canonical(address: string): string {
   return isIP(address) === 6 ? (URL.parse(`http://[${address}]`)?.hostname ?? address) : address;
 }

@@ -1,7 +1,7 @@
-/** `capabilities` as templates see it: what the lowest HAProxy version of the fleet can do. */
+/** The `capabilities` template variable: the features of the lowest HAProxy version among the pods. */
 import { compareVersions } from "./version.ts";
 
-/** First version that has it. */
+/** The first HAProxy version with each capability. */
 const SINCE: Readonly<Record<string, string>> = {
   supports_crt_list: "3.2",
   supports_map_storage: "3.0",
@@ -14,7 +14,7 @@ const SINCE: Readonly<Record<string, string>> = {
   supports_automatic_sni: "3.3",
 };
 
-/** Functions of the enterprise edition, which is not supported: always false. */
+/** Features of the enterprise edition, which is not supported. They are always false. */
 const ENTERPRISE = [
   "supports_waf",
   "supports_waf_global",

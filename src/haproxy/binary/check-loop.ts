@@ -24,7 +24,7 @@ const MAX_OUTPUT = 64 * 1024;
 export class CheckLoop {
   readonly #command: readonly string[];
   readonly #mirror: Mirror;
-  /** A link to standard input. It lies beside the configuration, for `default-path config`. */
+  /** A link to standard input, placed in the configuration's directory so that `default-path config` works. */
   readonly #pipe: string;
   // oxlint-disable-next-line haptic/no-ambient-time -- text that HAProxy quotes must not be able to imitate it
   readonly #marker = randomUUID();

@@ -1,6 +1,6 @@
 /**
- * The judgement of HAProxy itself: `haproxy -c` over a mirror of the production layout. Any [ALERT] is a refusal, even
- * with exit status 0 (3.4 answers so for a bad character in a section's name).
+ * Validates a configuration with `haproxy -c` in a mirror of the pod's file layout. Any [ALERT] is a rejection, even
+ * with exit status 0, which 3.4 returns for an invalid character in a section name.
  */
 import { HaproxyBinaryError } from "../../common/errors.ts";
 import { redactSecrets } from "../../plan/index.ts";
@@ -9,12 +9,12 @@ import { CheckLoop } from "./check-loop.ts";
 import { createMirror, type Mirror } from "./mirror.ts";
 import type { Spawner, SpawnResult } from "./spawner.ts";
 
-/** Longest text of a verdict that is handed on, in characters. */
+/** Maximum length of a result's message, in characters. */
 const MAX_MESSAGE = 4096;
 
 export interface CheckVerdict {
   readonly accepted: boolean;
-  /** HAProxy's words with production paths; alerts of a refusal, warnings of an acceptance; "" when it said nothing. */
+  /** HAProxy's alerts on rejection, or its warnings on success, with the pod's paths. May be empty. */
   readonly message: string;
   readonly tookMs: number;
   /** `tookMs` without the time that HAProxy waited for a CPU. */
@@ -26,21 +26,21 @@ export interface CheckerOptions {
   readonly spawner: Spawner;
   /** Where the files are on a pod; messages name paths below it. Default /etc/haproxy. */
   readonly baseDir?: string;
-  /** Niceness of the check, default 19: it runs beside a deployment. */
+  /** Niceness of the check; default 19, because it runs concurrently with a deployment. */
   readonly nice?: number;
   /** Keeps the next HAProxy started, at normal priority, so that a check takes less time. `costMs` then leaves HAProxy out. */
   readonly prestart?: boolean;
-  /** True (default): `-dr`, names that do not resolve are no error. */
+  /** Passes `-dr`, so that unresolvable host names are not errors. Default: true. */
   readonly ignoreResolution?: boolean;
   /** Folder for the mirror; default /dev/shm or the system's temporary folder. */
   readonly parent?: string;
   readonly now?: () => number;
-  /** Until a check that hangs is given up, ms; default five minutes (niced, on a busy machine, a large one may take its time). */
+  /** Timeout of a check. The default is five minutes, because a large niced check can be slow on a busy machine. */
   readonly limitMs?: number;
 }
 
 export interface Checker {
-  /** Judges these files; one check at a time (further calls wait). Aborted: the child is killed, the promise rejects. */
+  /** Validates these files. Calls are serialized. Aborting kills HAProxy and rejects the promise. */
   check(files: Iterable<PlanFile>, signal: AbortSignal): Promise<CheckVerdict>;
   close(): Promise<void>;
 }
@@ -126,7 +126,7 @@ export async function checkConfiguration(
   }
 }
 
-/** What exit status and output mean. Throws HaproxyBinaryError when the binary did not judge at all. */
+/** Interprets the exit status and output of `haproxy -c`. Throws HaproxyBinaryError if it did not run to its end. */
 export function parseCheckResult(
   code: number,
   output: string,
@@ -154,7 +154,9 @@ export function parseCheckResult(
   };
 }
 
-/** What HAProxy said when it refused a configuration, for people: its alerts, or everything where it gave none. */
+/**
+ * A readable message from HAProxy's output for a rejected configuration: its alerts, or everything if there are none.
+ */
 export function rejectionMessage(output: string): string {
   const entries = splitMessages(output);
   const alerts = entries.filter((entry) => entry.startsWith("[ALERT]"));
@@ -172,7 +174,7 @@ function splitMessages(output: string): string[] {
   return entries;
 }
 
-/** Without process ids and closing remarks, without passwords that a quoted line may hold, and bounded. */
+/** Joins messages, removes PIDs and summary lines, masks passwords in quoted lines, and limits the length. */
 function clean(entries: readonly string[]): string {
   const text = entries
     .map((entry) => entry.replace(/^\[(\w+)\]\s+\(\d+\) : /, "[$1] "))

@@ -1,6 +1,6 @@
 /**
- * Finds the HAProxy binary to work with, and brings one where none is there: `--haproxy`, `HAPTIC_HAPROXY`, PATH, the
- * user's cache folder, else bin/install-haproxy.sh into that folder (which changes nothing on the system).
+ * Finds the HAProxy binary, trying `--haproxy`, `HAPTIC_HAPROXY`, PATH and the user's cache directory. If none has it,
+ * bin/install-haproxy.sh installs it into the cache directory, changing nothing else on the system.
  */
 import { execFile, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
@@ -15,7 +15,7 @@ export type HaproxySource = "flag" | "environment" | "path" | "cache" | "install
 export interface LocatedHaproxy extends HaproxyBuild {
   /** Absolute path of the binary. */
   readonly path: string;
-  /** As HAProxy says it: `3.4.7-1`. */
+  /** As HAProxy prints it, such as `3.4.7-1`. */
   readonly version: string;
   readonly source: HaproxySource;
 }
@@ -24,9 +24,9 @@ export interface LocateOptions {
   /** Value of `--haproxy`: a path, or a version ("3.2") to take from PATH or the cache, or to install. */
   readonly wanted?: string | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** False: only what is here is looked for, nothing is installed. Default true. */
+  /** Whether a missing HAProxy may be installed. Default: true. */
   readonly install?: boolean;
-  /** Hears one line before something slow is done. */
+  /** Receives progress messages, such as before an installation. */
   readonly say: (line: string) => void;
 }
 
@@ -39,7 +39,7 @@ export function cacheFolder(environment: LocateOptions["environment"]): string {
   return resolve(environment["XDG_CACHE_HOME"] || join(environment["HOME"] ?? homedir(), ".cache"), "haptic");
 }
 
-/** What `haproxy -vv` says, or undefined when the file is no HAProxy that runs here. */
+/** The version and build options from `haproxy -vv`; undefined if the file is not a working HAProxy. */
 async function inspect(path: string): Promise<Omit<LocatedHaproxy, "source"> | undefined> {
   try {
     const { stdout } = await promisify(execFile)(path, ["-vv"], { timeout: 10_000 });
@@ -64,7 +64,7 @@ function productFolder(): string {
 
 const notePrefix = "install-haproxy: note: ";
 
-/** Runs the installer; gives what it failed of, and says its notes. */
+/** Runs the installer and forwards its notes to `say`. Resolves to an error message, or undefined on success. */
 function install(version: string, prefix: string, options: LocateOptions): Promise<string | undefined> {
   return new Promise((done) => {
     const script = join(productFolder(), "bin", "install-haproxy.sh");
@@ -127,7 +127,10 @@ async function named(name: string, source: "flag" | "environment", options: Loca
   return { ...found, source };
 }
 
-/** Finds or installs HAProxy; a HaproxyNotFoundError says what was tried and what to do. */
+/**
+ * Finds or installs HAProxy.
+ * @throws HaproxyNotFoundError with the cause and the fix.
+ */
 export async function locateHaproxy(options: LocateOptions): Promise<LocatedHaproxy> {
   const { wanted, environment } = options;
   if (wanted !== undefined && !(installableVersions as readonly string[]).includes(wanted))

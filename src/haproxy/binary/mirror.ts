@@ -1,6 +1,6 @@
 /**
- * A folder that holds a plan's files as a pod would, for `haproxy -c`. It is kept between checks and only files that
- * differ are written again. On tmpfs where there is one, since it holds keys.
+ * A directory with a plan's files in the pod's layout, for `haproxy -c`. It is kept between checks, so only changed
+ * files are written. It is on tmpfs if possible, because it contains private keys.
  */
 import { accessSync, constants, mkdirSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
@@ -10,7 +10,7 @@ import type { Block, PlanFile } from "../../plan/types.ts";
 import { claimScratch } from "./scratch.ts";
 
 const CONFIG = "haproxy.cfg";
-/** Small files written between two turns of the event loop. */
+/** The number of files written before yielding to the event loop. */
 const SLICE = 64;
 
 /** `default-path origin DIR` of the global section, with its blanks. */
@@ -24,7 +24,7 @@ export interface Mirror {
   close(): Promise<void>;
 }
 
-/** Makes an empty mirror. `parent` = where (default: /dev/shm if it can be written, else the system's temporary folder). */
+/** Creates an empty mirror in `parent`. The default is /dev/shm if writable, or else the temporary directory. */
 export async function createMirror(parent: string = defaultParent()): Promise<Mirror> {
   const scratch = await claimScratch(parent, "haptic-check-");
   const { directory } = scratch;
@@ -95,7 +95,7 @@ async function write(directory: string, file: PlanFile): Promise<void> {
   }
 }
 
-/** Blocks without the directive. A changed file has most of its blocks from before: only the others are searched. */
+/** Blocks known to lack `default-path`. Most blocks of a changed file are reused, so only new ones are searched. */
 const plain = new WeakSet<Block>();
 
 /** Points `default-path origin` at the mirror. Blocks end at line ends, so the line is never cut in two. */

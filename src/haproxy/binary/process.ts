@@ -1,4 +1,4 @@
-/** The haproxy binary as a child process, for the few moments in which the agent's side needs it. */
+/** Runs `haproxy -c` as a plain child process, for the start wrapper. */
 import { execFile } from "node:child_process";
 import { dirname } from "node:path";
 

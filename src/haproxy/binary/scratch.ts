@@ -1,7 +1,7 @@
 /**
- * Temporary folders that do not outlive their owners for long: what a killed process leaves may hold keys. The owner
- * listens on a socket in its folder; where nobody does any more, whoever needs such a folder next removes it. Process
- * ids would not do: in a container each start has the same one.
+ * Temporary directories that are cleaned up even if their owner is killed, because they may contain keys. The owner
+ * listens on a socket in its directory, and the next process removes directories whose socket is dead. PIDs would not
+ * work, because a container's process has the same one after each restart.
  */
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { connect, createServer, type Server } from "node:net";
@@ -10,12 +10,12 @@ import { join } from "node:path";
 const OWNER = ".owner";
 
 export interface Scratch {
-  /** For its owner alone (mode 700). */
+  /** Accessible only to its owner (mode 700). */
   readonly directory: string;
   close(): Promise<void>;
 }
 
-/** Makes `PARENT/PREFIX…`, and removes what dead owners have left there under this prefix. */
+/** Creates `PARENT/PREFIX…`, after removing the directories with this prefix whose owners have died. */
 export async function claimScratch(parent: string, prefix: string): Promise<Scratch> {
   await sweep(parent, prefix).catch(() => undefined);
   const directory = await mkdtemp(join(parent, prefix));
@@ -29,7 +29,7 @@ export async function claimScratch(parent: string, prefix: string): Promise<Scra
   };
 }
 
-/** undefined where no socket can be made (a path of over 107 bytes): such a folder is nobody's to remove. */
+/** Resolves to undefined if listening fails, as with a path over 107 bytes. Such a directory is never swept. */
 function listen(path: string): Promise<Server | undefined> {
   return new Promise((done) => {
     const server = createServer((socket) => socket.destroy());
@@ -49,7 +49,7 @@ async function sweep(parent: string, prefix: string): Promise<void> {
   );
 }
 
-/** Only a socket that refuses tells of a dead owner; where there is none, somebody may be about to make it. */
+/** Only a refused connection shows that the owner died. A missing socket may be about to be created. */
 function isDead(socket: string): Promise<boolean> {
   return new Promise((done) => {
     const trial = connect(socket, () => {

@@ -1,10 +1,10 @@
 /**
- * A small shell process that starts children for us. Forking a large Node process copies its page tables (20 ms at the
- * sizes of a controller); the shell is forked once, while we are small, and forks for us from then on.
+ * A small shell process that starts child processes for this one. Forking a large Node process copies its page tables,
+ * which takes 20 ms for a controller, so the shell is forked once at startup and does all later forks.
  *
- * Protocol: one line a request, fields separated by US (0x1f): id, output file, directory, niceness, command and
- * arguments. Answers: `S id pid` when started, `E id status user system` with the CPU times when ended.
- * The shell ends when our end of its pipe closes.
+ * A request is one line with fields separated by US (0x1f): ID, output file, directory, niceness, command, arguments.
+ * The shell replies `S id pid` at the start and `E id status user system`, with CPU times, at the end. It exits when
+ * its input closes.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { open, unlink } from "node:fs/promises";
@@ -62,7 +62,7 @@ export interface SpawnResult {
 
 export interface Spawner {
   run(request: SpawnRequest): Promise<SpawnResult>;
-  /** Kills what still runs and ends the shell. */
+  /** Kills running children and stops the shell. */
   close(): Promise<void>;
 }
 
@@ -79,7 +79,7 @@ function parseCpuTime(text = "0m0s"): number {
   return Number(minutes) * 60_000 + Number.parseFloat(seconds) * 1_000 || 0;
 }
 
-/** Makes a spawner; its shell is started at the first request, or by `warm`. `environment` is all that children get. */
+/** Creates a spawner whose shell starts on the first request or on `warm`. Children get only `environment`. */
 export function createSpawner(
   environment: NodeJS.ProcessEnv = haproxyEnvironment(process.env),
 ): Spawner & { warm(): Promise<void> } {
@@ -182,7 +182,7 @@ export function createSpawner(
   return { run, warm, close };
 }
 
-/** Whether the shell keeps our process alive: only while it works for us. */
+/** Sets whether the shell keeps this process alive, which it should only while a request is running. */
 function hold(child: ChildProcess, alive: boolean): void {
   for (const part of [child, child.stdin, child.stdout] as ({ ref?(): void; unref?(): void } | null)[]) {
     if (alive) part?.ref?.();
@@ -194,7 +194,7 @@ function killQuietly(pid: number): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended meanwhile.
+    // The process has already exited.
   }
 }
 

@@ -1,4 +1,4 @@
-/** What `haproxy -vv` says. */
+/** Reads and compares HAProxy versions and build options. */
 import { HaproxyBinaryError } from "../../common/errors.ts";
 import type { Spawner } from "./spawner.ts";
 
@@ -60,7 +60,7 @@ export function compareVersions(a: string, b: string): number {
   return 0;
 }
 
-/** The lowest of a fleet; undefined for an empty one. */
+/** The lowest of these versions; undefined if there are none. */
 export function lowestVersion(versions: Iterable<string>): string | undefined {
   let lowest: string | undefined;
   for (const version of versions) if (lowest === undefined || compareVersions(version, lowest) < 0) lowest = version;

@@ -9,7 +9,7 @@ import { baseName, intersects, wordsOf, wordsOfBlock } from "./words.ts";
 /** Bind words that have no effect on how a certificate is loaded. */
 const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v6only|strict-sni)(?=\s|$)/g;
 
-/** Global directives that can affect it, with conditionals and variables. */
+/** Global directives that can affect how a certificate is loaded, including conditionals and variables. */
 const TLS_DIRECTIVE = /^(?:\.|(?:no\s+)?\S*(?:ssl|tls|crt|ca-|key|issuers|ocsp|quic|acme|env|default-path))/;
 
 /** The lines that name the list, and the conditionals around them. */
@@ -40,13 +40,13 @@ export interface CrtListChange {
   readonly before: PlanFile | undefined;
   readonly settings: string;
   readonly needsEntry: boolean;
-  /** Base names. */
+  /** Base names of the files that changed. */
   readonly changedFiles: ReadonlySet<string>;
 }
 
 export interface CrtListSelection {
   readonly pieces: readonly Piece[];
-  /** Identify the selected entries with their settings and files. */
+  /** One digest per selected entry, covering its text, settings and files. */
   readonly digests: readonly string[];
 }
 

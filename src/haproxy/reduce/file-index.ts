@@ -5,7 +5,7 @@ import { baseName, cached, isWord } from "./words.ts";
 /** HAProxy loads these beside a certificate, although no text names them. */
 export const isCompanion = ({ path }: PlanFile): boolean => /\.(?:key|ocsp|issuer|sctl|rsa|dsa|ecdsa)$/.test(path);
 
-/** A word of some text can be recognized as the name of this file. */
+/** Whether the file's base name can be found as a single word in configuration text. */
 export const isNameable = ({ path }: PlanFile): boolean => isWord(baseName(path)) && baseName(path).includes(".");
 
 const isPem = (file: PlanFile): boolean =>

@@ -28,13 +28,13 @@ interface ReduceOptions {
 }
 
 interface Reduction {
-  /** The fastest form to check. Only a pass counts. */
+  /** The files in the form that is fastest to check. Line numbers differ, so only a pass is conclusive. */
   compactFiles(): PlanFile[];
   /** Padded with empty lines, so that HAProxy's alerts name the lines of the real files. */
   paddedFiles(): PlanFile[];
   /** Digests of the crt-list entries that these files validate. */
   readonly certificates: readonly string[];
-  /** An alert names something that was left out, so it may be an effect of the reduction. */
+  /** Whether an alert names something that was left out, so that the reduction may have caused it. */
   namesOmitted(message: string): boolean;
 }
 

@@ -24,14 +24,14 @@ export interface Span {
   readonly required: readonly Section[];
   readonly lines: number;
   readonly names: ReadonlySet<string>;
-  /** Of the declared sections. */
+  /** The words that the declared sections may use as references. */
   readonly references: ReadonlySet<string>;
 }
 
-/** The reference of a section without `from`. */
+/** A placeholder reference for a section without `from`, which inherits the preceding `defaults`. */
 export const IMPLICIT_DEFAULTS = "implicit defaults";
 
-/** New spans between two turns of the event loop: about 5 ms. */
+/** The number of new spans built before yielding to the event loop: about 5 ms of work. */
 const SLICE = 8;
 
 const spans = new WeakMap<Block, Span>();
@@ -133,7 +133,7 @@ export function sectionsNotIn(index: readonly Span[], other: readonly Span[]): S
 
 const contentOf = (section: Section): string => linesOf(section).join("\n");
 
-/** A second copy of a section is a change too. */
+/** Consumes one occurrence of `key`. Counting makes a duplicated section show up as a change. */
 function takeOne(counts: Map<string, number>, key: string): boolean {
   const count = counts.get(key) ?? 0;
   counts.set(key, count - 1);

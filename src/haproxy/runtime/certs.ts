@@ -1,6 +1,6 @@
 /**
- * Certificates and CA files on the runtime CLI: transactions that are committed or aborted. A payload has to stay below the
- * size that every HAProxy takes whole; larger ones travel in several commands of one transaction.
+ * Updates certificates and CA files through the runtime API, in transactions. Content above the payload limit is split
+ * across several commands of one transaction.
  */
 import { pemBlocks, withoutEmptyLines } from "../../plan/index.ts";
 import { LINE_LIMIT, type OpOutcome } from "./protocol.ts";
@@ -9,16 +9,16 @@ import type { RuntimeSession } from "./runtime.ts";
 const done: OpOutcome = { ok: true, output: "" };
 const superseded: OpOutcome = { ok: true, output: "superseded" };
 
-/** `suffix` goes behind the name of the certificate: HAProxy takes its key by a command of its own. */
+/** `suffix` is appended to the certificate's name: `.key` sends the private key in a separate command. */
 interface Payload {
   readonly suffix: "" | ".key";
   readonly text: string;
 }
 
-/** What is sent for a bundle; undefined when HAProxy cannot take it at run time: a chain cannot be divided. */
+/** The payloads for a PEM bundle; undefined if it is too large, because a chain cannot be split. */
 export function certificatePayloads(pem: Uint8Array): readonly Payload[] | undefined {
   const blocks = pemBlocks(pem);
-  // HAProxy judges what is no PEM, too.
+  // Send content that is not PEM as it is, so that HAProxy reports the error.
   if (blocks.length === 0)
     return fits([{ suffix: "", text: withoutEmptyLines(Buffer.from(pem).toString("utf8")) }] as const);
   const whole = fits([{ suffix: "", text: blocks.map((block) => block.text).join("") }] as const);
@@ -35,7 +35,7 @@ export function certificatePayloads(pem: Uint8Array): readonly Payload[] | undef
   ]);
 }
 
-/** What is sent for a CA file: certificates and revocation lists in as many payloads as they need. */
+/** Splits a CA file's certificates and CRLs into payloads; undefined if a single block is too large. */
 export function caPayloads(pem: Uint8Array): readonly string[] | undefined {
   const payloads: string[] = [];
   for (const { text } of pemBlocks(pem)) {
@@ -59,15 +59,15 @@ interface Step {
   readonly text: string;
 }
 
-/** HAProxy's answer when a store was made. */
+/** HAProxy's replies when a store was created or already exists. */
 const MADE: Readonly<Record<Noun, RegExp>> = {
   cert: /New empty certificate store|already exists/,
   "ca-file": /New CA file created|already exists/,
 };
 
 /**
- * Puts a PEM bundle in force under `name`; with `create` the store is made first (one that exists already is taken).
- * A failed transaction is aborted, else the next one would continue it. Keys never reach the outcome's text.
+ * Activates a PEM bundle under `name`. With `create`, the store is created first unless it exists. A failed transaction
+ * is aborted, or the next one would continue it. The outcome never contains keys.
  */
 export async function setCertificate(
   session: RuntimeSession,
@@ -83,7 +83,7 @@ export async function setCertificate(
   return runTransaction(session, "cert", name, create, steps);
 }
 
-/** The same for a CA file, of any size. */
+/** Activates a CA file under `name`, like `setCertificate`. The file may have any size. */
 export async function setCaFile(
   session: RuntimeSession,
   name: string,
@@ -122,12 +122,12 @@ async function runTransaction(
 }
 
 /**
- * Unloads what no configuration names any more. What is still in use, as by a server that waits for its removal, stays until
- * the next reload: nobody misses the room, so that is no failure.
+ * Unloads a file that the configuration no longer uses. If it is still in use, as by a draining server, it stays until
+ * the next reload; that is harmless and counts as success.
  */
 export async function unload(session: RuntimeSession, noun: Noun, name: string): Promise<OpOutcome> {
   const { text } = await session.command(`del ssl ${noun} ${name}`);
-  // What is in use "can't be deleted!".
+  // The quote is needed, because a file in use gets "can't be deleted!".
   if (/' deleted!/.test(text) || /doesn't exist/.test(text)) return done;
   return /in use/.test(text)
     ? { ok: true, output: "still in use: the next reload removes it" }

@@ -28,6 +28,6 @@ export async function hasOnlyIdleConnections(masterSocket: string, pid: number):
   const field = (name: string): number => Number(new RegExp(`^${name}: (\\d+)$`, "m").exec(info)?.[1]);
   if (field("Stopping") !== 1 || field("CurrStreams") > OWN_STREAMS) return false;
   const descriptors = await masterCommand(masterSocket, `@!${pid} show fd`, TIMEOUT_MS);
-  // An idle connection has no stream, so this excludes requests that a worker makes by itself, such as mirrored ones.
+  // Also require that no stream exists, to cover the worker's own requests, such as mirrored ones.
   return countIdleConnections(descriptors) === field("CurrConns") && !/ h1s=| \.nbst=[1-9]/.test(descriptors);
 }

@@ -1,4 +1,4 @@
-/** Maps on the runtime CLI. Adding does not look for duplicates; a lookup returns the first of them. */
+/** Map commands of the runtime API. `add map` does not check for duplicates, and a lookup returns the first match. */
 import type { Op } from "../../plan/ops.ts";
 import { LINE_LIMIT, safePayloadKey, safePayloadText, type OpOutcome, type RuntimeReply } from "./protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
@@ -8,13 +8,13 @@ export interface Entry {
   readonly value: string;
 }
 
-/** HAProxy 3.4 deletes one duplicate a call; nobody has so many. */
+/** Bounds the deletion loop, because HAProxy 3.4 deletes only one duplicate per command. */
 const DELETE_LIMIT = 64;
 
 const ok: OpOutcome = { ok: true, output: "" };
 const rejected = (reply: RuntimeReply): OpOutcome => ({ ok: false, output: reply.text });
 
-/** Payloads of entries below the limit that HAProxy takes whole. */
+/** Splits entries into payloads below the runtime API's limit. */
 export function payloads(entries: readonly Entry[]): string[] {
   const chunks: string[] = [];
   let chunk = "";
@@ -30,14 +30,14 @@ export function payloads(entries: readonly Entry[]): string[] {
   return chunks;
 }
 
-/** The payload form takes the rest of the line as the value, blanks included. */
+/** Adds entries with the payload form of `add map`, which allows spaces in values. */
 export async function addEntries(
   session: RuntimeSession,
   map: string,
   entries: readonly Entry[],
   version = "",
 ): Promise<OpOutcome> {
-  // Without a value HAProxy takes the next line's key for one.
+  // HAProxy would take the next line's key as the missing value.
   const bare = entries.find(({ value }) => value === "");
   if (bare !== undefined) return { ok: false, output: `${map}: HAProxy takes no entry without a value at run time` };
   const replies = await Promise.all(
@@ -47,7 +47,7 @@ export async function addEntries(
   return bad === undefined ? ok : rejected(bad);
 }
 
-/** For a repeated addition: the key exists with this value, or is set to it, or is added. */
+/** Idempotent addition for replays: ensures that the key exists with this value. */
 export async function addMissingEntry(
   session: RuntimeSession,
   map: string,
@@ -89,7 +89,7 @@ export async function deleteEntry(session: RuntimeSession, map: string, key: str
   return { ok: false, output: `${map}: a key is still there after ${2 * DELETE_LIMIT} deletions` };
 }
 
-/** Reads a map file: `key value…` a line; blank lines and lines that begin with `#` mean nothing. */
+/** Parses a map file with one `key value…` per line. Blank lines and `#` comments are skipped. */
 export function parseMapFile(text: string): Entry[] {
   const entries: Entry[] = [];
   for (const raw of text.split("\n")) {
@@ -113,7 +113,7 @@ function withOverrides(entries: Entry[], overrides: NonNullable<Op["overrides"]>
   });
 }
 
-/** All entries at once: a new version is prepared aside, filled, and put in force by one command. */
+/** Replaces all entries atomically: prepares a new version, fills it and commits it. */
 export async function replaceMap(
   session: RuntimeSession,
   map: string,

@@ -1,10 +1,10 @@
-/** HAProxy's master socket (`-S`): reload with its verdict, and the list of processes. Never used for bulk. */
+/** Commands on HAProxy's master socket (`-S`): reloading and listing processes. Not used for bulk operations. */
 import { connect } from "node:net";
 import { MasterError } from "../../common/errors.ts";
 
 export interface ReloadVerdict {
   readonly ok: boolean;
-  /** What HAProxy said, without the status line. */
+  /** HAProxy's output, without the status line. */
   readonly output: string;
 }
 
@@ -41,8 +41,8 @@ export function masterCommand(path: string, line: string, timeoutMs: number): Pr
 }
 
 /**
- * One `reload`. An empty answer means that the master was busy with another one.
- * @throws MasterError when the master cannot be reached or gives no verdict.
+ * Sends one `reload`. An empty reply means that the master was busy with another reload.
+ * @throws MasterError if the master cannot be reached or reports no result.
  */
 export async function masterReload(path: string, timeoutMs: number): Promise<ReloadVerdict> {
   const text = await masterCommand(path, "reload", timeoutMs);
@@ -51,7 +51,7 @@ export async function masterReload(path: string, timeoutMs: number): Promise<Rel
   return parseReloadVerdict(text);
 }
 
-/** `Success=1` and no `[ALERT]`: HAProxy 3.4 serves some configurations that it alerts about; those are refused here. */
+/** Success requires `Success=1` and no `[ALERT]`, because HAProxy 3.4 loads some configurations despite alerts. */
 export function parseReloadVerdict(text: string): ReloadVerdict {
   const match = /^Success=([01])\n(?:--\n)?/.exec(text);
   if (match === null)

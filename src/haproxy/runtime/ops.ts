@@ -1,6 +1,6 @@
 /**
- * Typed operations → commands of the runtime CLI, and the judgement of their answers. Operations are absolute: doing one
- * again is no failure (`redo`), so that what a kill interrupted can be repeated.
+ * Translates typed operations into runtime API commands and interprets the replies. With `redo`, operations are
+ * idempotent, so that an apply interrupted by a crash can be replayed.
  */
 import { isIP } from "node:net";
 import { RuntimeTokenError } from "../../common/errors.ts";
@@ -14,7 +14,7 @@ import type { RuntimeSession } from "./runtime.ts";
 export interface OpsContext {
   /** The name by which the worker knows a map, certificate or crt-list of the manifest. */
   readonly nameOf: (path: string) => string;
-  /** Content of a file of the set that the operations lead to; undefined when a later change removed it. */
+  /** Reads a file of the new set; undefined if a later change removed it. */
   readonly content: (path: string) => Promise<Uint8Array | undefined>;
   /** The operations may have run before. */
   readonly redo: boolean;
@@ -30,7 +30,7 @@ type ReplyCheck = (
   replies: readonly RuntimeReply[],
 ) => OpOutcome | { readonly next: (session: RuntimeSession) => Promise<OpOutcome> };
 
-/** Joined with its neighbours into one line, or a small conversation of its own. */
+/** Either commands that are batched with adjacent steps, or an exchange that needs its own round trips. */
 type Step =
   | { readonly lines: readonly string[]; readonly check: ReplyCheck }
   | { readonly talk: (session: RuntimeSession) => Promise<OpOutcome> };
@@ -41,19 +41,19 @@ const outcome = (ok: boolean, reply: RuntimeReply | undefined): OpOutcome => ({
   output: reply?.text ?? "no answer",
 });
 
-/** Every answer empty. */
+/** Succeeds if every reply is empty. */
 const silent: ReplyCheck = (replies) => {
   const spoken = replies.find((reply) => reply.text !== "");
   return spoken === undefined ? done : outcome(false, spoken);
 };
 
-/** Like `silent`, but what is gone already is as good as gone. */
+/** Like `silent`, but a missing server or backend also counts as success. */
 const silentOrGone: ReplyCheck = (replies) => {
   const spoken = replies.find((reply) => reply.text !== "" && !/^No such (server|backend)\./.test(reply.text));
   return spoken === undefined ? done : outcome(false, spoken);
 };
 
-/** Warnings may stand before the acknowledgement, hence not equality. */
+/** Matches the end of the reply, because warnings may precede the acknowledgement. */
 const expectReply =
   (text: string): ReplyCheck =>
   (replies) =>
@@ -93,7 +93,7 @@ function addServer(op: Op): Step {
   }
   const lines = [words.join(" ")];
   if (op.health === true) lines.push(`enable health ${name}`);
-  // An agent may take a server out of maintenance, so it is asked from the beginning, as that of a server in the file.
+  // Enable the agent check at once, as for a server in the configuration: it may take the server out of maintenance.
   if (op.keywords?.some((keyword) => keyword.name === "agent-check") === true) lines.push(`enable agent ${name}`);
   const again = [`set server ${name} addr ${address} port ${port}`];
   if (weight !== undefined) again.push(`set server ${name} weight ${weight}`);
@@ -123,7 +123,7 @@ function addBackend(op: Op, context: OpsContext): Step {
       const text = reply?.text.trimEnd() ?? "";
       const mayExist = context.redo || context.revived?.has(op.backend ?? "") === true;
       if (mayExist && text.includes(`name is already used by other proxy 'backend ${op.backend}'`)) return done;
-      // A backend that takes no servers is registered too, and says so in brackets.
+      // A backend that cannot take servers is registered too, but its reply ends with a note in brackets.
       return outcome(text.endsWith("New backend registered."), reply);
     },
   };
@@ -159,8 +159,8 @@ function addToCrtList(op: Op, context: OpsContext): Step {
 }
 
 /**
- * Another entry of a certificate in place of all that there are. The new one comes first, so that no handshake finds none; numbers of
- * lines grow, so it is the one with the highest.
+ * Replaces all crt-list entries of a certificate with one. The new entry is added first, so that handshakes always find
+ * one. Line numbers only grow, so it has the highest.
  */
 function replaceInCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
@@ -169,7 +169,7 @@ function replaceInCrtList(op: Op, context: OpsContext): Step {
   return {
     talk: async (session) => {
       const entries = (): Promise<ListedEntry[]> => listedEntries(session, list, cert);
-      // Done before, perhaps, but for the former entries.
+      // On a replay, the new entry may exist already while the old ones still need deleting.
       const made = context.redo ? (await entries()).filter((entry) => entry.line === line) : [];
       if (made.length === 0) {
         const reply = await session.command(`add ssl crt-list ${list}`, `${line}\n`);
@@ -227,7 +227,7 @@ function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
   };
 }
 
-/** All entries of a certificate: names that it gained at run time are an entry of their own. */
+/** Deletes all crt-list entries of a certificate. There can be several, because added names get their own entry. */
 function deleteFromCrtList(op: Op, context: OpsContext): Step {
   const list = safeWord("crt-list", context.nameOf(op.path ?? ""));
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
@@ -366,7 +366,7 @@ function compile(op: Op, context: OpsContext): Step {
   }
 }
 
-/** One more entry that fits on a command line joins its neighbours: a payload would need a line, and an answer, of its own. */
+/** Turns a single `map_add` with a one-word value into a batchable command. A payload would need its own round trip. */
 function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | undefined {
   const op = ops[at]!;
   const isEntry = (other: Op | undefined): boolean => other?.kind === "map_add" && other.path === op.path;
@@ -377,9 +377,9 @@ function loneEntry(ops: readonly Op[], at: number, context: OpsContext): Step | 
 }
 
 /**
- * Compiles all, then runs in order; neighbours share a line. Nothing is sent when one operation cannot be written.
- * One outcome an operation; a refused one does not stop the rest (the caller reloads).
- * @throws RuntimeTokenError for an unsafe name, RuntimeError when the connection ends.
+ * Runs the operations in order, batching adjacent commands, and returns one outcome for each. Nothing is sent if any
+ * operation cannot be compiled. A rejection does not stop the rest (the caller reloads), except that of a certificate.
+ * @throws RuntimeTokenError for an unsafe name, RuntimeError if the connection ends.
  */
 export async function runOps(session: RuntimeSession, ops: readonly Op[], context: OpsContext): Promise<OpOutcome[]> {
   const steps = ops.map((op, at) => loneEntry(ops, at, context) ?? compile(op, context));
@@ -431,7 +431,7 @@ async function runLines(
   return outcomes;
 }
 
-/** Additions to one map in a row go as one payload. */
+/** Collects consecutive additions to one map, to send them as one payload. */
 function adjacentEntries(ops: readonly Op[], from: number, context: OpsContext): { key: string; value: string }[] {
   const entries: { key: string; value: string }[] = [];
   for (let at = from; at < ops.length; at++) {

@@ -1,6 +1,6 @@
 /**
- * The dialect of HAProxy's runtime CLI on a persistent connection: what may be written, and how answers are framed.
- * Source: HAProxy management guide §9.3, tried on 3.0, 3.2 and 3.4.
+ * HAProxy's runtime API protocol on a persistent connection: safe arguments and reply framing. Source: HAProxy
+ * management guide §9.3, tested on 3.0, 3.2 and 3.4.
  */
 import { RuntimeTokenError } from "../../common/errors.ts";
 import { LINE_LIMIT } from "../../plan/index.ts";
@@ -8,8 +8,8 @@ import { LINE_LIMIT } from "../../plan/index.ts";
 export { LINE_LIMIT };
 
 /**
- * White space and `;` end a word, a backslash quotes, `<<` begins a payload, control characters end the line: a name
- * that holds one of them would become another command. It is refused, never rewritten.
+ * Characters that could inject a command: white space and `;` end a word, a backslash escapes, `<<` starts a payload
+ * and control characters end the line. Such a name is rejected, never rewritten.
  */
 // oxlint-disable-next-line no-control-regex
 const UNSAFE = /[\s;\\\u0000-\u001f\u007f]|<</;
@@ -31,8 +31,8 @@ export function safeWord(what: string, word: string | undefined): string {
 }
 
 /**
- * Returns `key` when it can begin a line of a payload. There a backslash, a semicolon and the like are what they are.
- * @throws RuntimeTokenError for blanks and control characters.
+ * Returns `key` if it can start a payload line, where backslashes and semicolons have no special meaning.
+ * @throws RuntimeTokenError for white space and control characters.
  */
 export function safePayloadKey(key: string | undefined): string {
   // oxlint-disable-next-line no-control-regex
@@ -51,13 +51,13 @@ export function safePayloadText(what: string, text: string | undefined): string 
   return text;
 }
 
-/** One answer. `severity` is the syslog level of `set severity-output number`; 0–3 are failures. */
+/** One reply. `severity` is the syslog level from `set severity-output number`; 0–3 are failures. */
 export interface RuntimeReply {
   readonly severity: number | undefined;
   readonly text: string;
 }
 
-/** How one operation ended, with HAProxy's words. */
+/** The result of one operation, with HAProxy's output. */
 export interface OpOutcome {
   readonly ok: boolean;
   readonly output: string;
@@ -68,9 +68,8 @@ export function isFailure(reply: RuntimeReply): boolean {
 }
 
 /**
- * Cuts the byte stream into answers. An answer is the lines up to the first empty line (an empty answer is a lone line
- * feed). HAProxy 3.0 knows no silent interactive mode: there each answer is preceded by the prompt `> `, and each line
- * of a payload by `+ `.
+ * Splits the stream into replies, each of which ends at the first empty line. HAProxy 3.0 has no silent interactive
+ * mode, so its prompts are stripped: `> ` before each reply and `+ ` for each payload line.
  */
 export class ReplyFramer {
   #rest = "";
@@ -83,7 +82,7 @@ export class ReplyFramer {
       relayTo === undefined ? /^> / : new RegExp(`^(?:(?:master|${relayTo})(?:\\(\\w+\\))?(?:\\[\\w+\\])?> )+`);
   }
 
-  /** Returns the answers completed by `chunk`, in order. */
+  /** Returns the replies that `chunk` completes, in order. */
   push(chunk: string): RuntimeReply[] {
     const replies: RuntimeReply[] = [];
     let text = this.#rest + chunk;
@@ -112,11 +111,11 @@ function parseReply(lines: readonly string[]): RuntimeReply {
 }
 
 /**
- * The answer in HAProxy's place to a line or payload that is not below the limit: above its buffer HAProxy ends the connection, with
- * whatever else is under way there, or takes a part. Undefined where it can be sent.
+ * Returns a synthetic error reply if a line or payload exceeds the limit; otherwise undefined. HAProxy would truncate
+ * such input, or close the connection and fail the other commands in flight.
  */
 export function tooLong(text: string): RuntimeReply | undefined {
-  // No letter has more than three bytes for each of its code units.
+  // UTF-8 needs at most three bytes per UTF-16 code unit.
   if (text.length * 3 < LINE_LIMIT) return undefined;
   const bytes = Buffer.byteLength(text);
   if (bytes < LINE_LIMIT) return undefined;

@@ -3,16 +3,16 @@ import { connect, type Socket } from "node:net";
 import { RuntimeError } from "../../common/errors.ts";
 import { joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./protocol.ts";
 
-/** Which worker answers: a PID alone may be reused. */
+/** Identifies a worker process. The start time is needed because PIDs are reused. */
 export interface WorkerIdentity {
   readonly pid: number;
   readonly startMicros: number;
 }
 
 export interface WorkerInfo extends WorkerIdentity {
-  /** `3.4` */
+  /** Major and minor version, such as `3.4`. */
   readonly version: string;
-  /** `3.4.7-1` */
+  /** For example `3.4.7-1`. */
   readonly fullVersion: string;
   readonly stopping: boolean;
 }
@@ -22,15 +22,15 @@ interface Waiter {
   readonly replies: RuntimeReply[];
   readonly resolve: (replies: RuntimeReply[]) => void;
   readonly reject: (error: Error) => void;
-  /** How long HAProxy may be silent while this one is the first that waits. */
+  /** The idle timeout that applies while this waiter is first in the queue. */
   readonly timeoutMs: number;
 }
 
 const DEFAULT_TIMEOUT_MS = 10_000;
 
 /**
- * Answers come in the order of the commands, so several calls may be under way. The connection belongs to the worker it
- * was opened to and keeps it alive after a reload: close it then and open another one.
+ * Replies arrive in command order, so calls may overlap. The connection stays with its worker and keeps it alive after
+ * a reload, so close it then and open a new one.
  */
 export class RuntimeSession {
   readonly #socket: Socket;
@@ -60,7 +60,7 @@ export class RuntimeSession {
     socket.on("error", (error) =>
       session.#fail(new RuntimeError(`HAProxy's runtime socket: ${error.message}`, { cause: error })),
     );
-    // The socket's own timer costs a command nothing; one signal a command would.
+    // The socket's timeout is cheaper than an AbortSignal for each command.
     socket.on("timeout", () => session.#giveUp());
     socket.on("close", () => session.#fail(new RuntimeError("HAProxy closed the runtime connection")));
     try {
@@ -91,7 +91,7 @@ export class RuntimeSession {
     return this.#closed !== undefined;
   }
 
-  /** Called once when the connection ends for whatever reason but `close()`. */
+  /** Registers a listener that is called once if the connection ends other than by `close()`. */
   onClose(listener: () => void): void {
     if (this.#closed !== undefined) listener();
     else this.#onClose = listener;
@@ -103,7 +103,7 @@ export class RuntimeSession {
     return parseWorkerInfo(reply?.text ?? "");
   }
 
-  /** One command alone on its line, with a payload if given (lines, each ended by a line feed, none empty). */
+  /** Sends one command on its own line. A `payload` consists of non-empty lines, each ending in a line feed. */
   async command(line: string, payload?: string, timeoutMs = DEFAULT_TIMEOUT_MS): Promise<RuntimeReply> {
     const tooLongError = tooLong(line) ?? tooLong(payload ?? "");
     if (tooLongError !== undefined) return tooLongError;

@@ -1,4 +1,4 @@
-/** Servers as a worker holds them: `show servers state` (management guide §9.3, format version 1). */
+/** Reads a worker's servers with `show servers state` (management guide §9.3, format version 1). */
 import { safeWord } from "./protocol.ts";
 import type { RuntimeSession } from "./runtime.ts";
 
@@ -7,10 +7,10 @@ export interface ServerRow {
   readonly address: string;
   readonly port: number;
   readonly weight: number;
-  /** In maintenance by order (not because of a tracked server or a check). */
+  /** In forced maintenance, as opposed to maintenance inherited from a tracked server or a check. */
   readonly maint: boolean;
   readonly drain: boolean;
-  /** An agent of its own (`agent-check`) may change its weight and state. */
+  /** The server has an `agent-check`, which may change its weight and state. */
   readonly hasAgent: boolean;
 }
 

@@ -3,12 +3,12 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KubeConfigError } from "../../common/errors.ts";
 
-/** What one request needs besides its address. PEM texts. */
+/** TLS settings and headers for a request. `ca`, `cert` and `key` are PEM text. */
 export interface Credentials {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** Ready values of request headers: `authorization`, impersonation. */
+  /** Request headers for authorization and impersonation. */
   readonly headers?: Readonly<Record<string, string | string[]>>;
   /** Name to check the server's certificate against, when it is not the address. */
   readonly serverName?: string;
@@ -19,7 +19,7 @@ export interface Credentials {
 export interface KubeConnection {
   /** `https://host:port` and a path prefix, if any. */
   readonly server: string;
-  /** A proxy that the kubeconfig names; it goes before the environment's. */
+  /** The kubeconfig's proxy, which takes precedence over the environment. */
   readonly proxyUrl?: string;
   /** For logs: `in-cluster`, `kubeconfig /path, context NAME`. */
   readonly origin: string;
@@ -29,7 +29,7 @@ export interface KubeConnection {
   credentials(rejected: boolean, signal?: AbortSignal): Promise<Credentials>;
 }
 
-/** Files that a pod's service account brings. */
+/** The directory of a pod's service account files. */
 const SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 export interface DirectConnectionOptions {
@@ -48,7 +48,7 @@ export interface DirectConnectionOptions {
   readonly origin?: string;
 }
 
-/** A connection from its parts, for the embedded API, tests and in-cluster use. Files are read anew as they rotate. */
+/** Builds a connection from explicit options. Files are read on each `credentials` call, so rotation works. */
 export function directConnection(options: DirectConnectionOptions): KubeConnection {
   const file = async (path: string | undefined, inline: string | undefined): Promise<string | undefined> =>
     path === undefined ? inline : readCredentialFile(path);
@@ -74,7 +74,7 @@ export function directConnection(options: DirectConnectionOptions): KubeConnecti
   };
 }
 
-/** The service account of the pod that we run in. Throws KubeConfigError outside a cluster. */
+/** Connects with the pod's service account. Throws KubeConfigError outside a cluster. */
 export async function inClusterConnection(
   env: NodeJS.ProcessEnv = process.env,
   directory = SERVICE_ACCOUNT,

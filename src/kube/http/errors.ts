@@ -23,7 +23,7 @@ function codeOf(status: number): KubeErrorCode {
   return "HAPTIC_E_KUBE_PROTOCOL";
 }
 
-/** The server repeats rejected values in some messages; they may be secret, and always are noise. */
+/** Removes the rejected values that the server quotes in some messages, because they may be secret. */
 function withoutValues(message: string): string {
   const cleaned = message
     .replace(/((?:Invalid|Unsupported|Duplicate) value: )("(?:[^"\\]|\\.)*"|[^\s:,\]]+)/g, "$1…")
@@ -49,7 +49,7 @@ export function statusError(what: string, status: number, body: unknown, retryAf
   );
 }
 
-/** The Status that a watch's ERROR event carries. */
+/** Converts the Status in a watch's ERROR event to a KubeError. */
 export function watchError(what: string, object: unknown): KubeError {
   const code = (object as StatusBody | null)?.code;
   return statusError(what, typeof code === "number" ? code : 500, object);
@@ -63,7 +63,7 @@ export function brokenConnection(error: unknown): boolean {
   return error instanceof undici.SocketError || code === "ECONNRESET" || code === "EPIPE";
 }
 
-/** An error of the transport itself; one that was named before (a KubeError, unreadable credentials) stays what it is. */
+/** Wraps a transport error. A HapticError, such as for unreadable credentials, is returned unchanged. */
 export function unreachable(what: string, cause: unknown): HapticError {
   if (cause instanceof HapticError) return cause;
   const { code, message } = cause as { code?: string; message?: string };

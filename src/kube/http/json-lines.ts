@@ -1,4 +1,4 @@
-/** Lines of a byte stream, as a watch sends its events. */
+/** Splits a watch's byte stream into lines, one event each. */
 
 const NEWLINE = 10;
 /** The API server's largest object is about 3 MiB; a line far beyond that is no watch event. */

@@ -1,6 +1,6 @@
 /**
- * HTTP/1.1 to one API server over undici. Watches have connections of their own: behind a busy or an open stream a write
- * would wait. Credentials are read again as files rotate and after a 401.
+ * HTTP/1.1 transport to one API server, using undici. Watches have their own connections, so that writes never wait
+ * behind a stream. Credentials are reloaded periodically and after a 401.
  */
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
@@ -17,7 +17,7 @@ export interface TransportOptions {
   readonly userAgent: string;
   /** Limit of a whole request that is not a watch; default 30 s. */
   readonly requestTimeoutMs?: number;
-  /** How long credentials are used before their files are looked at again; default 10 s. */
+  /** How long credentials are cached before they are read again; default 10 s. */
   readonly recheckMs?: number;
   readonly env?: NodeJS.ProcessEnv;
 }
@@ -33,7 +33,7 @@ export interface KubeRequest {
   readonly signal?: AbortSignal | undefined;
   /** Verb and object, for errors. */
   readonly what: string;
-  /** In place of the transport's limit. */
+  /** A shorter timeout for this request. It also disables retries after throttling. */
   readonly limitMs?: number;
 }
 
@@ -137,7 +137,7 @@ export class KubeTransport {
     try {
       response = await this.#dispatch(session, request, signal, watch);
     } catch (error) {
-      // A kept connection that the server closed meanwhile: for a read that is worth one more try at once.
+      // The server closed a keep-alive connection. A read is safe to retry once, immediately.
       if (signal.aborted || request.method !== "GET" || !brokenConnection(error)) throw error;
       response = await this.#dispatch(session, request, signal, watch);
     }
@@ -152,7 +152,7 @@ export class KubeTransport {
     try {
       status = JSON.parse(text);
     } catch {
-      // Proxies and overload answer in plain text; the status code says enough.
+      // Proxies and overloaded servers respond in plain text; the status code is enough.
     }
     const retryAfter = response.headers["retry-after"];
     throw statusError(
@@ -210,7 +210,7 @@ export class KubeTransport {
     try {
       credentials = await this.#connection.credentials(wasRejected, this.#closing.signal);
     } catch (error) {
-      // Half-written files during a rotation: what worked a moment ago is better than nothing.
+      // Files can be half written during a rotation, so keep the previous credentials.
       if (old !== undefined && !wasRejected) return old;
       throw error;
     }
@@ -223,7 +223,7 @@ export class KubeTransport {
       requests: this.#dispatcher(credentials, false),
       watches: this.#dispatcher(credentials, true),
     };
-    // Graceful: what runs on the old connections ends there.
+    // Close gracefully, so that requests on the old connections can finish.
     void old?.requests.close().catch(() => undefined);
     void old?.watches.close().catch(() => undefined);
     return session;
