@@ -256,12 +256,17 @@ export class DevSession {
 
   /** Starts a process that the cluster can do without. clear() ends it. */
   #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
+    const lastLines: string[] = [];
     const { ended } = this.#there(this.#keeper).start({
       ...spec,
-      onLine: (line) => this.#listener.output(source, line),
+      onLine: (line) => {
+        if (lastLines.push(`  ${line}`) > 10) lastLines.shift();
+        this.#listener.output(source, line);
+      },
     });
     void ended.then((how) => {
-      if (!this.#clearing) this.#listener.say(`${source} ended with ${how}. Restart haptic dev to run it again.`);
+      if (this.#clearing) return;
+      this.#listener.say([`${source} ended with ${how}. Restart haptic dev to run it again.`, ...lastLines].join("\n"));
     });
   }
 

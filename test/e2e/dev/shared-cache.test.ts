@@ -1,6 +1,6 @@
 // runner: tier full
 // runner: needs varnish
-// runner: limit 120 s
+// runner: limit 180 s
 /** The manifests of the shared cache's guide, through the controller, the agents and the Varnish of `haptic dev`. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -50,6 +50,27 @@ test("a response that one pod fetched is a hit on the other, also across a reloa
     await until("both pods have reloaded", hasReloaded, 60_000);
     assert.equal([...new Set(responses.map(({ status }) => status))], [200]);
     assert.is(responses.at(-1).headers["x-cache"], "HIT");
+  } finally {
+    await cluster.stop();
+    rmSync(manifests, { recursive: true });
+  }
+});
+
+test("a varnishd that cannot start is reported with its output, and requests bypass it", async () => {
+  const manifests = mkdtempSync(join(tmpdir(), "haptic-shared-cache-"));
+  cpSync(join(root, "examples/demo"), manifests, { recursive: true });
+  writeFileSync(join(manifests, "cache.yaml"), documents.join("---\n"));
+  writeFileSync(join(manifests, "varnishd"), "#!/bin/sh\necho 'no C compiler' >&2\nexit 2\n", { mode: 0o755 });
+  const environment = { ...process.env, PATH: `${manifests}:${process.env.PATH}` };
+  const options = { manifests, pods: 1, controllers: 1, apiPort: 6443, httpPort: 8080, keep: false, environment };
+  const lines = [];
+  const cluster = startDevCluster({ ...options, haproxy: testHaproxy("3.4") }, { line: (line) => lines.push(line) });
+  try {
+    await cluster.live;
+    assert.match(lines.join("\n"), /varnish ended with exit code 2.*\n  no C compiler/);
+    const request = { host: "catalog.example.com", path: "/" };
+    const isServed = async () => (await send(cluster.session.pods[0].spec.address, request)).status === 200;
+    await until("the cached route is served", isServed, 30_000);
   } finally {
     await cluster.stop();
     rmSync(manifests, { recursive: true });
