@@ -46,7 +46,12 @@ templateSnippets:
         var entryOf = func(key string, library string, known any, name string) map[string]any {
           entry := known[name]
           if isNil(entry) {
-            entry = unknownName(known, name)
+            // Server-side apply stores null where an upgrade turns an entry with fields into {}.
+            if keys(known) contains name {
+              entry = map[string]any{}
+            } else {
+              entry = unknownName(known, name)
+            }
           }
           setting := entry | dig_string(name, "setting")
           inherited := extraContext.annotationSettings[setting]
@@ -72,7 +77,7 @@ templateSnippets:
           entries := []map[string]any{}
           for library, dialect := range extraContext.migrationCoverage {
             // Without a prefix, only a known name is an annotation of ours.
-            isRead := not isNil(dialect.annotations[name]) or prefix != "" and looksProtective(name)
+            isRead := keys(dialect.annotations) contains name or prefix != "" and looksProtective(name)
             if isRead and toStringSlice(dialect.detect.sharedPrefixes) contains prefix {
               entry := entryOf(key, library, dialect.annotations, name)
               entries = append(entries, merge(entry, map[string]any{"yields": true}))
