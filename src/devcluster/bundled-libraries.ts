@@ -5,7 +5,7 @@ import type { ManifestTransform } from "./api/index.ts";
 
 const isConfig = ({ kind }: KubeObject): boolean => kind === "HAProxyTemplateConfig";
 
-/** A malformed configuration goes to the API unchanged, which reports what is wrong with it. */
+/** A malformed configuration is passed unchanged to the API, which reports the error. */
 function isMergeable(object: KubeObject): object is KubeObject & HAProxyTemplateConfig {
   const { spec } = object as Partial<HAProxyTemplateConfig>;
   if (!isConfig(object) || !spec) return false;
@@ -16,8 +16,8 @@ const hasOwnMainTemplate = ({ spec }: HAProxyTemplateConfig): boolean =>
   spec.haproxyConfig !== undefined || spec.libraryRefs !== undefined;
 
 /**
- * The libraries go underneath each configuration without a main template, or underneath all if `names` is not empty.
- * A folder that starts without a configuration gets the default one.
+ * Merges the libraries into each configuration without a main template, or into all if `names` is not empty. A folder
+ * that has no configuration at startup gets the default one.
  */
 export function addBundledLibraries(names: readonly string[], podAddresses: readonly string[]): ManifestTransform {
   const extend = (own?: HAProxyTemplateConfig): KubeObject[] => {

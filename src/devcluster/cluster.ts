@@ -1,4 +1,4 @@
-/** `haptic dev` as a thing that other code can hold: the command line, `--once`, and tests that want a whole cluster. */
+/** Starts and stops the local cluster of `haptic dev`, for the command line and for tests. */
 import { createActor, waitFor } from "xstate";
 import { DevClusterError, HapticError } from "../common/errors.ts";
 import { ConsoleReporter, type Outlet } from "./console/reporter.ts";
@@ -7,28 +7,31 @@ import { withPlaces } from "./console/error-locations.ts";
 import { type DevOptions, DevSession } from "./session.ts";
 import { wireDevCluster } from "./wiring.ts";
 
-/** Time from the first process to live traffic. */
+/** The startup timeout, from the first process to live traffic. */
 const PATIENCE_MS = 40_000;
-/** A container that lived so long starts its backoff anew. */
+/** A container's restart backoff is reset after it has run this long. */
 const SETTLED_MS = 10_000;
 
 export interface DevCluster {
   readonly session: DevSession;
   readonly narrator: ConsoleReporter;
-  /** Resolves with live traffic; rejects with a DevClusterError when a step failed or took too long. */
+  /** Resolves when the cluster serves traffic. Rejects with a DevClusterError if a startup step fails or times out. */
   readonly live: Promise<void>;
-  /** Resolves when everything has ended and is cleared away. */
+  /** Resolves when everything has stopped and been cleaned up. */
   readonly ended: Promise<void>;
-  /** Ends everything in order. May be called at any time, more than once. */
+  /** Shuts the cluster down in order. It is safe to call at any time, and more than once. */
   stop(): Promise<void>;
 }
 
-/** Backoff of a container: at once the first time, then 250 ms, 500 ms … up to 10 s. */
+/** A container's restart delay: none the first time, then 250 ms, 500 ms … up to 10 s. */
 function backoffMs(recent: number): number {
   return recent === 0 ? 0 : Math.min(10_000, 125 * 2 ** recent);
 }
 
-/** Of several controllers one stays away for longer than a Lease lasts, as a pod that is made anew does: another leads. */
+/**
+ * With several controllers, a restart takes longer than the Lease duration, as for a real pod, so that another one
+ * becomes leader.
+ */
 const CONTROLLER_PAUSE_MS = 10_000;
 
 const readinessHint = ({ httpPort }: DevOptions): string =>
@@ -70,7 +73,7 @@ export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = f
     });
   });
   actor.on("CONTROLLER.ENDED", ({ controller, how }) => narrator.controllerEnded(controller, how));
-  // Whoever does not wait for it still hears of the end.
+  // Avoid an unhandled rejection if the caller awaits only `ended`.
   live.catch(() => undefined);
   actor.start();
   const ended = waitFor(actor, (snapshot) => snapshot.status !== "active", { timeout: Infinity }).then(() => undefined);

@@ -1,4 +1,4 @@
-/** `haptic dev` for the command line and for tests: a whole cluster on this machine, and load on it. */
+/** The public API of `haptic dev`, for the command line and tests: a local cluster and a load generator. */
 export { type DevCluster, startDevCluster } from "./cluster.ts";
 export {
   startLane,

@@ -81,7 +81,7 @@ interface CrdSpec {
   } | null)[];
 }
 
-/** The kinds that a CustomResourceDefinition, or a list of them, defines. None for other documents. */
+/** The kinds that a CustomResourceDefinition or a list of them defines. Empty for other documents. */
 export function customKinds(document: unknown): KnownKind[] {
   if (!isFields(document)) return [];
   if (Array.isArray(document["items"])) return document["items"].flatMap(customKinds);

@@ -1,6 +1,6 @@
 /**
- * The parts of one `haptic dev` while it lives, and what it knows of them: folder, addresses, certificates, API, pods.
- * When each comes and goes is in machines/dev/devCluster.ts; wiring.ts ties the two together.
+ * Owns the resources of one `haptic dev` run: folder, addresses, certificates, API and pods. The state machine in
+ * machines/dev/devCluster.ts decides when each starts and stops, and wiring.ts connects the two.
  */
 import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
@@ -25,7 +25,7 @@ import { startSharedLimits } from "./workloads/shared-limits.ts";
 import { Workloads } from "./workloads/deployments.ts";
 
 export interface DevOptions {
-  /** Folder of YAML that is applied and followed. */
+  /** The folder of YAML files to apply and watch. */
   readonly manifests: string;
   /** `--library`: bundled libraries to load in addition to the default set. */
   readonly libraries?: readonly string[];
@@ -37,9 +37,9 @@ export interface DevOptions {
   readonly haproxy: string | undefined;
   /** Port of the Kubernetes API. */
   readonly apiPort: number;
-  /** Port of HAProxy's HTTP frontend in the manifests: it open means that a pod is ready. */
+  /** The port of HAProxy's HTTP frontend. A pod is ready when this port accepts connections. */
   readonly httpPort: number;
-  /** Leave the folder and its logs when everything has ended. */
+  /** Keeps the working folder and its logs after shutdown. */
   readonly keep: boolean;
   /** Register the admission webhook. */
   readonly webhook: boolean;
@@ -48,28 +48,30 @@ export interface DevOptions {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** What a person may be told, in the order in which it happens. */
+/** Receives the session's events, for console output. */
 export interface DevListener {
   say(line: string): void;
   /** A line of a container's output. */
   output(source: string, line: string): void;
-  /** An object that the configuration watches, or the configuration, was stored or deleted: `Kind namespace/name`. */
+  /** The configuration or a watched object was written or deleted. `object` is `Kind namespace/name`. */
   changed(object: string): void;
 }
 
 const CONFIG_API = "haproxy-haptic.org/v1alpha1";
 const NODE = "haptic-dev";
 const TMPFS_MAGIC = 0x01021994;
-/** Time that a process has to end by itself. */
+/** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
 
-/** /dev/shm where it is a tmpfs that we may write to: the agent's files belong into memory. */
+/**
+ * Creates the working folder, in /dev/shm if that is a writable tmpfs, because the agent's files should be in memory.
+ */
 function newFolder(): string {
   try {
     accessSync("/dev/shm", constants.W_OK);
     if (statfsSync("/dev/shm").type === TMPFS_MAGIC) return mkdtempSync("/dev/shm/haptic-dev-");
   } catch {
-    // No such folder here: the usual one serves, only slower.
+    // Without /dev/shm, fall back to the slower temporary directory.
   }
   return mkdtempSync(join(tmpdir(), "haptic-dev-"));
 }
@@ -138,7 +140,7 @@ export class DevSession {
     return this.#there(this.#config);
   }
 
-  /** HAProxy, folder, addresses, certificates. */
+  /** Locates HAProxy, creates the working folder and allocates the addresses. */
   async prepare(): Promise<void> {
     const { environment, haproxy } = this.options;
     this.#haproxy = await locateHaproxy({ wanted: haproxy, environment, say: (line) => this.#listener.say(line) });
@@ -174,7 +176,7 @@ export class DevSession {
     });
   }
 
-  /** Ends the API, also one that is just starting; clear() waits for it. */
+  /** Closes the API, even if it is still starting. clear() waits for this. */
   closeApi(): Promise<void> {
     const close = async (): Promise<void> => {
       await this.#apiStart?.catch(() => undefined);
@@ -186,7 +188,7 @@ export class DevSession {
     return this.#apiEnd;
   }
 
-  /** CRDs, manifests, identities, Pod objects. */
+  /** Applies the CRDs and manifests, writes the TLS identities and creates the Pod objects. */
   createObjects(): Promise<void> {
     this.#objectsCreated = this.#createObjects();
     return this.#objectsCreated;
@@ -200,7 +202,7 @@ export class DevSession {
         objects.apply(document.toJS() as object);
       }
     }
-    // A definition is served a turn of the event loop after it was stored.
+    // A CRD's resource is served one event loop turn after the CRD is stored.
     await new Promise((done) => setImmediate(done));
     const { manifests, libraries = [], pods } = this.options;
     const podAddresses = Array.from({ length: pods }, (_, index) => this.#there(this.#addresses).pod(index));
@@ -254,7 +256,7 @@ export class DevSession {
     });
   }
 
-  /** Starts a process that the cluster can do without. clear() ends it. */
+  /** Starts an optional process, which is not restarted. clear() stops it. */
   #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
     const lastLines: string[] = [];
     const { ended } = this.#there(this.#keeper).start({
@@ -274,17 +276,20 @@ export class DevSession {
     return this.#there(this.pods.find(({ spec }) => spec.name === name));
   }
 
-  /** Ends what is left and removes the folder (unless it shall be kept). */
+  /** Stops the remaining processes and removes the working folder, unless `keep` is set. */
   async clear(): Promise<void> {
     this.#clearing = true;
     await this.#apiEnd;
-    // It writes into the folder: one that is still at it would bring the folder back.
+    // createObjects writes into the folder, and would recreate it if it were still running.
     await this.#objectsCreated?.catch(() => undefined);
     await this.#keeper?.clear(GRACE_MS);
     this.#addresses?.release();
   }
 
-  /** A write to the status alone brings no new generation; most kinds that are watched here have none. */
+  /**
+   * Reports a change, except for status-only writes. Those are detected by generation, so kinds without one always
+   * report.
+   */
   #tellChange(resource: string, object: ApiObject, deleted: boolean): void {
     const { uid = "", generation } = object.metadata;
     const isConfig = resource.startsWith("haproxytemplate");
@@ -295,7 +300,10 @@ export class DevSession {
     this.#listener.changed(`${displayName(object)}${deleted ? " (deleted)" : ""}`);
   }
 
-  /** Plural names of what the configuration watches; while it is away the controller goes on with what it watched. */
+  /**
+   * The plural names of the watched resources. If the configuration is deleted, the last set stays, as in the
+   * controller.
+   */
   #watched(): ReadonlySet<string> {
     const id = { apiVersion: CONFIG_API, kind: "HAProxyTemplateConfig" };
     const config = this.#config && this.api.objects.get({ ...id, ...this.#config });

@@ -1,4 +1,4 @@
-/** Gives the charts of `haptic dev` their actors: when something is done the charts say, how is in the session. */
+/** Connects the state machines of `haptic dev`, which decide when things happen, to the DevSession, which does them. */
 import { defer, distinctUntilChanged, repeat, tap, timer } from "rxjs";
 import { fromCallback, fromPromise } from "xstate";
 import { devClusterMachine, type DevClusterEvent } from "../../machines/dev/devCluster.ts";
@@ -9,10 +9,10 @@ import { namedController } from "./workloads/controller-processes.ts";
 import type { ContainerName } from "./workloads/haproxy-pods.ts";
 import type { DevSession } from "./session.ts";
 
-/** Pauses between two probes, milliseconds: short until a container is ready, then as a kubelet might. */
+/** The probe interval in milliseconds: short until a container is ready, then similar to a kubelet's. */
 const PROBE_PAUSE = { unready: 40, ready: 1_000 } as const;
 
-/** What can be done with a container, wherever it is. */
+/** The operations on a container. */
 interface ContainerParts {
   run(ref: ContainerRef): Promise<string>;
   probe(ref: ContainerRef): Promise<boolean>;

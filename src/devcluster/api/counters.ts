@@ -1,4 +1,4 @@
-/** Counts of requests, for tests that promise silence. */
+/** Request counters, so that tests can assert that no requests were made. */
 
 export class Counters {
   readonly #requests = new Map<string, number>();
@@ -9,7 +9,7 @@ export class Counters {
     return Object.fromEntries(this.#requests);
   }
 
-  /** Requests that may write, in the same form: `patch leases.coordination.k8s.io`. */
+  /** The write requests, with the same keys: `patch leases.coordination.k8s.io`. */
   get writes(): Readonly<Record<string, number>> {
     return Object.fromEntries(this.#writes);
   }

@@ -1,6 +1,7 @@
 /**
- * The embedded Kubernetes API: an API server in this process, for `haptic dev` and for fast tests. kubectl, helm-like
- * clients and informers work with it; docs/development/embedded-api.md says what it does and where it is more lenient than a cluster.
+ * The embedded Kubernetes API: an in-process API server for `haptic dev` and fast tests. It works with kubectl,
+ * Helm-like clients and informers. docs/development/embedded-api.md lists its features and where it is more lenient
+ * than a cluster.
  */
 import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
@@ -24,16 +25,16 @@ export interface EmbeddedApiOptions {
   readonly host?: string;
   /** Default 0: a free port. */
   readonly port?: number;
-  /** Folder of YAML files that is applied and followed. */
+  /** A folder of YAML files to apply and watch. */
   readonly manifests?: string;
   /** Milliseconds since 1970; default Date.now. */
   readonly now?: () => number;
-  /** For the random parts of names; default Math.random. */
+  /** The source of generateName suffixes; default Math.random. */
   readonly random?: () => number;
   readonly log?: (text: string) => void;
-  /** Lets faults be switched over HTTP too (`/faults`); default false. */
+  /** Serves the fault injection API at `/faults`; default false. */
   readonly switchboard?: boolean;
-  /** Changes each resource remembers; default 10,000. */
+  /** The number of changes kept per resource for resuming watches; default 10,000. */
   readonly history?: number;
 }
 
@@ -44,17 +45,17 @@ export interface EmbeddedApi {
   readonly kubeconfig: string;
   readonly counters: Counters;
   readonly faults: Faults;
-  /** The objects, for code in the same process. */
+  /** Direct access to the objects, without HTTP. */
   readonly objects: ObjectsApi;
-  /** `listener` hears of each change in the moment it is stored, by the plural name of its resource. */
+  /** Calls `listener` synchronously for each stored change. `resource` is the plural name. */
   onChange(listener: (resource: string, object: ApiObject, deleted: boolean) => void): void;
-  /** Open watches. */
+  /** The number of open watches. */
   readonly watches: number;
-  /** Applies a folder of YAML files and follows it until the API is closed. Resolves when it was applied once. */
+  /** Applies a folder of YAML files and watches it until the API is closed. Resolves after the first apply. */
   follow(folder: string, transform?: ManifestTransform): Promise<void>;
-  /** Cuts all connections and refuses new ones for so long; what is stored stays. */
+  /** Closes all connections and refuses new ones for `ms`. Stored objects are kept. */
   outage(ms: number): Promise<void>;
-  /** Ends everything, open watches included. */
+  /** Stops the server and closes all connections, including watches. */
   close(): Promise<void>;
 }
 
@@ -66,7 +67,7 @@ contexts: [{name: haptic-dev, context: {cluster: haptic-dev, user: haptic-dev, n
 current-context: haptic-dev
 `;
 
-/** Starts an API; it is ready when the promise resolves. Rejects when the address is taken. */
+/** Starts the API, and resolves when it is ready. Rejects if the address is in use. */
 export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promise<EmbeddedApi> {
   const log = options.log ?? (() => undefined);
   const state = newState({
@@ -107,7 +108,7 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
   const folders: ManifestsFolder[] = [];
   let closed = false;
   const follow = async (path: string, transform?: ManifestTransform): Promise<void> => {
-    // Whoever asked may not have heard yet: a folder that is followed from now on would keep the process alive for ever.
+    // The caller may not know yet that the API is closed. A new file watcher would keep the process alive forever.
     if (closed) return;
     const folder = new ManifestsFolder(path, objects, log, transform);
     folders.push(folder);

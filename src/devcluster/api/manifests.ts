@@ -1,4 +1,6 @@
-/** A folder of YAML and JSON files that is applied and followed: what is added, changed or removed there happens in the API. */
+/**
+ * Applies a folder of YAML and JSON files to the API, and keeps the API in sync as files are added, changed or removed.
+ */
 import { watch } from "node:fs";
 import type { FSWatcher } from "node:fs";
 import { join, relative } from "node:path";
@@ -8,7 +10,7 @@ import { deepEqual } from "./objects.ts";
 import type { Fields } from "./objects.ts";
 import type { ObjectName, ObjectsApi } from "./objects-api.ts";
 
-/** Editors write a file in several steps: wait so long for the last one. */
+/** The debounce delay, because editors write a file in several steps. */
 const SETTLE_MS = 30;
 
 interface Manifest {
@@ -19,7 +21,7 @@ interface Manifest {
   readonly line: number;
 }
 
-/** Changes what a folder's files say before it is applied. */
+/** Rewrites a folder's objects before they are applied. */
 export interface ManifestTransform {
   replace(object: KubeObject): readonly KubeObject[];
   /** Objects to add unless a file has them. Called only when every file could be read. */
@@ -29,7 +31,7 @@ export interface ManifestTransform {
 const idOf = (target: ObjectName): string =>
   `${target.apiVersion}/${target.kind}/${target.namespace ?? ""}/${target.name}`;
 
-/** Definitions and namespaces first: others need them. */
+/** Apply CRDs and Namespaces first, because other objects need them. */
 const rank = (manifest: Manifest): number => {
   if (manifest.target.kind === "CustomResourceDefinition") return 0;
   return manifest.target.kind === "Namespace" ? 1 : 2;
@@ -54,7 +56,7 @@ export class ManifestsFolder {
     this.#log = log;
   }
 
-  /** Applies everything; then follows the folder. */
+  /** Applies all files and starts watching the folder. */
   async start(): Promise<void> {
     this.#watcher = watch(this.#folder, { recursive: true }, (_, file) => this.#soon(file));
     this.#watcher.on("error", (error) => this.#log(`manifests: ${error.message}`));
@@ -74,7 +76,7 @@ export class ManifestsFolder {
     }, SETTLE_MS);
   }
 
-  /** Files in the order of their names. A file that cannot be read keeps what it said before. */
+  /** Reads the files in name order. The objects of a file that cannot be parsed are left as they were. */
   #read(): { manifests: Map<string, Manifest>; complete: boolean } {
     const manifests = new Map<string, Manifest>();
     const { objects, problems, notes } = loadFiles([this.#folder], { recursive: true });
@@ -105,7 +107,7 @@ export class ManifestsFolder {
     for (const manifest of [...manifests.values()].toSorted((a, b) => rank(a) - rank(b))) {
       const id = idOf(manifest.target);
       const known = deepEqual(this.#applied.get(id)?.body, manifest.body);
-      // What somebody else deleted comes back when its file is saved again, and does not with every other file.
+      // An object that was deleted through the API is recreated only when its own file is saved again.
       if (known && !(saved.has(manifest.file) && this.#isGone(manifest))) continue;
       if (await this.#apply(manifest)) next.set(id, manifest);
     }
@@ -127,7 +129,7 @@ export class ManifestsFolder {
 
   async #apply(manifest: Manifest): Promise<boolean> {
     const applied = this.#attempt(manifest, () => this.#api.apply(manifest.body));
-    // a definition is served a turn of the event loop after it was stored
+    // A CRD's resource is served one event loop turn after the CRD is stored.
     if (applied && manifest.target.kind === "CustomResourceDefinition") await new Promise((done) => setImmediate(done));
     return applied;
   }

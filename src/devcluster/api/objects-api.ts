@@ -1,4 +1,4 @@
-/** The store for code in the same process: the operations of the HTTP API without HTTP and without webhooks. */
+/** In-process access to the embedded API's objects. It bypasses HTTP and admission webhooks. */
 import type { ApiObject } from "./objects.ts";
 import { unasked } from "./operations/asking.ts";
 import { defaultWriteOptions } from "./operations/context.ts";
@@ -11,7 +11,7 @@ import { mergePatch } from "./patch/merge-patch.ts";
 import { StatusError, badRequest } from "./status.ts";
 import { rangeOf } from "./storage/sorted-records.ts";
 
-/** Names an object. */
+/** Identifies an object. */
 export interface ObjectName {
   readonly apiVersion: string;
   readonly kind: string;
@@ -35,7 +35,7 @@ export class ObjectsApi {
     this.#options = { ...defaultWriteOptions, fieldManager, fieldValidation: "Strict", force: true };
   }
 
-  /** POST. Objects returned here are shared: do not change them. */
+  /** Creates an object, like POST. Do not modify the objects that this class returns: they are shared. */
   create(object: object): ApiObject {
     const { view, namespace, body } = this.#given(object);
     return shownObject(view, unasked(create(this.#state, view, namespace, body, this.#options)).stored);
@@ -47,7 +47,7 @@ export class ObjectsApi {
     return shownObject(view, unasked(apply(this.#state, view, namespace, name, body, this.#options)).stored);
   }
 
-  /** PUT. */
+  /** Replaces an object, like PUT. */
   replace(object: object, subresource: "" | "status" = ""): ApiObject {
     const { view, namespace, body, name } = this.#given(object);
     return shownObject(
@@ -56,7 +56,7 @@ export class ObjectsApi {
     );
   }
 
-  /** Merge patch. */
+  /** Applies a JSON merge patch. */
   patch(target: ObjectName, change: unknown, subresource: "" | "status" = ""): ApiObject {
     const view = this.#view(target.apiVersion, target.kind);
     const options = { ...this.#options, subresource };
@@ -65,7 +65,7 @@ export class ObjectsApi {
     return shownObject(view, unasked(steps).stored);
   }
 
-  /** The object, or undefined. */
+  /** Returns undefined if the object does not exist. */
   get(target: ObjectName): ApiObject | undefined {
     const view = this.#view(target.apiVersion, target.kind);
     try {
@@ -83,7 +83,7 @@ export class ObjectsApi {
     return records.slice(from, to).map((record) => shownObject(view, record));
   }
 
-  /** DELETE in the background; false when there is no such object. */
+  /** Deletes an object with background propagation. Returns false if it does not exist. */
   delete(target: ObjectName): boolean {
     const view = this.#view(target.apiVersion, target.kind);
     try {
@@ -95,7 +95,7 @@ export class ObjectsApi {
     }
   }
 
-  /** Whether the kind is served (a CustomResourceDefinition's is, right after it is established). */
+  /** Whether the kind is served. A custom kind is served once its CRD is established. */
   serves(apiVersion: string, kind: string): boolean {
     return this.#state.registry.findKind(apiVersion, kind) !== undefined;
   }

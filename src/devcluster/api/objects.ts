@@ -1,6 +1,6 @@
-/** Plain JSON values as the API stores them, and the few operations on them that everything here needs. */
+/** The JSON types of stored objects, and helpers to read, copy and compare them. */
 
-/** Any JSON object. Stored objects are never changed in place: a write makes a new one. */
+/** Any JSON object. Stored objects are immutable: each write creates a new one. */
 export type Fields = Record<string, unknown>;
 
 export interface OwnerReference {
@@ -50,17 +50,16 @@ export interface ApiObject {
 export const isFields = (value: unknown): value is Fields =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The value under `key` if it is an own property (`__proto__` and friends are data here, nothing else). */
+/** Reads an own property, so that keys such as `__proto__` are treated as data. */
 export const own = (value: Fields, key: string): unknown => (Object.hasOwn(value, key) ? value[key] : undefined);
 
-/** Sets an own property, also one called `__proto__`. */
+/** Sets an own property, even one named `__proto__`. */
 export const setOwn = (target: Fields, key: string, value: unknown): void => {
   if (key === "__proto__")
     Object.defineProperty(target, key, { value, enumerable: true, writable: true, configurable: true });
   else target[key] = value;
 };
 
-/** A copy that shares nothing with the original. */
 export function deepCopy<T>(value: T): T {
   if (Array.isArray(value)) return value.map((item) => deepCopy(item)) as T;
   if (!isFields(value)) return value;
@@ -69,7 +68,7 @@ export function deepCopy<T>(value: T): T {
   return copy as T;
 }
 
-/** Equality of JSON values; the order of keys does not count. */
+/** Compares JSON values, ignoring the order of keys. */
 export function deepEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (Array.isArray(a)) {
@@ -84,7 +83,7 @@ export function deepEqual(a: unknown, b: unknown): boolean {
   return true;
 }
 
-/** A value in a message: texts as they are, everything else as JSON. */
+/** Formats a value for a message: a string as it is, anything else as JSON. */
 export const asText = (value: unknown): string => (typeof value === "string" ? value : (JSON.stringify(value) ?? ""));
 
 /** The value at a path of keys, or undefined. */
@@ -109,7 +108,7 @@ export function listAt(value: unknown, ...path: readonly string[]): readonly unk
   return Array.isArray(found) ? found : [];
 }
 
-/** JSON with the keys of every object in order: the same text for equal values. */
+/** Serializes with sorted keys, so that equal values give the same text. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
   if (!isFields(value)) return JSON.stringify(value) ?? "null";
@@ -119,5 +118,5 @@ export function canonicalJson(value: unknown): string {
   return `{${parts.join(",")}}`;
 }
 
-/** `2026-01-02T03:04:05Z`: the form of metadata times. */
+/** Formats a metadata timestamp: `2026-01-02T03:04:05Z`. */
 export const secondsTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19)}Z`;

@@ -1,4 +1,4 @@
-/** A new, empty API: built-in resources, the namespaces every cluster has. */
+/** Creates the state of a new API, with the built-in resources and the default namespaces. */
 import { randomUUID } from "node:crypto";
 import { Allocator } from "./operations/allocator.ts";
 import { aftermathOf, followOwners } from "./operations/collector.ts";
@@ -15,7 +15,7 @@ import { Database } from "./storage/database.ts";
 export interface StateOptions {
   readonly now: () => number;
   readonly random: () => number;
-  /** Changes that each resource remembers: how far back a watch may resume. */
+  /** The number of changes kept per resource, which limits how far back a watch can resume. */
   readonly history: number;
 }
 

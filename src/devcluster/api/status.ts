@@ -1,4 +1,4 @@
-/** The API's errors: every refusal is a Status object with a code, a reason and details. */
+/** The API's errors. Each is sent as a Status object with a code, a reason and details. */
 import type { Fields } from "./objects.ts";
 
 export interface StatusCause {
@@ -29,13 +29,13 @@ export interface KindName {
 
 export const qualified = (name: string, group: string): string => (group === "" ? name : `${name}.${group}`);
 
-/** An error that is answered as a Status with this HTTP code. */
+/** An error that is sent as a Status with this HTTP code. */
 export class StatusError extends Error {
   readonly code: number;
   readonly reason: string;
   readonly details: StatusDetails | undefined;
   readonly headers: Readonly<Record<string, string>>;
-  /** More of the Status object, for example `metadata.continue` of an expired list. */
+  /** The Status object's metadata, such as the `continue` token of an expired list. */
   readonly metadata: Fields;
 
   constructor(
@@ -118,14 +118,14 @@ export const badRequest = (message: string): StatusError => new StatusError(400,
 
 export const internalError = (message: string): StatusError => new StatusError(500, "", message);
 
-/** One finding of validation. `reason` as in StatusCause, `message` without the field. */
+/** One validation error. `reason` is that of a StatusCause, and `message` does not include the field. */
 export interface FieldError {
   readonly field: string;
   readonly reason: string;
   readonly message: string;
 }
 
-/** 422 of a whole object. Equal findings count once. */
+/** The 422 error for an invalid object. Its message lists duplicate errors once. */
 export function invalid(kind: KindName, name: string, errors: readonly FieldError[]): StatusError {
   const seen = new Set<string>();
   const texts: string[] = [];
@@ -153,7 +153,7 @@ export const fieldInvalid = (field: string, value: unknown, detail: string): Fie
   reason: "FieldValueInvalid",
   message: detail === "" ? `Invalid value: ${shown(value)}` : `Invalid value: ${shown(value)}: ${detail}`,
 });
-/** As fieldInvalid, where the value is too large to be told. */
+/** Like `fieldInvalid`, for a value that is too large to include. */
 export const fieldInvalidUnshown = (field: string, detail: string): FieldError => ({
   field,
   reason: "FieldValueInvalid",
@@ -190,6 +190,6 @@ export const fieldTooMany = (field: string, actual: number, max: number): FieldE
   message: `Too many: ${actual}: must have at most ${max} ${max === 1 ? "item" : "items"}`,
 });
 
-/** 422 of the options of a request: `kind` is `ListOptions`, `PatchOptions`, … */
+/** The 422 error for invalid request options. `kind` is `ListOptions`, `PatchOptions` or the like. */
 export const optionsInvalid = (kind: string, error: FieldError): StatusError =>
   invalid({ group: "meta.k8s.io", kind }, "", [error]);

@@ -1,15 +1,15 @@
-/** What `haptic dev` tells a person once there is live traffic: where everything is, and what to try. */
+/** The banner that `haptic dev` prints once it serves traffic: addresses, files, and commands to try. */
 import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
 import type { DevSession } from "../session.ts";
 
-/** A route of the manifests that can be asked for. */
+/** A route from the manifests that the banner can suggest. */
 export interface DemoRoute {
   readonly host: string;
   /** The Service behind it, and its port. */
   readonly service: string;
   readonly port: number;
-  /** Which of the examples' ways leads there. */
+  /** The kind of object that defines the route. */
   readonly by: "Ingress" | "Route";
 }
 
@@ -54,7 +54,7 @@ function isOnPath(program: string, path: string): boolean {
   });
 }
 
-/** An object that brings hello.localhost to the demo's Service, and the API's collection that takes it. */
+/** An object that routes hello.localhost to the demo's Service, and the API path to post it to. */
 function helloObject(route: DemoRoute, namespace: string): { readonly object: object; readonly collection: string } {
   const metadata = { name: "hello", namespace };
   if (route.by === "Route") {
@@ -74,7 +74,7 @@ function helloObject(route: DemoRoute, namespace: string): { readonly object: ob
   };
 }
 
-/** Three things to try: ask, scale, and bring a new host; with kubectl where it is, else with curl. */
+/** Suggested commands: send a request, scale, and add a host. They use kubectl if it is installed, otherwise curl. */
 function tries(session: DevSession, route: DemoRoute): string[] {
   const [pod] = session.pods;
   const { namespace } = session.config;
@@ -107,13 +107,13 @@ function tries(session: DevSession, route: DemoRoute): string[] {
   ];
 }
 
-/** `backend` is empty unless a sample backend answered: only those name themselves. */
+/** `backend` is empty unless an echo backend responded, because only those report their name. */
 export function describeTraffic(host: string, answers: readonly { pod: string; backend: string }[]): string {
   const paths = answers.map(({ pod, backend }) => (backend === "" ? `through ${pod}` : `by ${backend} through ${pod}`));
   return `live traffic: ${host} is served ${paths.join(", ")}`;
 }
 
-/** The lines that a person sees when everything is up. */
+/** The lines of the banner. */
 export function introduction(session: DevSession): string[] {
   const { name, namespace } = session.config;
   const route = demoRoute(session);

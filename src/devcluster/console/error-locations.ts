@@ -1,13 +1,15 @@
-/** Tells where in the manifests a template's problem is: the controller knows the object and the field, a person has the file. */
+/**
+ * Adds file positions to template errors. The controller reports only the object and field, but the user edits files.
+ */
 import { type LoadedObject, loadFiles } from "../../config/index.ts";
 
 const DEFAULT_NAMESPACE = "default";
-/** `haproxy.cfg:49:4: the template …`: a problem begins. */
+/** Matches the first line of an error: `haproxy.cfg:49:4: the template …`. */
 const PROBLEM = /^\S.*?:(\d+):\d+: /;
-/** `  in HAProxyTemplateConfig default/ingress spec.haproxyConfig.template`: the end of its chain. */
+/** Matches an error's origin line: `  in HAProxyTemplateConfig default/ingress spec.haproxyConfig.template`. */
 const ORIGIN = /^ *in (\S+) (?:(\S+)\/)?(\S+) (spec\.\S.*)$/;
 
-/** The message with `(FILE:LINE)` behind each place whose object stands in one of the folder's files. */
+/** Appends `(FILE:LINE)` to each origin line whose object is defined in one of the folder's files. */
 export function withPlaces(message: string, folder: string): string {
   let objects: readonly LoadedObject[] | undefined;
   let line = 1;

@@ -1,10 +1,10 @@
-/** How objects are told of to a person, and which are not. */
+/** Names objects in console output, and identifies those whose changes are not reported. */
 import type { ApiObject } from "../api/index.ts";
 
-/** `Ingress default/demo`. */
+/** For example `Ingress default/demo`. */
 export const displayName = (object: ApiObject): string =>
   [object.kind, [object.metadata.namespace, object.metadata.name].filter(Boolean).join("/")].join(" ");
 
-/** What the controller wrote itself, such as a certificate's Secret: no change follows from it. */
+/** Whether the controller created the object, such as a certificate's Secret. Such changes cause no rollout. */
 export const isPublished = ({ metadata }: ApiObject): boolean =>
   metadata.ownerReferences?.some(({ kind }) => kind === "HAProxyCfg" || kind === "HAProxyTemplateConfig") ?? false;

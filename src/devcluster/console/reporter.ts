@@ -1,11 +1,11 @@
 /**
- * Tells a person what happens: the steps of the start, each change that is in force and how long it took, faults that come
- * and go. It reads the controller's log (one JSON object a line) and hears of the objects as they are stored.
+ * The console output of `haptic dev`: startup steps, each deployed change with its latency, and faults as they are
+ * raised and resolved. Its inputs are the controller's JSON log and the API's object changes.
  */
 import { RolloutTracker, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
 
-/** Where the lines go: text for people, or one JSON object each. */
+/** Receives each output line, as text and as fields for JSON output. */
 export interface Outlet {
   line(text: string, fields: Readonly<Record<string, unknown>>): void;
 }
@@ -14,11 +14,11 @@ export interface ConsoleReporterOptions {
   readonly pods: number;
   readonly controllers: number;
   readonly outlet: Outlet;
-  /** Monotonic milliseconds. */
+  /** A monotonic clock in milliseconds. */
   readonly now: () => number;
-  /** Every line of every container too. */
+  /** Also prints the output of every container. */
   readonly verbose: boolean;
-  /** Adds where in the manifests a message speaks of. */
+  /** Adds manifest file positions to a message. */
   readonly placed?: (message: string) => string;
 }
 
@@ -27,10 +27,10 @@ const KEPT_LINES = 20;
 const BIND_HINT =
   '\n  hint: all pods share this machine; give each its own address with bind "${HAPTIC_BIND_ADDRESS-*}:PORT"';
 
-/** What HAProxy adds to every refusal, after it has said what is wrong. */
+/** The summary lines that HAProxy prints after the actual errors of a rejected configuration. */
 const CLOSING_REMARK = /Error\(s\) found in configuration file|Fatal errors found in configuration\./;
 
-/** An agent that will not ask HAProxy again yet repeats what HAProxy said. */
+/** The agent's prefix when it repeats HAProxy's earlier error instead of trying the same files again. */
 const REPEATED = /^known_bad: /;
 
 interface LogLine {
@@ -63,9 +63,9 @@ export class ConsoleReporter implements DevListener {
   readonly #tails = new Map<string, string[]>();
   #hushed = false;
   #serves = false;
-  /** Which controllers have a fault, or gave a warning. */
+  /** The controllers that currently report each fault or warning. */
   readonly #faults = new Map<string, Set<string>>();
-  /** Faults that were told and are not mended, by object and reason. */
+  /** The faults that were printed and are not yet resolved, by object and reason. */
   readonly #standing = new Set<string>();
   readonly #followers = new Set<(reached: CompletedRollout) => void>();
 
@@ -78,7 +78,7 @@ export class ConsoleReporter implements DevListener {
     this.#options.outlet.line(line, { type: "note" });
   }
 
-  /** `follower` hears of each change that is in force; the answer ends that. */
+  /** Calls `follower` for each completed rollout. Returns a function that unsubscribes. */
   onInForce(follower: (reached: CompletedRollout) => void): () => void {
     this.#followers.add(follower);
     return () => this.#followers.delete(follower);
@@ -101,12 +101,12 @@ export class ConsoleReporter implements DevListener {
       this.say(`${source}: ${line}${line.includes("Address already in use") ? BIND_HINT : ""}`);
   }
 
-  /** From now on containers end because they shall: what they say about it is no news. */
+  /** Stops reporting container output and exits, because shutdown has begun. */
   hush(): void {
     this.#hushed = true;
   }
 
-  /** The last lines of a source's output, for a report of what went wrong. */
+  /** The last lines of a source's output, for error reports. */
   tail(source: string): readonly string[] {
     return this.#tails.get(source) ?? [];
   }
@@ -125,7 +125,9 @@ export class ConsoleReporter implements DevListener {
     });
   }
 
-  /** Of several controllers each tells of a fault; a person hears of it once, until none has it any more. */
+  /**
+   * Deduplicates faults across controllers: a fault is reported when the first raises it and when the last resolves it.
+   */
   #isNews(source: string, key: string, begins: boolean): boolean {
     const sources = this.#faults.get(key) ?? new Set();
     this.#faults.set(key, sources);
@@ -137,7 +139,7 @@ export class ConsoleReporter implements DevListener {
 
   #tell(reached: CompletedRollout | undefined): void {
     if (reached === undefined) return;
-    // The first set is what everything was started for: that there is live traffic says it, and how long it took.
+    // Skip the first rollout, which the "live traffic" message already reports.
     if (this.#serves) this.#options.outlet.line(sentence(reached), { type: "inForce", ...reached });
     this.#serves = true;
     for (const follower of this.#followers) follower(reached);
@@ -179,10 +181,12 @@ export class ConsoleReporter implements DevListener {
   }
 }
 
-/** Whether plans follow from this object only once the controller has accepted it. */
+/**
+ * Whether the object is a configuration or library, whose changes take effect only after the controller accepts them.
+ */
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
 
-/** `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
+/** Formats a rollout: `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
 export function sentence({ objects, pods, tookMs, mode }: CompletedRollout): string {
   const [first = "", second, ...more] = objects;
   const what =

@@ -1,21 +1,21 @@
 /**
- * From a change of an object to "in force on every pod": keeps what changed and when, hears what the controller applied
- * where, and tells how long it took. Pure; times are milliseconds of one monotonic clock.
+ * Measures the time from an object's change until every pod has the resulting plan. It does no I/O; callers pass times
+ * in milliseconds from one monotonic clock.
  */
 
 export interface Applied {
   readonly pod: string;
   readonly plan: string;
-  /** runtime, file_only, reload, scheduled, noop … */
+  /** How the agent applied the plan: runtime, file_only, reload, scheduled, noop … */
   readonly mode: string;
 }
 
 export interface CompletedRollout {
-  /** Names of the objects that changed since the last time, oldest first, each once. */
+  /** The objects that changed since the previous rollout, oldest first, without duplicates. */
   readonly objects: readonly string[];
   /** From the first change to the last pod's acknowledgement. */
   readonly tookMs: number;
-  /** What the pods did: "reload" when one of them did, "scheduled" when one of them will, as the last one was just now. */
+  /** The pods' apply mode: "scheduled" if any pod deferred its reload, else "reload" if any reloaded. */
   readonly mode: string;
   readonly pods: number;
 }
@@ -25,10 +25,10 @@ interface Change {
   readonly at: number;
 }
 
-/** Changes that nothing follows from are forgotten after so long. */
+/** A change that leads to no new plan is forgotten after this long. */
 const FORGET_MS = 2_000;
 
-/** After so long a plan that was awaited has been overtaken. */
+/** After this long, an awaited plan is assumed to have been superseded by a newer one. */
 const OVERTAKEN_MS = 1_000;
 
 export class RolloutTracker {
@@ -40,7 +40,7 @@ export class RolloutTracker {
   #startedWith: readonly Change[] = [];
   #modes = new Map<string, string>();
 
-  /** `pods`: how many pods a plan must reach. */
+  /** `pods` is the number of pods that a plan must reach. */
   constructor(pods: number) {
     this.#pods = pods;
   }
@@ -50,14 +50,14 @@ export class RolloutTracker {
     this.#changes.push({ object, at });
   }
 
-  /** A part of the configuration changed: plans go on without it until it is accepted. */
+  /** Records a configuration change. Plans do not include it until the controller accepts it. */
   configurationChanged(object: string, at: number): void {
     this.#unjudged.push({ object, at });
   }
 
   /**
-   * `plan` is the first that comes from the configuration as it was changed; one before it may still be on its way. A
-   * change that alters no plan is in force at once: the pods have that plan, and no other will be applied for it.
+   * `plan` is the first plan of the new configuration; an older one may still be in flight. If it equals the pods'
+   * current plan, the rollout is complete at once, because nothing will be applied.
    */
   configurationAccepted(plan: string, at: number): CompletedRollout | undefined {
     const changes = [...(this.#accepted?.changes ?? []), ...this.#unjudged];
@@ -75,7 +75,7 @@ export class RolloutTracker {
     this.#unjudged = [];
   }
 
-  /** The changes of the configuration that `plan` brings: it is the awaited one, or one that overtook that. */
+  /** The configuration changes that `plan` deploys, if it is the awaited plan or one that superseded it. */
   #acceptedBy(plan: string, at: number): readonly Change[] {
     const accepted = this.#accepted;
     if (accepted === undefined || (plan !== accepted.plan && at - accepted.at < OVERTAKEN_MS)) return [];
@@ -83,11 +83,12 @@ export class RolloutTracker {
     return accepted.changes;
   }
 
-  /** A pod has a plan; the answer is there when it was the last pod to get it and something had changed. */
+  /** Records that a pod applied a plan. Returns the rollout if it was the last pod and an object had changed. */
   applied({ pod, plan, mode }: Applied, at: number): CompletedRollout | undefined {
     if (mode === "noop" || mode === "rejected") return undefined;
     if (plan !== this.#plan) {
-      // What changed before the first pod had the plan is what the plan is for, with what an earlier plan did not finish.
+      // A new plan covers the changes before its first apply, and those of an earlier plan that did not reach every
+      // pod.
       const unfinished = this.#modes.size < this.#pods ? this.#startedWith : [];
       this.#startedWith = [...unfinished, ...this.#acceptedBy(plan, at), ...this.#changes];
       this.#changes = [];
@@ -98,7 +99,7 @@ export class RolloutTracker {
     return this.#settled([...this.#modes.values(), mode], at);
   }
 
-  /** The answer, once every pod has the plan. `modes`: what the pods did for it. */
+  /** Returns the completed rollout once every pod has the plan. `modes` are the pods' apply modes. */
   #settled(modes: readonly string[], at: number): CompletedRollout | undefined {
     if (this.#modes.size !== this.#pods || this.#startedWith.length === 0) return undefined;
     const first = Math.min(...this.#startedWith.map((change) => change.at));

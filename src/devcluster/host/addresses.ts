@@ -1,6 +1,6 @@
 /**
- * Loopback addresses of one cluster: 127.77.N.0/24, with the first N that no other `haptic dev` holds. HAProxy binds with
- * SO_REUSEPORT, so two clusters on one address would share their traffic without a word; the block's lock prevents that.
+ * Allocates a cluster's loopback addresses: 127.77.N.0/24, with the first N that no other `haptic dev` has locked.
+ * Without the lock, two clusters could silently share traffic, because HAProxy binds with SO_REUSEPORT.
  */
 import { createServer, type Server } from "node:net";
 import { DevClusterError } from "../../common/errors.ts";
@@ -9,11 +9,11 @@ const LOCK_PORT = 6442;
 const BLOCKS = 100;
 
 export interface AddressBlock {
-  /** Of the Kubernetes API. */
+  /** The address of the Kubernetes API. */
   readonly api: string;
-  /** Of HAProxy pod number `index`, from 0. */
+  /** The address of an HAProxy pod, by its 0-based index. */
   pod(index: number): string;
-  /** The next free address for a sample backend; one that was given back is used last. */
+  /** Allocates an address for an echo backend. Released addresses are reused last. */
   take(): string;
   give(address: string): void;
   release(): void;
@@ -28,7 +28,7 @@ function lock(address: string): Promise<Server | undefined> {
   });
 }
 
-/** Takes a block and holds it until `release`. */
+/** Locks a free address block until `release` is called. */
 export async function takeAddresses(): Promise<AddressBlock> {
   for (let block = 0; block < BLOCKS; block++) {
     const prefix = `127.77.${block}`;

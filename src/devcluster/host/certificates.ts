@@ -1,6 +1,6 @@
 /**
- * Keys and certificates of a throw-away cluster: one authority, the identities of agent and controller (mutual TLS with
- * distinct names), and server certificates for the hosts of the examples. All elliptic (P-256); valid for 30 days.
+ * The certificates of a development cluster: one CA, the agent's and the controller's mutual TLS identities, and server
+ * certificates for the examples' hosts. All use P-256 and are valid for 30 days.
  */
 import "reflect-metadata";
 import type { webcrypto } from "node:crypto";
@@ -26,14 +26,14 @@ cryptoProvider.set(globalThis.crypto);
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 
-/** PEM texts; the certificate's text ends with its issuer's chain, without the root. */
+/** A PEM certificate and key. The certificate is followed by its issuer chain, without the root. */
 export interface Identity {
   readonly certificate: string;
   readonly key: string;
 }
 
 export interface Authority {
-  /** The root's PEM. */
+  /** The CA certificate as PEM. */
   readonly certificate: string;
   issue(names: readonly string[], usage: "server" | "client"): Promise<Identity>;
 }
@@ -46,14 +46,14 @@ async function pemOf(key: webcrypto.CryptoKey): Promise<string> {
   return PemConverter.encode(await globalThis.crypto.subtle.exportKey("pkcs8", key), PemConverter.PrivateKeyTag);
 }
 
-/** Subject alternative names: an IPv4 address by its shape, everything else a DNS name. */
+/** Builds the subject alternative names: an IP SAN for an IPv4 address, and a DNS SAN for anything else. */
 function alternativeNames(names: readonly string[]): SubjectAlternativeNameExtension {
   return new SubjectAlternativeNameExtension(
     names.map((value) => ({ type: /^\d+(\.\d+){3}$/.test(value) ? ("ip" as const) : ("dns" as const), value })),
   );
 }
 
-/** A new authority named `name`; certificates begin a day before `now`, so that a clock that lags accepts them. */
+/** Creates a CA. Its certificates are valid from a day before `now`, to tolerate clock skew. */
 export async function createAuthority(name: string, now: Date): Promise<Authority> {
   const [notBefore, notAfter] = [new Date(now.getTime() - DAY_MS), new Date(now.getTime() + 30 * DAY_MS)];
   const keys = await newKeys();
@@ -98,8 +98,8 @@ export async function createAuthority(name: string, now: Date): Promise<Authorit
 }
 
 /**
- * Writes an identity as the kubelet mounts a Secret: tls.crt, tls.key (readable by the owner only) and ca.crt are links into `..data`, which is a
- * link to the folder of this revision, so that all three turn at once.
+ * Writes an identity as the kubelet mounts a Secret. tls.crt, tls.key (mode 0600) and ca.crt are symlinks into
+ * `..data`, which links to the current revision's folder, so that all three change atomically.
  */
 export function writeIdentity(folder: string, identity: Identity, authority: Authority): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -113,7 +113,7 @@ export function writeIdentity(folder: string, identity: Identity, authority: Aut
   for (const name of ["tls.crt", "tls.key", "ca.crt"]) linkOver(folder, `..data/${name}`, name);
 }
 
-/** A link in the place of whatever has its name. */
+/** Creates or replaces a symlink atomically. */
 function linkOver(folder: string, target: string, name: string): void {
   const beside = join(folder, `..${name}_tmp`);
   rmSync(beside, { force: true });

@@ -1,11 +1,14 @@
 /**
- * Child processes that leave nothing behind. Each runs in a group of its own (so that Ctrl-C reaches `haptic dev` alone,
- * which ends them in order), and a small watcher process outlives us: when its pipe from us closes, however that came, it
- * ends the groups that are left and removes the folder.
+ * Runs child processes and guarantees their cleanup. Each has its own process group, so that Ctrl-C reaches only
+ * `haptic dev`, which stops them in order. A small watcher process outlives it: when its pipe closes, even after a
+ * crash, the watcher kills the remaining groups and removes the folder.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 
-/** Reads `+GROUP` and `-GROUP` lines; at the end of its input ends those that are left, then removes the folder $1 (unless $2 is set). */
+/**
+ * Tracks process groups from `+GROUP` and `-GROUP` lines. At EOF it kills the remaining ones, and removes the folder $1
+ * unless $2 is set.
+ */
 const WATCHER = `
 trap '' INT TERM HUP
 groups=" "
@@ -26,15 +29,15 @@ export interface ProcessSpec {
   readonly args: readonly string[];
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly folder?: string;
-  /** Hears each line of both output streams. */
+  /** Receives each line of stdout and stderr. */
   readonly onLine: (line: string) => void;
-  /** Opens a channel that closes when we die (Node children end themselves then). */
+  /** Opens an IPC channel. It closes when this process dies, so that a Node child can exit too. */
   readonly channel?: boolean;
 }
 
 export interface RunningProcess {
   readonly pid: number;
-  /** How it ended: `exit code 0`, `signal SIGKILL`. */
+  /** Resolves with the exit status: `exit code 0`, `signal SIGKILL`. */
   readonly ended: Promise<string>;
   /** Sends TERM to the group, KILL after `graceMs`; resolves when the process is gone. */
   end(graceMs: number): Promise<void>;
@@ -44,11 +47,11 @@ function signalGroup(group: number, signal: NodeJS.Signals): void {
   try {
     process.kill(-group, signal);
   } catch {
-    // It is gone already.
+    // The process group has already exited.
   }
 }
 
-/** Calls `onLine` for each whole line of a stream, and for an unfinished last one. */
+/** Calls `onLine` for each line of stdout and stderr, including a last line without a newline. */
 function lines(child: ChildProcess, onLine: (line: string) => void): void {
   for (const stream of [child.stdout, child.stderr]) {
     let rest = "";
@@ -65,14 +68,14 @@ export class ProcessSupervisor {
   readonly #watcher: ChildProcess;
   readonly #running = new Set<RunningProcess>();
 
-  /** `folder` is removed when everything has ended, unless it shall be kept. */
+  /** `folder` is removed after all processes have exited, unless `keep` is set. */
   constructor(folder: string, keep = false) {
     this.#watcher = spawn("/bin/sh", ["-c", WATCHER, "haptic-dev-watcher", folder, keep ? "keep" : ""], {
       detached: true,
       stdio: ["pipe", "ignore", "ignore"],
       cwd: "/",
     });
-    // Its end is awaited in clear(); an early end shows as an error of the pipe, which nobody needs to hear.
+    // Ignore the pipe error if the watcher exits early. clear() waits for its exit.
     this.#watcher.stdin!.on("error", () => undefined);
     this.#watcher.unref();
   }
@@ -106,14 +109,14 @@ export class ProcessSupervisor {
     void ended.then(() => {
       this.#running.delete(running);
       if (pid === undefined) return;
-      // What the process itself left in its group goes with it, as in a container.
+      // Kill any children that the process left in its group, as a container runtime would.
       signalGroup(pid, "SIGKILL");
       this.#watcher.stdin!.write(`-${pid}\n`);
     });
     return running;
   }
 
-  /** Ends what still runs and removes the folder; resolves when that is done. */
+  /** Stops all remaining processes and removes the folder. */
   async clear(graceMs: number): Promise<void> {
     await Promise.all([...this.#running].map((running) => running.end(graceMs)));
     const gone = new Promise<void>((done) => {

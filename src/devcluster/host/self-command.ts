@@ -1,16 +1,19 @@
-/** How this program starts itself again: the same Node, the same flags, the source or the bundle that runs now. */
+/** Builds the command that starts another `haptic` process with the same Node binary and entry point. */
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { nodeFlags } from "../../../bin/node-flags.mjs";
 
-/** What chooses HTTP Basic, which controller and agent refuse beside the certificates that they get here. */
+/**
+ * Unsets the variables that enable HTTP Basic authentication, which the controller and agent reject together with
+ * mutual TLS.
+ */
 export const WITHOUT_BASIC = {
   DATAPLANE_USERNAME: undefined,
   DATAPLANE_PASSWORD: undefined,
   SECRET_NAME: undefined,
 } as const;
 
-/** src/main.ts beside us in the repository, main.mjs above us in the bundle. */
+/** Finds src/main.ts in the repository, or main.mjs in the bundle. */
 function entryPoint(): string {
   for (let folder = import.meta.dirname; dirname(folder) !== folder; folder = dirname(folder)) {
     const found = ["main.ts", "main.mjs"].map((name) => join(folder, name)).find((file) => existsSync(file));
@@ -19,7 +22,7 @@ function entryPoint(): string {
   throw new Error("cannot find main.ts or main.mjs; reinstall HAPTIC");
 }
 
-/** The command line of `haptic ARGS…`, ready for spawn. A test or a script may run without the flags, what it starts does not. */
+/** The argv of `haptic ARGS…`. It includes the Node flags that HAPTIC needs, even if this process runs without them. */
 export function hapticCommand(args: readonly string[]): [command: string, ...args: string[]] {
   const entry = entryPoint();
   return [process.execPath, ...nodeFlags(args[0]), entry, ...args];

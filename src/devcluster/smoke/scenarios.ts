@@ -4,12 +4,12 @@ import type { DevCluster } from "../cluster.ts";
 
 export const NEW_HOST = "once.localhost";
 
-/** How one of the examples is asked for traffic and for a new host. */
+/** How the smoke test sends traffic to one example, and adds a host to it. */
 export interface Scenario {
   readonly host: string;
   readonly deployment: string;
   readonly tls: boolean;
-  /** The object that brings `NEW_HOST` to the Service `once`. */
+  /** The object that routes `NEW_HOST` to the Service `once`. */
   readonly newHost: object;
 }
 

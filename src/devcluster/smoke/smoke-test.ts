@@ -12,25 +12,28 @@ import { NEW_HOST, newWorkload, type Scenario, selectScenario } from "./scenario
 
 export interface Proof {
   readonly ok: boolean;
-  /** Version, as HAProxy says it. */
+  /** The HAProxy version. */
   readonly haproxy: string;
   readonly requests: number;
   readonly failed: number;
   readonly reloads: number;
-  /** From the stored object to the first answer that shows it, by the slowest pod; a pause of the clients is part of it. */
+  /**
+   * The time from storing a change to the first response that reflects it, on the slowest pod. It includes the clients'
+   * pause.
+   */
   readonly inForceMs: { readonly endpoint: number; readonly host: number };
-  /** From the start of the process to live traffic. */
+  /** The time from process start to live traffic. */
   readonly startMs: number;
-  /** What kept `ok` from being true; absent when it is. */
+  /** The reasons why `ok` is false; absent on success. */
   readonly problems?: readonly string[];
 }
 
 const LEAST_REQUESTS = 1_000;
-/** So many come before the first change: by then the clients have their connections. */
+/** The number of requests before the first change, so that the clients have their connections open. */
 const FIRST_REQUESTS = 200;
 /**
- * Between a client's requests. Clients, backends and API share one process, and the processors with what is measured: clients that hardly
- * rest fill two slow ones, and a change then waits for them.
+ * The pause between a client's requests. Clients, backends and the API share one process, and share the CPUs with the
+ * controller. Without the pause they would saturate two slow cores and delay the changes being measured.
  */
 const PAUSE_MS = 25;
 /** Detects a hang. It is generous, so that a busy machine does not fail the test. */
@@ -60,7 +63,7 @@ async function requestsMade(lanes: readonly LoadGenerator[], count: number): Pro
   await within(`${count} requests`, () => sumOf(lanes.map((lane) => lane.report())).requests >= count || undefined);
 }
 
-/** Runs the proof on a cluster that is live. Never rejects for what the proof is about: that is in `problems`. */
+/** Runs the smoke test on a live cluster. Test failures are returned in `problems`, not thrown. */
 export async function proveOnce(cluster: DevCluster, startMs: number): Promise<Proof> {
   const { session } = cluster;
   const scenario = selectScenario(cluster);
@@ -71,7 +74,8 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   const lanes: LoadGenerator[] = [];
   try {
     await Promise.all(session.pods.map(({ spec }) => firstAnswer(spec, scenario.host)));
-    // Each pod loads its first configuration by a reload, and may serve it before the controller has counted that.
+    // Each pod loads its first configuration with a reload, and may serve it before the controller has counted that
+    // reload.
     const before = await within("the first deployment", async () => {
       const { deployments, reloads: count } = await countersOf(session);
       return deployments > 0 && count >= session.pods.length ? count : undefined;
@@ -106,7 +110,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   };
 }
 
-/** When each HAProxy pod first gave an answer of each backend. */
+/** Records when each HAProxy pod first returned a response from each backend. */
 class FirstAnswers {
   readonly #at = new Map<string, number>();
 
@@ -142,7 +146,9 @@ function startTraffic(pod: string, address: string, { host, tls }: Scenario, see
   return lanes;
 }
 
-/** Waits until a host answers through a pod (its endpoints come a moment after the pod); tells which backend it was. */
+/**
+ * Waits until a pod serves a host, because endpoints arrive shortly after the pod is ready. Returns the backend's name.
+ */
 export async function firstAnswer(
   { address, httpPort }: Pick<PodSpec, "address" | "httpPort">,
   host: string,
@@ -172,7 +178,7 @@ function scale({ session }: DevCluster, { deployment }: Scenario, replicas: numb
   session.api.objects.patch({ apiVersion: "apps/v1", kind: "Deployment", name: deployment }, { spec: { replicas } });
 }
 
-/** Doubles the demo's pods; from each new endpoint's being stored to its first answer, the slowest of all. */
+/** Doubles the demo's pods. Returns the longest time from storing a new endpoint to its first response. */
 async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswers): Promise<number> {
   const { session } = cluster;
   const owner = `default/${scenario.deployment}`;
@@ -211,7 +217,7 @@ async function createWorkload(session: DevSession): Promise<void> {
   });
 }
 
-/** A new host on a new backend; from the object's being stored to the first 200, of the slowest pod. */
+/** Adds a host with a new backend. Returns the time from storing the object to the first 200 on the slowest pod. */
 async function addHost({ session }: DevCluster, scenario: Scenario, reports: LaneReport[]): Promise<number> {
   const first = new Map<string, number>();
   const lanes = session.pods.map(({ spec }) =>
@@ -225,7 +231,7 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
       path: "/",
       workers: 1,
       pauseMs: 5,
-      // Not found until it is there.
+      // 404 is expected until the host is deployed.
       expect: [200, 404],
       onAnswer: ({ status, endedAt }) => {
         if (status === 200 && !first.has(spec.name)) first.set(spec.name, endedAt);
@@ -247,7 +253,7 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
   }
 }
 
-/** Of all controllers: those that follow have counted nothing. */
+/** Sums the counters of all controllers. Only a leader increments them. */
 async function countersOf(session: DevSession): Promise<{ readonly reloads: number; readonly deployments: number }> {
   const counters = session.controllers.map(async ({ debugUrl }) => {
     const answer = await fetch(`${debugUrl}/debug/vars/counters`, { signal: AbortSignal.timeout(5_000) });

@@ -1,4 +1,4 @@
-/** The controllers of one `haptic dev`: a process each, with its own debug page and metrics. */
+/** Runs the controllers of `haptic dev`, each in its own process with its own debug and metrics ports. */
 import { join } from "node:path";
 import { DevClusterError } from "../../common/errors.ts";
 import { LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
@@ -6,14 +6,14 @@ import type { ProcessSupervisor, RunningProcess } from "../host/process-supervis
 import { hapticCommand, WITHOUT_BASIC } from "../host/self-command.ts";
 import type { WebhookRegistration } from "./webhook-registration.ts";
 
-/** The first controller's; each further one has the next two. */
+/** The first controller's port. Each further controller adds 2. */
 const DEBUG_PORT = 6060;
-/** Not the usual 9090, where a Prometheus of this machine may listen on every address. */
+/** Not the default 9090, which a local Prometheus may have bound on all addresses. */
 const METRICS_PORT = 6061;
 const WEBHOOK_PORT = 6070;
-/** Time that a process has to end by itself. */
+/** The time between SIGTERM and SIGKILL. */
 const GRACE_MS = 5_000;
-/** Much shorter than in a cluster: who kills a leader here wants to see who follows. */
+/** Much shorter than in a cluster, so that failover is quick to see after killing the leader. */
 const LEASE_TIMES = "8s,5s,1s";
 
 export interface ControllerSurroundings {
@@ -21,18 +21,18 @@ export interface ControllerSurroundings {
   readonly folder: string;
   readonly kubeconfig: string;
   readonly haproxy: string;
-  /** Where debug page and metrics listen. */
+  /** The listen address of the debug and metrics servers. */
   readonly host: string;
   /** WebSocket URL of a Stately Inspector relay. */
   readonly inspectorUrl?: string | undefined;
-  /** Of the configuration object. */
+  /** The HAProxyTemplateConfig to serve. */
   readonly config: { readonly name: string; readonly namespace: string };
   readonly webhook: WebhookRegistration | undefined;
   readonly onLine: (source: string, line: string) => void;
 }
 
 export class DevController {
-  /** Of its container, e.g. `controller-2`. */
+  /** The container's name, such as `controller-2`. */
   readonly name: string;
   readonly #index: number;
   readonly #around: () => ControllerSurroundings;
@@ -45,7 +45,7 @@ export class DevController {
     this.#around = around;
   }
 
-  /** Holder of the Lease while it leads. */
+  /** The identity that holds the Lease while this controller leads. */
   get podName(): string {
     return `haptic-${this.name}`;
   }
@@ -59,12 +59,12 @@ export class DevController {
   get metricsUrl(): string {
     return `http://${this.#around().host}:${METRICS_PORT + 2 * this.#index}/metrics`;
   }
-  /** Process id while it runs. */
+  /** The process ID, or undefined if it is not running. */
   get pid(): number | undefined {
     return this.#process?.pid;
   }
 
-  /** Runs it once; resolves with how it ended. */
+  /** Runs the controller until it exits, and resolves with its exit status. */
   run(): Promise<string> {
     const { keeper, folder, kubeconfig, haproxy, host, config, webhook, inspectorUrl, onLine } = this.#around();
     const [command, ...args] = hapticCommand([
@@ -121,11 +121,10 @@ export class DevController {
   }
 }
 
-/** `controller` where there is one, else `controller-1`, `controller-2` … */
+/** `controller` for a single controller, otherwise `controller-1`, `controller-2` … */
 export const controllerNames = (count: number): readonly string[] =>
   count === 1 ? ["controller"] : Array.from({ length: count }, (_, index) => `controller-${index + 1}`);
 
-/** The one of this name. */
 export function namedController(controllers: readonly DevController[], name: string): DevController {
   const found = controllers.find((controller) => controller.name === name);
   if (found === undefined) throw new DevClusterError(`there is no ${name}`);

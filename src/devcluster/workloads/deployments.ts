@@ -1,7 +1,7 @@
 /**
- * What a cluster's own controllers and kubelet do for the demo: each Deployment's replicas become sample backends with Pod
- * objects, each Service with a selector gets an EndpointSlice of its pods, and a Deployment's status tells of them.
- * Level-based: `reconcile` looks at what is and what should be; who calls it when is the chart's affair (machines/dev/devWorkloads.ts).
+ * Simulates a cluster's workload controllers and kubelet: runs each Deployment's replicas as echo backends with Pod
+ * objects, writes an EndpointSlice for each Service with a selector, and updates Deployment status. `reconcile` is
+ * level-triggered; machines/dev/devWorkloads.ts decides when to call it.
  */
 import type { Subscription } from "rxjs";
 import type { KubeClient, ResourceTarget } from "../../kube/index.ts";
@@ -10,7 +10,7 @@ import type { AddressBlock } from "../host/addresses.ts";
 import { ObjectCache } from "./object-cache.ts";
 import { type EchoBackend, startSample } from "./echo-backend.ts";
 
-/** The parts of the objects that matter here. */
+/** The fields of these objects that the simulation reads. */
 interface PodTemplate {
   readonly metadata?: { readonly labels?: Readonly<Record<string, string>> };
   readonly spec?: { readonly containers?: readonly Container[] };
@@ -32,7 +32,7 @@ interface RunningPod {
   readonly namespace: string;
   readonly uid: string;
   readonly owner: string;
-  /** The template it was made of, as text: another one means another pod. */
+  /** The serialized pod template. The pod is replaced when it changes. */
   readonly template: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly ports: readonly { readonly name?: string; readonly containerPort: number }[];
@@ -63,11 +63,11 @@ export class Workloads {
   readonly #services: ObjectCache;
   readonly #podObjects: ObjectCache;
   #pods: RunningPod[] = [];
-  /** Pods that terminate, and whose endpoints do not say so yet. */
+  /** Terminating pods whose endpoints are not yet marked as terminating. */
   readonly #leaving: RunningPod[] = [];
   #serial = 0;
   #closed = false;
-  /** What was written last, by object; an equal write is left out. */
+  /** The last content written for each object, to skip identical writes. */
   readonly #written = new Map<string, string>();
   #changed: () => void = () => undefined;
 
@@ -78,7 +78,7 @@ export class Workloads {
     this.#podObjects = new ObjectCache(deps.client, target("v1", "pods"));
   }
 
-  /** Follows Deployments, Services and Pods; `changed` hears that a look is due. Unsubscribe to end it. */
+  /** Watches Deployments, Services and Pods, and calls `changed` when a reconcile is needed. */
   watch(changed: () => void): Subscription {
     this.#changed = changed;
     const subscription = this.#deployments.follow(changed);
@@ -92,12 +92,12 @@ export class Workloads {
     return subscription;
   }
 
-  /** Names of the pods that serve, per Deployment `namespace/name`. */
+  /** The names of the serving pods of a Deployment, given as `namespace/name`. */
   serving(deployment: string): readonly string[] {
     return this.#pods.filter((pod) => pod.owner === deployment && !pod.terminating).map((pod) => pod.name);
   }
 
-  /** Ends every backend, without grace for the objects. */
+  /** Stops every backend, without updating the Kubernetes objects. */
   async close(): Promise<void> {
     this.#closed = true;
     await Promise.all(this.#pods.map((pod) => pod.backend.stop()));
@@ -112,7 +112,7 @@ export class Workloads {
     for (const deployment of this.#deployments.values()) await this.#publishStatus(deployment);
   }
 
-  /** A Pod object that somebody deleted takes its backend with it; the next look brings another. */
+  /** Terminates the backend of a deleted Pod. The next reconcile starts a replacement. */
   #takeAway(object: KubeObject): void {
     const pod = this.#pods.find((one) => one.uid === object.metadata.uid);
     if (pod === undefined || pod.terminating) return;
@@ -127,7 +127,7 @@ export class Workloads {
     const alive = this.#pods.filter((pod) => pod.owner === owner && !pod.terminating);
     const current = alive.filter((pod) => pod.template === text);
     for (let missing = replicas - current.length; missing > 0; missing--) await this.#start(deployment, template, text);
-    // New pods serve before old ones go.
+    // New pods start before old ones terminate.
     for (const pod of alive.filter((one) => one.template !== text)) this.#terminate(pod);
     for (const pod of current.slice(replicas)) this.#terminate(pod);
   }
@@ -155,7 +155,7 @@ export class Workloads {
       spec: { ...template.spec, nodeName: this.#deps.node },
     };
     const created = await this.#deps.client.create(pods, pod).catch(async (error: unknown) => {
-      // Nobody would know of it: its port would stay taken, and keep the process alive.
+      // Stop the backend. Otherwise it would be untracked, hold its port and keep the process alive.
       await backend.stop();
       this.#deps.addresses.give(address);
       throw error;
@@ -193,7 +193,7 @@ export class Workloads {
     await this.#deps.client.mergePatch(pods, name, { status }, { subresource: "status", fieldManager: MANAGER });
   }
 
-  /** Takes a pod out: first its endpoint says terminating; once that is stored the backend stops, after its grace. */
+  /** Marks a pod as terminating. Its backend is stopped only after its endpoint is stored as terminating. */
   #terminate(pod: RunningPod): void {
     if (pod.terminating) return;
     pod.terminating = true;
@@ -202,7 +202,7 @@ export class Workloads {
 
   #endLeaving(): void {
     for (const pod of this.#leaving.splice(0)) {
-      // A Pod object that cannot be deleted any more is gone, or goes with the API.
+      // Deletion can fail only if the Pod is already gone or the API is closing.
       this.#end(pod).catch(() => undefined);
     }
   }
@@ -287,7 +287,7 @@ export class Workloads {
   }
 }
 
-/** The number that a Service's port means on a pod: its own, or that of the container's port of that name. */
+/** Resolves a Service port's targetPort, which may name a container port. */
 function targetPort(port: ServicePort, pod: RunningPod | undefined): number {
   const wanted = port.targetPort ?? port.port;
   if (typeof wanted === "number") return wanted;

@@ -5,26 +5,26 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 
 /**
- * How long a backend that was told to stop goes on answering: as a container whose preStop hook waits a little. At less, a
- * machine that is busy with something else would be what `haptic dev` shows.
+ * How long a backend keeps serving after `stop`, like a container with a preStop sleep. With less, a busy machine could
+ * fail requests before HAProxy is updated.
  */
 const GRACE_MS = 500;
 const MAX_DELAY_MS = 10_000;
 
 export interface EchoBackend {
   readonly address: string;
-  /** Requests answered so far. */
+  /** The number of requests served so far. */
   readonly answered: () => number;
-  /** Answers for its grace more, then cuts every connection; resolves when that is done. */
+  /** Keeps serving for the grace period, then closes every connection. */
   stop(): Promise<void>;
 }
 
 export interface SampleOptions {
-  /** Told in answers: the pod's name. */
+  /** The pod name to include in responses. */
   readonly name: string;
   readonly address: string;
   readonly ports: readonly number[];
-  /** Milliseconds it goes on answering after it was told to stop; 500 when not given. */
+  /** How long to keep serving after `stop`; default 500 ms. */
   readonly graceMs?: number;
 }
 
@@ -38,7 +38,7 @@ function listen(server: Server, address: string, port: number): Promise<void> {
   });
 }
 
-/** Starts a backend; it answers when this resolves. */
+/** Starts an echo backend, and resolves when it is listening. */
 export async function startSample(options: SampleOptions): Promise<EchoBackend> {
   let answered = 0;
   const reply = (request: IncomingMessage, response: ServerResponse, received: number): void => {
@@ -76,7 +76,7 @@ export async function startSample(options: SampleOptions): Promise<EchoBackend> 
       });
       request.on("end", () => reply(request, response, received));
     });
-    // A server that closes idle connections early races with the next request on them.
+    // Keep idle connections open for long, because closing one races with the next request on it.
     server.keepAliveTimeout = 75_000;
     return server;
   });

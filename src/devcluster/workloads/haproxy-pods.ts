@@ -1,6 +1,6 @@
 /**
- * HAProxy pods of this machine: each has its own loopback address and folder, an agent's process and a real HAProxy that
- * its start wrapper begins, and a Pod object that tells the truth about both. When what happens is in machines/dev/devPod.ts.
+ * Simulates HAProxy pods on this machine. Each has its own loopback address and folder, an agent process, a real
+ * HAProxy and a Pod object that reflects their state. machines/dev/devPod.ts controls the lifecycle.
  */
 import { mkdirSync } from "node:fs";
 import { request } from "node:https";
@@ -17,7 +17,7 @@ const AGENT_PORT = 5555;
 const GRACE_MS = 5_000;
 const MANAGER = "haptic-dev";
 
-/** Asks the agent's prepare for a configuration that HAProxy accepts, then becomes HAProxy. */
+/** Runs the agent's prepare command to get a valid configuration, then execs HAProxy with it. */
 const START_WRAPPER = `haproxy=$1 base=$2 master=$3; shift 3
 config=$("$@") && exec "$haproxy" -C "$base" -W -db -S "$master,level,admin" -f "$config"`;
 
@@ -28,20 +28,20 @@ export interface PodSpec {
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly address: string;
-  /** Folder of its own, on a tmpfs where there is one. */
+  /** The pod's own folder, on a tmpfs if one is available. */
   readonly folder: string;
-  /** Binary that the pod runs. */
+  /** The path of the HAProxy binary. */
   readonly haproxy: string;
   readonly haproxyVersion: string;
   /** Folder with the agent's tls.crt, tls.key and ca.crt. */
   readonly tlsFolder: string;
-  /** DNS name that the controller's certificate carries. */
+  /** The DNS name in the controller's client certificate. */
   readonly controllerName: string;
-  /** Port that tells HAProxy ready: the one of its HTTP frontend. */
+  /** The port of HAProxy's HTTP frontend, which the readiness probe connects to. */
   readonly httpPort: number;
-  /** Further environment of HAProxy. */
+  /** Additional environment variables. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Further flags of the agent. */
+  /** Additional flags for the agent. */
   readonly agentFlags?: readonly string[];
 }
 
@@ -50,7 +50,7 @@ export interface PodDeps {
   readonly client: KubeClient;
   readonly node: string;
   readonly now: () => Date;
-  /** Hears what the containers say. */
+  /** Receives each line of the containers' output. */
   readonly onLine: (pod: string, container: ContainerName, line: string) => void;
 }
 
@@ -76,7 +76,7 @@ export class DevPod {
     return this.#processes.get(container)?.running.pid;
   }
 
-  /** Runs a container once; resolves with how it ended. */
+  /** Runs a container until it exits, and resolves with its exit status. */
   async run(container: ContainerName): Promise<string> {
     mkdirSync(this.baseDir, { recursive: true });
     const [command, ...args] = container === "agent" ? this.#agentCommand() : this.#haproxyCommand();
@@ -105,12 +105,12 @@ export class DevPod {
     await this.#processes.get(container)?.running.end(GRACE_MS);
   }
 
-  /** One readiness probe: the agent's /readyz; HAProxy's public port. */
+  /** Runs one readiness probe: /readyz for the agent, or a TCP connection to HAProxy's HTTP port. */
   probe(container: ContainerName): Promise<boolean> {
     return container === "agent" ? this.#agentReady() : this.#portOpen();
   }
 
-  /** Creates the Pod object; its status follows with the containers. */
+  /** Creates the Pod object. `writeStatus` fills in its status later. */
   async createObject(): Promise<void> {
     const { name, namespace, labels } = this.spec;
     const object: KubeObject = {
@@ -181,7 +181,7 @@ export class DevPod {
       name: container,
       image,
       imageID: image,
-      // Another number with each start: what watches the pod sees that the process is another one.
+      // The ID changes with each start, so that watchers of the Pod detect a restart.
       ...(process === undefined ? {} : { containerID: `process://${process.running.pid}` }),
       ready: phase === "ready",
       started: process !== undefined,
@@ -216,7 +216,7 @@ export class DevPod {
         host: this.spec.address,
         port: AGENT_PORT,
         path: "/readyz",
-        // The probe asks whether it answers, as a kubelet does; who it is the controller checks.
+        // Like a kubelet's probe, this skips certificate verification. The controller verifies the agent's identity.
         rejectUnauthorized: false,
         agent: false,
         timeout: 1_000,
@@ -252,7 +252,7 @@ export class DevPod {
   }
 }
 
-/** The number a kubelet would tell: of a signal, 128 + its number is not known here; 137 stands for it. */
+/** The exit code for the Pod's status. Death by any signal is reported as 137. */
 function exitCodeOf(how: string): number {
   return Number(/exit code (\d+)/.exec(how)?.[1] ?? 137);
 }

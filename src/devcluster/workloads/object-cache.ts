@@ -1,4 +1,4 @@
-/** The current objects of one resource, folded from a list+watch. */
+/** Caches the current objects of one resource with a list and watch. */
 import type { Subscription } from "rxjs";
 import type { KubeClient, ResourceTarget } from "../../kube/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
@@ -10,7 +10,7 @@ export class ObjectCache {
   readonly #client: KubeClient;
   readonly #target: ResourceTarget;
   #objects = new Map<string, KubeObject>();
-  /** Content of a relist that has not ended yet. */
+  /** The objects of a relist that is in progress. */
   #listing: Map<string, KubeObject> | undefined;
   #synced = false;
 
@@ -19,7 +19,7 @@ export class ObjectCache {
     this.#target = target;
   }
 
-  /** True once a whole list was read. */
+  /** True once the first list is complete. */
   get synced(): boolean {
     return this.#synced;
   }
@@ -28,7 +28,7 @@ export class ObjectCache {
     return [...this.#objects.values()];
   }
 
-  /** By `namespace/name`, or `name` where there is no namespace. */
+  /** `id` is `namespace/name`, or `name` for a cluster-scoped object. */
   get(id: string): KubeObject | undefined {
     return this.#objects.get(id);
   }
@@ -37,7 +37,7 @@ export class ObjectCache {
     return this.#objects.has(id);
   }
 
-  /** Starts the watch; `changed` hears of each object that changed, came or went (undefined: a whole list was read). */
+  /** Starts the watch. `changed` is called for each event, and without arguments after each complete list. */
   follow(changed: (type?: "ADDED" | "MODIFIED" | "DELETED", object?: KubeObject) => void): Subscription {
     return this.#client.listWatch(this.#target).subscribe({
       next: (signal) => {
@@ -68,7 +68,7 @@ export class ObjectCache {
             break;
         }
       },
-      // A list+watch never errors: it tells FAULT and goes on.
+      // listWatch never errors: it emits FAULT and retries.
       error: () => undefined,
     });
   }

@@ -21,7 +21,7 @@ interface SharedCacheOptions {
   readonly address: string;
   /** The HAProxy pod that serves the misses. */
   readonly originAddress: string;
-  /** The HAProxy pods have the same one in HAPTIC_CACHE_TOKEN. */
+  /** The secret that the HAProxy pods get in HAPTIC_CACHE_TOKEN. */
   readonly token: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly apply: (object: object) => void;

@@ -1,2 +1,2 @@
-/** A webhook could not be called, or its response is no AdmissionReview. */
+/** A webhook could not be called, or its response is not an AdmissionReview. */
 export class CallFailure extends Error {}

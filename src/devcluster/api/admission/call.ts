@@ -1,4 +1,4 @@
-/** Calls of webhooks over HTTPS; failures are worded as kube-apiserver's client words them. */
+/** Calls admission webhooks over HTTPS. Error messages match those of kube-apiserver. */
 import { request as httpsRequest } from "node:https";
 import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
@@ -16,7 +16,7 @@ interface NodeFailure extends Error {
   readonly host?: string;
 }
 
-/** What a certificate is for and what it is not for: addresses are compared with addresses, names with names. */
+/** Go's error for a certificate name mismatch. It lists only the SANs of the wanted kind: IP addresses or DNS names. */
 function wrongName(altNames: string, wanted: string): string {
   const prefix = isIP(wanted) === 0 ? "DNS:" : "IP Address:";
   const names = altNames
@@ -29,7 +29,7 @@ function wrongName(altNames: string, wanted: string): string {
     : `x509: cannot validate certificate for ${wanted} because it doesn't contain any IP SANs`;
 }
 
-/** The cause of a failed connection. */
+/** Translates a Node.js connection error to Go's message. */
 function causeOf(error: NodeFailure, endpoint: Endpoint): string {
   const dial = `dial tcp ${error.address ?? endpoint.address}:${error.port ?? endpoint.port}: connect`;
   switch (error.code) {
@@ -65,7 +65,7 @@ function causeOf(error: NodeFailure, endpoint: Endpoint): string {
   }
 }
 
-/** How a client takes an answer that is no success. */
+/** client-go's message for an HTTP error status. */
 function refusedText(status: number, body: string): string {
   switch (status) {
     case 400:
@@ -91,7 +91,7 @@ function refusedText(status: number, body: string): string {
   }
 }
 
-/** A body that is no JSON is taken for YAML, which any text is. */
+/** kube-apiserver's error for a body that is not JSON: it parses the body as YAML, where any text is a valid string. */
 const NO_OBJECT =
   'json: cannot unmarshal string into Go value of type struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
 
@@ -110,7 +110,7 @@ function parseReview(body: string): Fields {
   return value;
 }
 
-/** Posts a review; the webhook has `seconds` for everything. Rejects with CallFailure. */
+/** Posts an AdmissionReview, with a total timeout of `seconds`. Rejects with CallFailure. */
 export async function callWebhook(endpoint: Endpoint, review: Fields, seconds: number): Promise<Fields> {
   const body = Buffer.from(JSON.stringify(review));
   const url = `${endpoint.url}?timeout=${seconds}s`;

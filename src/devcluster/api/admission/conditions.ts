@@ -1,4 +1,4 @@
-/** matchConditions of webhooks: CEL over the object, the old one and the request. */
+/** Evaluates a webhook's matchConditions: CEL expressions over `object`, `oldObject` and `request`. */
 import { Environment } from "@marcbachmann/cel-js";
 import type { ParseResult } from "@marcbachmann/cel-js";
 import { stringAt } from "../objects.ts";
@@ -40,7 +40,7 @@ function judge(expression: string, scope: Record<string, unknown>): boolean | Er
   }
 }
 
-/** Whether all conditions hold for a review's request; one that is false decides, also where another one fails. */
+/** Whether all conditions are true for the request. A false condition takes precedence over another one's error. */
 export function conditionsHold(conditions: readonly unknown[], request: Fields): boolean | Error {
   const { object, oldObject, ...rest } = request;
   const scope = {

@@ -1,4 +1,4 @@
-/** Where a webhook is: by its URL, or by its Service and one of the addresses behind it. */
+/** Resolves a webhook's address from its URL, or from its Service's endpoints. */
 import { checkServerIdentity } from "node:tls";
 import type { PeerCertificate } from "node:tls";
 import { isIP } from "node:net";
@@ -9,17 +9,17 @@ import { rangeOf } from "../storage/sorted-records.ts";
 import { CallFailure } from "./call-failure.ts";
 
 export interface Endpoint {
-  /** As error messages and the webhook's own logs show it, without a query. */
+  /** The URL for error messages, without a query. */
   readonly url: string;
   /** The Host header. */
   readonly host: string;
   readonly address: string;
   readonly port: number;
-  /** The name that the certificate must be for. */
+  /** The name that the webhook's certificate must match. */
   readonly serverName: string;
-  /** Sent in the TLS handshake; "" for an address. */
+  /** The TLS server name; "" for an IP address. */
   readonly sni: string;
-  /** PEM; undefined: what the system trusts. */
+  /** The CA bundle as PEM, or undefined for the system's CAs. */
   readonly ca: string | undefined;
   readonly checkIdentity: (host: string, certificate: PeerCertificate) => Error | undefined;
 }
@@ -49,7 +49,7 @@ function byUrl(text: string, ca: string | undefined): Endpoint {
   return { url: `https://${url.host}${url.pathname}`, host: url.host, address, port, ca, ...named(address) };
 }
 
-/** The port of the pods behind a Service's port: by number or name. */
+/** The ready endpoints of a Service's named port, from its EndpointSlices. */
 function sliceAddresses(state: ApiState, service: ApiObject, portName: string): { address: string; port: number }[] {
   const { name, namespace = "" } = service.metadata;
   const slices = state.database.store({ group: "discovery.k8s.io", plural: "endpointslices" }).records();
@@ -88,7 +88,7 @@ function byService(state: ApiState, reference: Fields, ca: string | undefined, u
   return { url: url.split("?")[0] ?? url, host: `${serverName}:${number}`, ...target, ca, ...named(serverName) };
 }
 
-/** Throws CallFailure where the webhook cannot be reached by what its configuration says. */
+/** Resolves a webhook's clientConfig. Throws CallFailure if it does not lead to an address. */
 export function endpointOf(state: ApiState, webhook: Fields, seconds: number): Endpoint {
   const config = webhook["clientConfig"];
   const ca = certificatesOf(config);

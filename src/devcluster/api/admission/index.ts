@@ -1,6 +1,6 @@
 /**
- * Admission: mutating webhooks one after the other, each seeing what the former made of the object, validating ones all at
- * once. Runs an operation that asks (operations/asking.ts) and gives it their answers.
+ * Runs a write operation (see operations/asking.ts) through admission. Mutating webhooks are called in sequence, each
+ * with the previous one's result, and validating webhooks concurrently.
  */
 import { randomUUID } from "node:crypto";
 import { deepEqual, isFields, listAt, stringAt } from "../objects.ts";
@@ -22,7 +22,7 @@ import type { Verdict } from "./review.ts";
 const internal = (message: string): StatusError =>
   new StatusError(500, "InternalError", `Internal error occurred: ${message}`, { causes: [{ message }] });
 
-/** What the client of a refused request gets: the webhook's own Status, at least 400. */
+/** The error for a denied request: the webhook's own Status, with a code of at least 400. */
 function refusal(name: string, status: Fields): StatusError {
   const denied = `admission webhook ${JSON.stringify(name)} denied the request`;
   const why = stringAt(status, "message") || stringAt(status, "reason");
@@ -32,14 +32,14 @@ function refusal(name: string, status: Fields): StatusError {
   return new StatusError(code, stringAt(status, "reason"), message, details);
 }
 
-/** An answer in another known version is converted by nobody. */
+/** Like kube-apiserver, rejects an AdmissionReview response whose version differs from the request's. */
 function checkVersion(answer: Fields, version: string): void {
   const other = /^admission\.k8s\.io\/(v1|v1beta1)$/.exec(stringAt(answer, "apiVersion"))?.[1];
   if (other === undefined || other === version || answer["kind"] !== "AdmissionReview") return;
   throw new CallFailure(`converting (${other}.AdmissionReview) to (${version}.AdmissionReview): unknown conversion`);
 }
 
-/** Asks one webhook. Throws CallFailure where it could not be asked. */
+/** Calls one webhook. Throws CallFailure if the call fails. */
 async function ask(state: ApiState, question: Question, invocation: Invocation): Promise<Verdict> {
   const { webhook, view } = invocation;
   const seconds = timeoutOf(webhook);
@@ -67,7 +67,10 @@ async function ask(state: ApiState, question: Question, invocation: Invocation):
   }
 }
 
-/** The webhook's verdict; undefined where it failed and its failure is to be ignored. Throws where the request ends here. */
+/**
+ * Calls a webhook and throws if it denies the request. Returns undefined if the call failed and failurePolicy is
+ * Ignore.
+ */
 async function verdictOf(state: ApiState, question: Question, invocation: Invocation): Promise<Verdict | undefined> {
   const name = stringAt(invocation.webhook, "name");
   let verdict: Verdict;
@@ -83,7 +86,7 @@ async function verdictOf(state: ApiState, question: Question, invocation: Invoca
   return verdict;
 }
 
-/** The object after the webhook's patch, in the version of the request. */
+/** Applies a mutating webhook's patch, and returns the object in the request's API version. */
 function patched(question: Question, invocation: Invocation, verdict: Verdict): ApiObject | undefined {
   if (verdict.patch === "") return undefined;
   const { object, disguise, view } = question;
@@ -119,7 +122,10 @@ function patched(question: Question, invocation: Invocation, verdict: Verdict): 
   return invocation.view === view ? (result as ApiObject) : convertedObject(invocation.view, view, result as ApiObject);
 }
 
-/** Webhooks that want to be asked again when a later one changed the object are asked once more, after all others. */
+/**
+ * Calls the mutating webhooks. One with reinvocationPolicy IfNeeded is called once more if a later one changed the
+ * object.
+ */
 async function mutate(state: ApiState, question: Question): Promise<ApiObject | undefined> {
   let current = question;
   let changed = false;
@@ -157,7 +163,7 @@ async function validate(state: ApiState, question: Question): Promise<void> {
   for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
 }
 
-/** Runs an operation and asks the webhooks what it wants to know. */
+/** Runs a write operation, and calls the webhooks for each admission request that it yields. */
 export async function asked<T>(state: ApiState, steps: Asking<T>): Promise<T> {
   let step = steps.next();
   while (step.done !== true) {

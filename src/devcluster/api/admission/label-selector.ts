@@ -1,4 +1,4 @@
-/** LabelSelectors of objects (matchLabels and matchExpressions). */
+/** Matches a LabelSelector object (matchLabels and matchExpressions). */
 import { isFields, listAt, own, stringAt } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 
@@ -19,7 +19,7 @@ function requirementHolds(requirement: unknown, labels: Fields): boolean {
   }
 }
 
-/** An empty or missing selector takes everything. */
+/** An empty or missing selector matches everything. */
 export function selectorMatches(selector: unknown, labels: Fields): boolean {
   if (!isFields(selector)) return true;
   const wanted = isFields(selector["matchLabels"]) ? selector["matchLabels"] : {};

@@ -1,4 +1,4 @@
-/** Which webhooks a question goes to. */
+/** Selects the webhooks that match an admission request. */
 import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import type { Question } from "../operations/asking.ts";
@@ -10,7 +10,7 @@ import { conditionsHold } from "./conditions.ts";
 import { selectorMatches } from "./label-selector.ts";
 import { reviewRequest } from "./review.ts";
 
-/** A webhook that has to be called, and the version of the resource that it wants to see. */
+/** A webhook to call, and the API version in which it receives the object. */
 export interface Invocation {
   readonly webhook: Fields;
   readonly view: View;
@@ -18,7 +18,7 @@ export interface Invocation {
 
 const kindOf = { mutating: "mutatingwebhookconfigurations", validating: "validatingwebhookconfigurations" } as const;
 
-/** All webhooks of a phase, by the names of their configurations. */
+/** All mutating or all validating webhooks, sorted by configuration name. */
 function webhooksOf(state: ApiState, phase: Question["phase"]): readonly Fields[] {
   const store = state.database.store({ group: "admissionregistration.k8s.io", plural: kindOf[phase] });
   if (store.size === 0) return [];
@@ -50,7 +50,7 @@ function ruleMatches(rule: Fields, question: Question, view: View): boolean {
   );
 }
 
-/** The version that the webhook's rules name: the request's, or with matchPolicy Equivalent another of the same objects. */
+/** The API version that the webhook's rules match: the request's, or another one if matchPolicy is Equivalent. */
 function matchedView(state: ApiState, webhook: Fields, question: Question): View | undefined {
   const rules = listAt(webhook, "rules").filter(isFields);
   if (rules.some((rule) => ruleMatches(rule, question, question.view))) return question.view;
@@ -66,7 +66,7 @@ function matchedView(state: ApiState, webhook: Fields, question: Question): View
   return undefined;
 }
 
-/** Labels of the namespace that the request is about; undefined where there is none to judge. */
+/** The labels of the request's namespace. Undefined for cluster-scoped objects other than Namespaces. */
 function namespaceLabels(state: ApiState, question: Question): Fields | undefined {
   const { group, plural, namespaced } = question.view.definition;
   if (group === "" && plural === "namespaces") {
@@ -85,13 +85,16 @@ function selectorsMatch(state: ApiState, webhook: Fields, question: Question): b
   if (labels !== undefined && !selectorMatches(webhook["namespaceSelector"], labels)) return false;
   const selector = webhook["objectSelector"];
   if (!isFields(selector) || Object.keys(selector).length === 0) return true;
-  // a Scale has no labels
+  // Match against the subresource's own document: a Scale has no labels.
   const seen = (object: ApiObject | undefined) =>
     object === undefined || question.disguise === undefined ? object : (question.disguise.show(object) as ApiObject);
   return objectMatches(selector, seen(question.object)) || objectMatches(selector, seen(question.old));
 }
 
-/** Whether a webhook is to be called; throws 403 where a match condition fails and the failure policy is Fail. */
+/**
+ * Returns undefined if the webhook does not match. Throws 403 if a matchCondition has an error and failurePolicy is
+ * Fail.
+ */
 export function invocationOf(state: ApiState, webhook: Fields, question: Question): Invocation | undefined {
   if (!selectorsMatch(state, webhook, question)) return undefined;
   const view = matchedView(state, webhook, question);
@@ -106,13 +109,13 @@ export function invocationOf(state: ApiState, webhook: Fields, question: Questio
   return held ? { webhook, view } : undefined;
 }
 
-/** The webhooks of the question's phase; none for webhook configurations themselves. */
+/** The webhooks of the request's phase. Writes to webhook configurations never go through webhooks. */
 export function candidates(state: ApiState, question: Question): readonly Fields[] {
   if (question.view.group === "admissionregistration.k8s.io") return [];
   return webhooksOf(state, question.phase);
 }
 
-/** How long a webhook may take, in seconds. */
+/** A webhook's timeout in seconds. */
 export const timeoutOf = (webhook: Fields): number => {
   const seconds = at(webhook, "timeoutSeconds");
   return typeof seconds === "number" ? seconds : 10;

@@ -1,4 +1,4 @@
-/** AdmissionReviews: what a webhook is asked, and what it may answer. */
+/** Builds AdmissionReview requests and validates the responses. */
 import { asText, isFields } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { administrator } from "../operations/administrator.ts";
@@ -19,14 +19,14 @@ const resourceOf = (view: View): Fields => ({
 
 const optionKinds = { CREATE: "CreateOptions", UPDATE: "UpdateOptions", DELETE: "DeleteOptions" } as const;
 
-/** The object as the webhook's version shows it. */
+/** Converts an object to the API version or subresource that the webhook expects. */
 function shownTo(question: Question, view: View, object: ApiObject | undefined): unknown {
   if (object === undefined) return null;
   if (question.disguise !== undefined) return question.disguise.show(object);
   return view === question.view ? object : convertedObject(question.view, view, object);
 }
 
-/** The `request` of a review. */
+/** Builds the `request` field of an AdmissionReview. */
 export function reviewRequest(question: Question, view: View, uid: string): Fields {
   const isNamespace = question.view.definition.group === "" && question.view.definition.plural === "namespaces";
   const namespace = isNamespace ? question.name : question.namespace;
@@ -50,12 +50,12 @@ export function reviewRequest(question: Question, view: View, uid: string): Fiel
   };
 }
 
-/** What a webhook said, as far as it is well formed. */
+/** A webhook's validated response. */
 export interface Verdict {
   readonly allowed: boolean;
-  /** The `status` of a refusal. */
+  /** The `status` of a denial. */
   readonly status: Fields;
-  /** JSON of a JSON patch; "" for none. */
+  /** A serialized JSON patch, or "". */
   readonly patch: string;
   readonly patchType: string;
   readonly warnings: readonly string[];
@@ -79,7 +79,7 @@ function checkPatch(patch: string, type: string, mutating: boolean): void {
   }
 }
 
-/** Reads the answer to the review with this uid; throws InvalidResponse. `version`: of the review that was sent. */
+/** Parses the response to the review that was sent with this uid and version. Throws InvalidResponse. */
 export function readReview(review: Fields, uid: string, version: string, mutating: boolean): Verdict {
   const response = review["response"];
   if (!isFields(response)) throw new InvalidResponse("webhook response was absent");

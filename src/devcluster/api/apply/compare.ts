@@ -1,4 +1,4 @@
-/** The fields of a value, and what differs between two values, by the rules of server-side apply's types. */
+/** Computes a value's field set, and the fields that differ between two values, for server-side apply. */
 import { deepEqual, isFields, own } from "../objects.ts";
 import type { ListNode, TypeNode } from "../schema/type-node.ts";
 import { deduce, fieldType } from "../schema/type-node.ts";

@@ -1,6 +1,6 @@
 /**
- * Sets of fields, as managedFields write them: `{"f:spec":{".":{},"f:ports":{"k:{\"port\":80}":{"f:port":{}}}}}`.
- * A set is a tree; a node is in the set itself (`self`) or only leads to others.
+ * Sets of field paths, as in managedFields: `{"f:spec":{".":{},"f:ports":{"k:{\"port\":80}":{"f:port":{}}}}}`. A set is
+ * a tree. A node is a member if `self` is true; otherwise it is only the parent of members.
  */
 import { isFields, canonicalJson } from "../objects.ts";
 import type { Fields } from "../objects.ts";
@@ -16,7 +16,6 @@ export const emptySet: FieldSet = { self: false, children: none };
 
 export const isEmptySet = (set: FieldSet): boolean => !set.self && set.children.size === 0;
 
-/** Builds a set by adding paths. */
 export class FieldSetBuilder {
   #self = false;
   readonly #children = new Map<string, FieldSetBuilder>();
@@ -57,7 +56,7 @@ export const unionOf = (a: FieldSet, b: FieldSet): FieldSet => combine(a, b, (x,
 export const intersectionOf = (a: FieldSet, b: FieldSet): FieldSet => combine(a, b, (x, y) => x && y);
 export const differenceOf = (a: FieldSet, b: FieldSet): FieldSet => combine(a, b, (x, y) => x && !y);
 
-/** Without everything at or below the paths that are in `removed`. */
+/** Removes the paths in `removed` and everything below them. */
 export function withoutBelow(set: FieldSet, removed: FieldSet): FieldSet {
   if (removed.self) return emptySet;
   const children = new Map<string, FieldSet>();
@@ -88,7 +87,7 @@ export function pathsOf(set: FieldSet, prefix: readonly string[] = []): readonly
   return found;
 }
 
-/** The form of managedFields' `fieldsV1`. */
+/** Serializes a set as the `fieldsV1` of a managedFields entry. */
 export function toFieldsV1(set: FieldSet): Fields {
   const result: Fields = {};
   if (set.self && set.children.size > 0) result["."] = {};
@@ -109,7 +108,7 @@ export function fromFieldsV1(value: unknown, root = true): FieldSet {
   return { self: self || (!root && children.size === 0), children };
 }
 
-/** `.spec.ports[port=80,protocol="TCP"].port`: how messages write a path. */
+/** Formats a path for messages: `.spec.ports[port=80,protocol="TCP"].port`. */
 export function pathText(path: readonly string[]): string {
   let text = "";
   for (const element of path) {

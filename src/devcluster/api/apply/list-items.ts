@@ -1,4 +1,4 @@
-/** How the items of a set or map list are told apart. */
+/** Identifies the items of lists with x-kubernetes-list-type `set` or `map`. */
 import { isFields, own } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { ListNode, TypeNode } from "../schema/type-node.ts";
@@ -10,11 +10,11 @@ function keyDefault(items: TypeNode, key: string): unknown {
   if (items.kind !== "struct") return undefined;
   const field = items.fields.get(key);
   if (field === undefined) return undefined;
-  // the built-in types carry no defaults; the one list key that has one is protocol
+  // The built-in types have no schema defaults. `protocol` is the only list key that needs one.
   return field.default ?? (field.number > 0 ? builtinKeyDefaults[key] : undefined);
 }
 
-/** The path element of an item; undefined when it lacks a key. */
+/** The field-set path element that identifies an item. Undefined if it has none of the keys. */
 export function itemElement(list: ListNode, item: unknown): string | undefined {
   if (list.list === "set") return valueElement(item);
   if (!isFields(item)) return undefined;

@@ -1,9 +1,9 @@
-/** The managers of an object's fields, as metadata.managedFields holds them. */
+/** Parses and serializes metadata.managedFields. */
 import type { ManagedFieldsEntry } from "../objects.ts";
 import { fromFieldsV1, isEmptySet, toFieldsV1 } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 
-/** Who manages fields: entries are kept apart by all four. */
+/** Identifies a managedFields entry. All four fields are part of the identity. */
 export interface ManagerId {
   readonly manager: string;
   readonly operation: "Apply" | "Update";
@@ -50,7 +50,7 @@ function writeEntry(managed: ManagedSet): ManagedFieldsEntry {
   return entry;
 }
 
-/** Apply entries first, each kind in the order of time and name. */
+/** Serializes the entries: Apply before Update, each sorted by time and manager name. */
 export function writeManagers(managers: Managers): ManagedFieldsEntry[] {
   const rank = (m: ManagedSet): string =>
     `${m.operation === "Apply" ? 0 : 1} ${m.time} ${m.manager} ${m.apiVersion} ${m.subresource}`;

@@ -1,4 +1,7 @@
-/** Merging an applied configuration into the live object, and removing what its manager gave up. */
+/**
+ * Server-side apply: merges a configuration into the live object, and removes the fields that its manager no longer
+ * sets.
+ */
 import { isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { ListNode, TypeNode } from "../schema/type-node.ts";
@@ -7,7 +10,7 @@ import { emptySet, fieldElement } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";
 
-/** The live value with the configuration laid over it. */
+/** Merges the applied configuration into the live value. */
 export function mergeConfiguration(live: unknown, config: unknown, node: TypeNode): unknown {
   const type = deduce(node, config);
   if (isFields(config) && (type.kind === "map" || type.kind === "struct") && !type.atomic && isFields(live)) {
@@ -24,7 +27,9 @@ export function mergeConfiguration(live: unknown, config: unknown, node: TypeNod
   return config;
 }
 
-/** Shared items in the configuration's order; items only the live object has keep their place among their neighbours. */
+/**
+ * Merges keyed lists. Applied items follow the configuration's order; other live items keep their relative position.
+ */
 function mergeLists(live: readonly unknown[], config: readonly unknown[], node: ListNode): unknown[] {
   const elements = (items: readonly unknown[]): string[] => items.map((item) => itemElement(node, item) ?? "");
   const liveElements = elements(live);
@@ -34,7 +39,7 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], node: 
   const done = new Set<string>();
   const result: unknown[] = [];
   let next = 0;
-  // live items that the configuration does not name, and those already merged, up to the next one that is due
+  // Copies the live items that are not in the configuration, up to the next one that still has to be merged.
   const advance = (): void => {
     for (; next < live.length; next++) {
       const element = liveElements[next] as string;
@@ -54,11 +59,11 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], node: 
 }
 
 const isField = (element: string): boolean => element.startsWith("f:");
-/** A struct field counts as owned when anything below it is; a list item only when it is owned itself. */
+/** A struct field is owned if anything below it is. A list item must be in the set itself. */
 const isMember = (element: string, set: FieldSet | undefined): boolean =>
   set !== undefined && (set.self || (isField(element) && set.children.size > 0));
 
-/** `merged` without what is in `last` and owned by nobody (`owned` is the union of all managers' sets). */
+/** Removes the fields that the manager applied last time (`last`) and that no manager owns now (`owned`). */
 export function removeGivenUp(value: unknown, node: TypeNode, last: FieldSet, owned: FieldSet, root = true): unknown {
   const type = deduce(node, value);
   if (isFields(value)) return removeFields(value, type, last, owned, root);

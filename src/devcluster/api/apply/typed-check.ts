@@ -1,4 +1,4 @@
-/** Whether an applied configuration fits the type: unknown fields, wrong types and duplicate items are refused. */
+/** Type-checks an applied configuration. Unknown fields, wrong types and duplicate list items are errors. */
 import { isFields } from "../objects.ts";
 import type { ScalarType, TypeNode } from "../schema/type-node.ts";
 import { deduce, fieldType } from "../schema/type-node.ts";
@@ -84,7 +84,7 @@ function check(value: unknown, node: TypeNode, path: readonly string[], errors: 
   }
 }
 
-/** Texts of what does not fit, in the words of structured merge; empty when all is well. */
+/** Returns the type errors, worded like those of Kubernetes' structured-merge-diff. */
 export function typedErrors(value: unknown, node: TypeNode): readonly string[] {
   const errors: string[] = [];
   check(value, node, [], errors);

@@ -1,4 +1,6 @@
-/** What a write does to the ownership of fields: updates take what they change, an apply claims what it names. */
+/**
+ * Updates field ownership for a write. An update takes the fields that it changes; an apply claims those that it lists.
+ */
 import { deepEqual } from "../objects.ts";
 import type { TypeNode } from "../schema/type-node.ts";
 import { compareValues, fieldsOf } from "./compare.ts";
@@ -19,7 +21,7 @@ import { managerKey } from "./managers.ts";
 import type { ManagedSet, ManagerId, Managers } from "./managers.ts";
 import { mergeConfiguration, removeGivenUp } from "./merge.ts";
 
-/** Fields that the server keeps and nobody owns. */
+/** Fields that the server sets and no manager owns. */
 const serverFields: FieldSet = (() => {
   const builder = new FieldSetBuilder();
   const names = [
@@ -48,13 +50,13 @@ export interface FieldConflict {
   readonly manager: string;
   readonly apiVersion: string;
   readonly operation: "Apply" | "Update";
-  /** `.spec.color`. */
+  /** For example `.spec.color`. */
   readonly field: string;
   readonly subresource: string;
   readonly time: string;
 }
 
-/** Refusal of an apply without force. */
+/** An apply without `force` would change fields that another manager owns. */
 export class ApplyConflict extends Error {
   readonly conflicts: readonly FieldConflict[];
   constructor(conflicts: readonly FieldConflict[]) {
@@ -67,13 +69,13 @@ export interface WriteOfFields {
   readonly type: TypeNode;
   readonly managers: Managers;
   readonly writer: ManagerId;
-  /** Time stamp of an entry that changes, seconds. */
+  /** The timestamp for a changed entry, with whole seconds. */
   readonly time: string;
-  /** Fields that this endpoint does not write (status on the main one, all else on the status one). */
+  /** The fields that this endpoint ignores: status on the main endpoint, and everything else on /status. */
   readonly reset: FieldSet;
 }
 
-/** Takes what changed between the two objects from all others. */
+/** Removes the changed fields from the sets of all other managers. */
 function takeFromOthers(
   before: unknown,
   after: unknown,
@@ -108,7 +110,7 @@ function store(managers: Map<string, ManagedSet>, write: WriteOfFields, set: Fie
     managers.set(key, { ...write.writer, time: write.time, set });
 }
 
-/** Managers after a POST, PUT or PATCH. */
+/** Returns the field managers after a POST, PUT or PATCH. */
 export function updateManagers(before: unknown, after: unknown, write: WriteOfFields): Managers {
   const [managers, changed, removed] = takeFromOthers(before, after, write, true);
   const known = write.managers.get(managerKey(write.writer))?.set ?? emptySet;
@@ -116,7 +118,7 @@ export function updateManagers(before: unknown, after: unknown, write: WriteOfFi
   return managers;
 }
 
-/** The object and the managers after a server-side apply; throws ApplyConflict. */
+/** Returns the object and its field managers after a server-side apply. Throws ApplyConflict. */
 export function applyConfiguration(
   live: unknown,
   config: unknown,
@@ -133,7 +135,7 @@ export function applyConfiguration(
     object = removeGivenUp(object, write.type, last, union);
   }
   const [managers] = takeFromOthers(live, object, write, force);
-  // an apply that changes nothing of the object leaves the time of its entry as it is, or none
+  // An apply that does not change the object keeps its entry's timestamp, if it has one.
   const time = deepEqual(live, object) ? (write.managers.get(key)?.time ?? "") : write.time;
   store(managers, { ...write, time }, set);
   return { object, managers };

@@ -1,13 +1,13 @@
 /**
- * The switchboard: what an API server does on a bad day, on demand. Rules (rules.ts) hit requests as they come; the rest acts on
- * what is open or stored at once. Tests in the same process use this handle, others the HTTP side of it (http/switchboard.ts).
+ * Fault injection for the embedded API. Rules (rules.ts) affect new requests; the other methods act at once on open
+ * watches or stored history. Tests in the same process use this class, others the HTTP API in http/switchboard.ts.
  */
 import type { Database } from "../storage/database.ts";
 import type { StatusError } from "../status.ts";
 import { concerns, statusError } from "./rules.ts";
 import type { ActiveRule, Fault, FaultRule, Subject } from "./rules.ts";
 
-/** The open watches, as far as fault injection controls them. */
+/** The controls that fault injection has over open watches. */
 interface Watches {
   release(rule: ActiveRule["id"]): void;
   drop(): void;
@@ -16,13 +16,13 @@ interface Watches {
 
 export type { FaultRule } from "./rules.ts";
 
-/** A rule in short: a number of failures. */
+/** Shorthand for a rule that fails a number of requests. */
 export interface FailureRule {
-  /** HTTP status of the answer; 0 = the connection is cut. */
+  /** The HTTP status to return, or 0 to close the connection. */
   readonly status: number;
   /** Only requests whose `METHOD /path?query` matches; default: all. */
   readonly match?: RegExp | string;
-  /** How many requests; default 1. */
+  /** The number of requests to fail; default 1. */
   readonly count?: number;
   readonly reason?: string;
   readonly message?: string;
@@ -30,21 +30,21 @@ export interface FailureRule {
   readonly retryAfter?: number;
 }
 
-/** What is to go wrong with one request. */
+/** The faults to inject into one request. */
 export interface Mishaps {
   readonly delayMs: number;
-  /** Instead of an answer; nothing is done. */
+  /** Return this error, or close the connection, without executing the request. */
   readonly failure: StatusError | "cut" | undefined;
-  /** Everything is done, no answer is sent. */
+  /** Execute the request, but send no response. */
   readonly lost: boolean;
-  /** Revisions that a read lags behind. */
+  /** Serve a read from this many revisions ago. */
   readonly behind: number;
-  /** The rule that keeps everything from the watch. */
+  /** The ID of the rule that stalls the watch. */
   readonly stalledBy: number | undefined;
   readonly dropAfterMs: number | undefined;
 }
 
-/** A good day. */
+/** No faults. */
 export const noMishaps: Mishaps = {
   delayMs: 0,
   failure: undefined,
@@ -54,7 +54,7 @@ export const noMishaps: Mishaps = {
   dropAfterMs: undefined,
 };
 
-/** A rule that is on, as it is listed. */
+/** An active rule, as `list` returns it. */
 export interface ListedRule extends FaultRule {
   readonly id: number;
   readonly hits: number;
@@ -73,14 +73,14 @@ export class Faults {
     this.#database = database;
   }
 
-  /** Turns a rule on; its number is for remove(). */
+  /** Activates a rule, and returns its ID for remove(). */
   add(rule: FaultRule): number {
     const id = this.#next++;
     this.#rules.push({ id, rule, hits: 0 });
     return id;
   }
 
-  /** Turns a rule off; false when it is not there (any more). */
+  /** Deactivates a rule. Returns false if it is not active. */
   remove(id: number): boolean {
     const before = this.#rules.length;
     this.#rules = this.#rules.filter((active) => active.id !== id);
@@ -88,27 +88,27 @@ export class Faults {
     return this.#rules.length < before;
   }
 
-  /** The rules that are on, oldest first, with how often they hit. */
+  /** The active rules, oldest first, with their hit counts. */
   list(): readonly ListedRule[] {
     return this.#rules.map(({ id, rule, hits }) => ({ id, hits, ...rule }));
   }
 
-  /** What follows of `probability` is the same for the same seed and the same requests. */
+  /** Seeds the random numbers behind `probability`, so that the same requests get the same faults. */
   seed(seed: number): void {
     this.#state = seed | 0 || 1;
   }
 
-  /** Cuts all watches in mid-stream. */
+  /** Closes all watch connections abruptly. */
   dropWatches(): void {
     this.#watches.drop();
   }
 
-  /** Forgets the history: resuming a watch or a continue token from before gets 410. */
+  /** Discards the change history, so that older resourceVersions and continue tokens get 410 Gone. */
   expireHistory(): void {
     this.#database.expireHistory();
   }
 
-  /** Holds all watch events (bookmarks too) back while on; the connections stay open. */
+  /** While on, buffers all watch events, including bookmarks. The connections stay open. */
   stallWatches(on: boolean): void {
     this.#watches.stall(on);
   }
@@ -123,14 +123,14 @@ export class Faults {
     this.add({ fault, count, ...(match === undefined ? {} : { match }) });
   }
 
-  /** Each (matching) answer waits so long; 0 = none. */
+  /** Delays each matching response. 0 removes the delay. */
   slow(ms: number, match?: RegExp | string): void {
     if (this.#slow !== undefined) this.remove(this.#slow);
     this.#slow =
       ms > 0 ? this.add({ fault: { type: "slow", ms }, ...(match === undefined ? {} : { match }) }) : undefined;
   }
 
-  /** Ends every fault: all rules are off, watches that were held get what they missed. */
+  /** Removes all faults. Stalled watches receive their buffered events. */
   clear(): void {
     for (const { id } of this.#rules) this.#watches.release(id);
     this.#rules = [];
@@ -138,7 +138,7 @@ export class Faults {
     this.stallWatches(false);
   }
 
-  /** What is due for a request; counts it. Of several failures the oldest rule's comes; delays add up. */
+  /** Selects the faults for a request and counts the hits. The oldest rule's failure wins; delays add up. */
   due(describe: () => Subject): Mishaps {
     if (this.#rules.length === 0) return noMishaps;
     const subject = describe();
@@ -165,7 +165,7 @@ export class Faults {
     return { delayMs, failure, lost, behind, stalledBy, dropAfterMs };
   }
 
-  /** xorshift32: the same sequence for the same seed, wherever it runs. */
+  /** xorshift32, which gives the same sequence for a seed on every machine. */
   #chance(probability: number | undefined): boolean {
     if (probability === undefined) return true;
     this.#state ^= this.#state << 13;

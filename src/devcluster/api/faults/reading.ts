@@ -1,4 +1,4 @@
-/** Checks rules that came as JSON: a misspelt one would do nothing and its test would pass. */
+/** Validates fault rules received as JSON. A misspelled rule would otherwise do nothing, and its test would pass. */
 import { isFields } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 
@@ -30,7 +30,7 @@ function faultOf(fault: unknown): string | undefined {
   return strange === undefined ? undefined : `fault.${strange}: ${type} has no such field`;
 }
 
-/** What is wrong with a rule; undefined when nothing is. */
+/** Returns the rule's first error, or undefined if it is valid. */
 export function faultMistake(rule: unknown): string | undefined {
   if (!isFields(rule)) return "a rule is an object";
   const { fault, match, count, probability, ...rest } = rule;

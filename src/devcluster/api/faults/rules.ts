@@ -1,10 +1,10 @@
-/** Rules by which the API misbehaves: which requests, how often, and what goes wrong. */
+/** Fault injection rules: which requests they match, how often, and which fault they inject. */
 import { StatusError } from "../status.ts";
 import type { StatusDetails } from "../status.ts";
 
-/** What goes wrong. */
+/** The fault that a rule injects. */
 export type Fault =
-  /** The request fails with this code and does nothing; 409, 410, 429 and 5xx say what a server says. */
+  /** The request fails with this code and has no effect. 409, 410, 429 and 5xx get kube-apiserver's messages. */
   | {
       readonly type: "status";
       readonly code: number;
@@ -12,17 +12,17 @@ export type Fault =
       readonly message?: string;
       readonly retryAfter?: number;
     }
-  /** The connection is cut before anything is done. */
+  /** The connection is closed before the request is executed. */
   | { readonly type: "cut" }
-  /** The request is carried out, then the connection is cut: the client cannot know. */
+  /** The request is executed, but the connection is closed before the response. */
   | { readonly type: "lost" }
-  /** The answer waits so long. */
+  /** The response is delayed. */
   | { readonly type: "slow"; readonly ms: number }
-  /** A list or a get shows what was so many revisions ago. */
+  /** A list or get returns the state of `behind` revisions ago. */
   | { readonly type: "stale"; readonly behind: number }
-  /** The watch that the request opens gets nothing more, bookmarks neither, while the rule is there; it stays open. */
+  /** The watch stays open but receives nothing, not even bookmarks, while the rule is active. */
   | { readonly type: "stall" }
-  /** The watch that the request opens is cut in mid-stream after so long. */
+  /** The watch connection is closed abruptly after `afterMs`. */
   | { readonly type: "drop"; readonly afterMs: number };
 
 export interface FaultRule {
@@ -31,18 +31,18 @@ export interface FaultRule {
   readonly verbs?: readonly string[];
   /** `pods`, `pods/status`, `ingresses.networking.k8s.io`; default: all. */
   readonly resources?: readonly string[];
-  /** Default: all, and what is in none. */
+  /** Default: all namespaces, and cluster-scoped objects. */
   readonly namespaces?: readonly string[];
   readonly names?: readonly string[];
-  /** Part of `METHOD /path?query`. */
+  /** Matched against `METHOD /path?query`; a string matches as a substring. */
   readonly match?: string | RegExp;
-  /** So many requests are hit, then the rule is spent; default: it stays. */
+  /** The rule expires after this many hits. By default it never expires. */
   readonly count?: number;
-  /** Share of the requests that are hit, drawn with the seed; default 1. */
+  /** The fraction of matching requests that get the fault; default 1. */
   readonly probability?: number;
 }
 
-/** A request as rules see it. */
+/** The request attributes that rules match. */
 export interface Subject {
   readonly verb: string;
   readonly resource: string;
@@ -55,7 +55,7 @@ export interface Subject {
 export interface ActiveRule {
   readonly id: number;
   readonly rule: FaultRule;
-  /** Requests that were hit. */
+  /** The number of requests that got the fault. */
   hits: number;
 }
 
@@ -65,7 +65,7 @@ const among = (values: readonly string[] | undefined, value: string): boolean =>
 const inLine = (match: RegExp | string | undefined, line: string): boolean =>
   match === undefined || (typeof match === "string" ? line.includes(match) : match.test(line));
 
-/** Some faults only make sense for some requests. */
+/** Whether a fault applies to this verb. */
 function fits(fault: Fault, verb: string): boolean {
   switch (fault.type) {
     case "stall":
@@ -94,7 +94,7 @@ interface Wording {
   readonly details?: StatusDetails;
 }
 
-/** What a server says with this code. */
+/** kube-apiserver's typical reason and message for a status code. */
 function wording(code: number, { resource, name }: Subject): Wording {
   switch (code) {
     case 409: {

@@ -1,4 +1,6 @@
-/** Decoding of request bodies: JSON (also without a Content-Type), YAML and the protobuf of typed clients. */
+/**
+ * Decodes request bodies: JSON (the default without a Content-Type), YAML, and the protobuf that typed clients send.
+ */
 import { parseJson as parseExactJson } from "../../../common/json.ts";
 import { parseYaml as parseManifests } from "../../../manifest/index.ts";
 import { decodeProtobuf, isProtobuf } from "../protobuf/envelope.ts";
@@ -39,13 +41,13 @@ function parse(bytes: Buffer, type: string): unknown {
   throw unsupported("application/json, application/yaml, application/vnd.kubernetes.protobuf");
 }
 
-/** The body's value; undefined for none. */
+/** Decodes the body. Returns undefined if it is empty. */
 export async function readValue(request: ApiRequest): Promise<unknown> {
   const bytes = await readBody(request);
   return bytes.length === 0 ? undefined : parse(bytes, mediaType(request));
 }
 
-/** The body of a PATCH: always JSON but for server-side apply, which is YAML. */
+/** Decodes the body of a PATCH: YAML for server-side apply, JSON otherwise. */
 export async function readPatch(request: ApiRequest): Promise<unknown> {
   const bytes = await readBody(request);
   if (mediaType(request) !== "application/apply-patch+yaml") {
@@ -59,7 +61,7 @@ export async function readPatch(request: ApiRequest): Promise<unknown> {
   return text.trimStart().startsWith("{") ? parseJson(bytes) : parseYaml(text)[0];
 }
 
-/** A patch of a type that exists but not for this resource, or of none that exists. */
+/** The 415 error for a patch type that is unknown, or that this resource does not support. */
 export const unsupportedPatch = (strategic: boolean, type = ""): StatusError => {
   if (!type.includes("patch+")) return new StatusError(415, "UnsupportedMediaType", "415: Unsupported Media Type", {});
   return unsupported(

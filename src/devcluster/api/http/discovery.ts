@@ -1,4 +1,4 @@
-/** Discovery: aggregated (what kubectl asks for first) and the older lists it falls back to. */
+/** API discovery: the aggregated form that kubectl requests first, and the legacy lists that it falls back to. */
 import { createHash } from "node:crypto";
 import type { Fields } from "../objects.ts";
 import { compareVersions } from "../resources/crd-view.ts";
@@ -15,7 +15,7 @@ interface Version {
   readonly views: readonly View[];
 }
 
-/** Groups in the order of registration, each with its versions in the order of stability. */
+/** The API groups in registration order, each with its versions from most to least stable. */
 function groupsOf(registry: Registry): Map<string, Version[]> {
   const groups = new Map<string, Version[]>();
   for (const view of registry.views()) {
@@ -113,7 +113,7 @@ function resourceList(version: Version): Fields {
   return { kind: "APIResourceList", apiVersion: "v1", groupVersion: groupVersion(version), resources };
 }
 
-/** The documents, made again when the registry changes. */
+/** Caches the discovery documents until the registry changes. */
 export class Discovery {
   readonly #registry: Registry;
   #generation = -1;
@@ -124,7 +124,7 @@ export class Discovery {
     this.#registry = registry;
   }
 
-  /** Answers a discovery path; false when the path is none. */
+  /** Serves a discovery path. Returns false for any other path. */
   serve(request: ApiRequest): boolean {
     const parts = request.path.split("/").filter((part) => part !== "");
     if (parts[0] !== "api" && parts[0] !== "apis") return false;

@@ -1,4 +1,4 @@
-/** Reads that a fault has see the past: as from a replica of a server that has not caught up. */
+/** Implements the `stale` fault: reads return old data, like an API server replica that lags behind. */
 import type { ApiState } from "../operations/context.ts";
 import { storageKey } from "../resources/definition.ts";
 import type { View } from "../resources/definition.ts";
@@ -6,13 +6,13 @@ import { notFound } from "../status.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import type { ApiRequest } from "./request.ts";
 
-/** The revision that a read lags behind to, where a fault wants it. */
+/** The revision `behind` changes ago, limited by the retained history. */
 function laggingRevision(state: ApiState, view: View, behind: number): number {
   const { history, revision } = state.database.store(view.definition);
   return Math.max(history.floor, revision - behind, 1);
 }
 
-/** The query of a list, which a fault may have see the past. */
+/** Rewrites a list's query to an older resourceVersion if the request has a `stale` fault. */
 export function lagging(state: ApiState, view: View, { mishaps, query }: ApiRequest): URLSearchParams {
   if (mishaps.behind === 0 || query.has("continue") || query.has("resourceVersionMatch")) return query;
   const past = new URLSearchParams(query);
@@ -21,7 +21,7 @@ export function lagging(state: ApiState, view: View, { mishaps, query }: ApiRequ
   return past;
 }
 
-/** The object as it was then, or 404. */
+/** Returns the object as of `behind` revisions ago, or throws 404. */
 export function readLagging(
   state: ApiState,
   view: View,

@@ -1,4 +1,4 @@
-/** Lists: a snapshot at one revision, in pages. */
+/** Serves paginated lists from a snapshot at one revision. */
 import type { Fields } from "../objects.ts";
 import { shownBytes, shownObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
@@ -30,7 +30,7 @@ function readToken(text: string): Token {
     const token = JSON.parse(decoded.toString("utf8")) as Token;
     if (typeof token.rv === "number" && typeof token.start === "string") return token;
   } catch {
-    // refused below like any other malformed token
+    // Rejected below, like any other malformed token.
   }
   const first = decoded[0] ?? 0;
   const shown = first < 0x7f && first > 0x20 ? String.fromCharCode(first) : `\\u${first.toString(16).padStart(4, "0")}`;
@@ -39,7 +39,7 @@ function readToken(text: string): Token {
   );
 }
 
-/** A number, or 400 (500 for watches, as the real server has it). */
+/** Parses a resourceVersion. An invalid one is a 400, or a 500 for watches, as in kube-apiserver. */
 export function readRevision(text: string, code: 400 | 500 = 400): number {
   if (/^\d+$/.test(text)) return Number(text);
   const message = `${code === 400 ? "invalid resource version: " : ""}resourceVersion: Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`;
@@ -58,7 +58,7 @@ const expired = (message: string, metadata: Fields = {}): StatusError =>
 const refusedOption = (field: string, why: string): StatusError =>
   optionsInvalid("ListOptions", fieldForbidden(field, why));
 
-/** The revision a list is read at, from its options; undefined = now. */
+/** The revision that the list options request, or undefined for the latest. */
 function wantedRevision(store: ResourceStore, query: URLSearchParams): number | undefined {
   const text = query.get("resourceVersion") ?? "";
   const match = query.get("resourceVersionMatch");
@@ -144,14 +144,14 @@ function cut(
   const metadata: Fields = view.definition.builtIn ? {} : { continue: "" };
   metadata["resourceVersion"] = String(revision);
   if (limit > 0 && next < to) {
-    // a key can be no prefix of another with a NUL behind it: the next page begins right behind the last one shown
+    // Appending NUL gives the smallest key after the last one returned, which is where the next page starts.
     metadata["continue"] = writeToken(revision, `${(records[next - 1] as StoredVersion).key}\0`);
     if (selection.everything) metadata["remainingItemCount"] = to - next;
   }
   return { revision, records: found, metadata };
 }
 
-/** The list document; items of built-in kinds come without kind and apiVersion. */
+/** Serializes a list. As in kube-apiserver, items of built-in kinds have no kind and apiVersion. */
 export function listBytes(view: View, page: Page): Buffer {
   const { definition } = view;
   const head = `{"kind":${JSON.stringify(definition.listKind)},"apiVersion":${JSON.stringify(view.apiVersion)},"metadata":${JSON.stringify(page.metadata)},"items":[`;

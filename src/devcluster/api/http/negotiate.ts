@@ -1,10 +1,10 @@
-/** What form of answer a client asks for by `Accept`. */
+/** Content negotiation: selects the response form from the `Accept` header. */
 import { StatusError } from "../status.ts";
 import type { ApiRequest } from "./request.ts";
 
 export type Form = "object" | "table" | "partial" | "partialList";
 
-/** The first acceptable form: plain JSON, a Table, or metadata only. A client that only takes protobuf gets JSON. */
+/** The first acceptable form: plain JSON, a Table, or metadata only. A client that accepts only protobuf gets JSON. */
 export function acceptedForm(request: ApiRequest): Form {
   const accept = request.raw.headers.accept ?? "*/*";
   let protobuf = false;

@@ -1,4 +1,4 @@
-/** OpenAPI, as small as kubectl's validation and `explain` allow: validation itself is the server's. */
+/** Minimal OpenAPI documents for kubectl's validation and `kubectl explain`. The server does the real validation. */
 import { createHash } from "node:crypto";
 import type { Fields } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
@@ -11,7 +11,7 @@ const pathOf = (apiVersion: string): string => (apiVersion.includes("/") ? `apis
 
 const parameter = (name: string): Fields => ({ name, in: "query", schema: { type: "string" } });
 
-/** `io.demo.v1.Widget`: group reversed, version, kind. */
+/** A schema name such as `io.demo.v1.Widget`: the reversed group, the version and the kind. */
 function schemaName(view: View): string {
   const group = view.group === "" ? "io.k8s.api.core" : view.group.split(".").toReversed().join(".");
   return `${group}.${view.version}.${view.definition.kind}`;
@@ -47,9 +47,9 @@ function documentOf(views: readonly View[]): Fields {
 }
 
 /**
- * OpenAPI v2 without a type: kubectl asks for it where v3 does not know a kind, as with `kind: List`, and checks nothing of a kind
- * that it does not name. It asks for protobuf alone; the fields of gnostic's openapi.v2.Document: 1 swagger, 2 info {1 title,
- * 2 version}.
+ * An empty OpenAPI v2 document. kubectl requests it for kinds that v3 lacks, such as `List`, and skips validation of
+ * kinds that it does not define. kubectl accepts only protobuf, with the fields of gnostic's openapi.v2.Document: 1
+ * swagger, 2 info {1 title, 2 version}.
  */
 const version2 = { swagger: "2.0", info: { title: "Kubernetes", version: "v1.37.2" }, paths: {}, definitions: {} };
 const VERSION2_PROTOBUF = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
@@ -71,7 +71,7 @@ export class OpenApi {
     this.#registry = registry;
   }
 
-  /** Answers a path below /openapi; false when it is none. */
+  /** Serves a path below /openapi. Returns false for any other path. */
   serve(request: ApiRequest): boolean {
     if (!request.path.startsWith("/openapi/")) return false;
     if (request.path === "/openapi/v2") {

@@ -1,4 +1,4 @@
-/** One request as the handlers see it. */
+/** The request context that handlers receive. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Mishaps } from "../faults/index.ts";
 import { StatusError } from "../status.ts";
@@ -9,15 +9,15 @@ export interface ApiRequest {
   readonly query: URLSearchParams;
   readonly raw: IncomingMessage;
   readonly response: ServerResponse;
-  /** `Warning:` headers of the answer. */
+  /** The `Warning:` headers to send with the response. */
   readonly warnings: string[];
-  /** What is to go wrong with it. */
+  /** The faults to inject into this request. */
   readonly mishaps: Mishaps;
 }
 
 const LIMIT = 3 * 1024 * 1024;
 
-/** Reads the body; refuses more than 3 MiB. */
+/** Reads the body. More than 3 MiB is rejected with 413. */
 export async function readBody(request: ApiRequest): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let size = 0;

@@ -1,4 +1,4 @@
-/** The verbs of a resource. */
+/** Handles the HTTP verbs on a resource. */
 import type { ApiObject } from "../objects.ts";
 import { asked } from "../admission/index.ts";
 import { remove, deleteOptions } from "../operations/delete.ts";
@@ -37,7 +37,7 @@ const includeOf = (query: URLSearchParams): IncludeObject => {
   return value === "None" || value === "Object" ? value : "Metadata";
 };
 
-/** Sends one object in the form the client wants. */
+/** Sends one object in the form that the client requested. */
 function sendObject(
   state: ApiState,
   request: ApiRequest,
@@ -172,7 +172,7 @@ async function deleteCollection(state: ApiState, request: ApiRequest, view: View
   const page = listPage(state, view, selectionOf(view, target, request.query), request.query);
   for (const { namespace, object } of page.records) {
     await asked(state, remove(state, view, namespace, object.metadata.name, options)).catch((error: unknown) => {
-      // gone in the meantime is as good as deleted
+      // Ignore an object that was deleted in the meantime.
       if (!(error instanceof StatusError) || error.code !== 404) throw error;
     });
   }
@@ -244,7 +244,7 @@ async function serveObject(
   }
 }
 
-/** Answers a request for a resource. */
+/** Serves a request for a resource or a collection. */
 export async function serveResource(
   state: ApiState,
   request: ApiRequest,

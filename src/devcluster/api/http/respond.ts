@@ -1,4 +1,4 @@
-/** Writing answers. */
+/** Helpers that write HTTP responses. */
 import { stringify } from "yaml";
 import type { Fields } from "../objects.ts";
 import { StatusError } from "../status.ts";
@@ -65,7 +65,7 @@ export const sendText = (
 
 export const pageNotFound = (request: ApiRequest): void => sendText(request, 404, "404 page not found\n");
 
-/** Answers an error: a Status, whatever went wrong. */
+/** Sends any error as a Status object. */
 export function sendError(request: ApiRequest, error: unknown): void {
   if (request.response.headersSent) {
     request.response.destroy();

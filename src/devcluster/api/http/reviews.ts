@@ -1,4 +1,4 @@
-/** Reviews of access and identity: whoever asks is the administrator of this cluster and may do everything. */
+/** Access reviews and identity reviews. Every client is a cluster administrator, so all access is allowed. */
 import { isFields, stringAt } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import { administrator } from "../operations/administrator.ts";
@@ -22,7 +22,7 @@ const discoveryPaths = [
 ];
 const publicPaths = ["/healthz", "/livez", "/readyz", "/version", "/version/"];
 
-/** What an administrator's roles add up to in a new cluster. */
+/** The combined RBAC rules of an administrator in a new cluster. */
 const rules: Fields = {
   resourceRules: [
     { verbs: ["*"], apiGroups: ["*"], resources: ["*"] },
@@ -79,7 +79,7 @@ function reviewAt(path: string): Review | undefined {
   return review?.group === match[1] && (review?.namespaced === true) === (match[2] !== undefined) ? review : undefined;
 }
 
-/** Answers a review or a request for a token; false when the path is neither. */
+/** Serves a review or a TokenRequest. Returns false for any other path. */
 export async function serveReview(state: ApiState, tokens: Tokens, request: ApiRequest): Promise<boolean> {
   if (request.method !== "POST") return false;
   const review = reviewAt(request.path);

@@ -1,4 +1,4 @@
-/** The scale subresource: an autoscaling/v1 Scale that stands for a number in the object. */
+/** The scale subresource, which exposes an object's replica count as an autoscaling/v1 Scale. */
 import { at, isFields, setOwn } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { shownObject } from "../operations/encode.ts";

@@ -1,4 +1,4 @@
-/** Which objects a list or watch means. */
+/** The namespace, label and field filters of a list or watch. */
 import type { ApiObject } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
 import { parseFieldSelector } from "../selectors/fields.ts";
@@ -11,7 +11,7 @@ export interface Selection {
   readonly namespace: string | undefined;
   readonly labels: LabelMatcher | undefined;
   readonly fields: FieldSelector | undefined;
-  /** Set when all objects of the range are meant. */
+  /** True if there is no label or field selector. */
   readonly everything: boolean;
 }
 

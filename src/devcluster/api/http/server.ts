@@ -1,4 +1,4 @@
-/** The HTTP server: routes a request to what answers it. */
+/** The embedded API's HTTP server: routes each request to its handler. */
 import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -38,7 +38,7 @@ export interface ServerParts {
   readonly faults: Faults;
   readonly counters: Counters;
   readonly log: (text: string) => void;
-  /** Whether the switchboard of faults answers over HTTP. */
+  /** Whether to serve the fault injection API at /faults. */
   readonly switchboard: boolean;
 }
 
@@ -58,13 +58,13 @@ function verbOf(request: Pick<ApiRequest, "method" | "query">, target: Target): 
   return target.name === undefined ? many : one;
 }
 
-/** `pods/status`, `ingresses.networking.k8s.io`. */
+/** The qualified resource name, such as `pods/status` or `ingresses.networking.k8s.io`. */
 function resourceOf(target: Target): string {
   const group = target.apiVersion.includes("/") ? (target.apiVersion.split("/")[0] ?? "") : "";
   return `${qualified(target.plural, group)}${target.subresource === "" ? "" : `/${target.subresource}`}`;
 }
 
-/** The request as rules of faults see it. */
+/** The request attributes that fault rules match. */
 function subjectOf(request: Pick<ApiRequest, "method" | "path" | "query">, line: string): Subject {
   const target = parseTarget(request.path);
   if (target === undefined) return { verb: "", resource: "", namespace: "", name: "", line };
@@ -72,7 +72,7 @@ function subjectOf(request: Pick<ApiRequest, "method" | "path" | "query">, line:
   return { verb: verbOf(request, target), resource: resourceOf(target), namespace, name, line };
 }
 
-/** Paths that are no resource. */
+/** Serves /version and the health endpoints. */
 function serveFixed(request: ApiRequest): boolean {
   switch (request.path) {
     case "/version":
@@ -106,7 +106,7 @@ function makeHandler(parts: ServerParts): (request: ApiRequest) => Promise<void>
   };
 }
 
-/** A server that does not listen yet. */
+/** Creates the server. The caller starts listening. */
 export function createApiServer(parts: ServerParts): Server {
   const handle = makeHandler(parts);
   const serve = async (raw: IncomingMessage, response: ServerResponse): Promise<void> => {

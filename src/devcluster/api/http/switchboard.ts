@@ -1,10 +1,10 @@
 /**
- * The switchboard of faults over HTTP, for tests whose API lives in another process. Only there when it was asked for at start;
- * its own requests never go wrong.
+ * The HTTP API for fault injection, for tests that run the embedded API in another process. It must be enabled at
+ * start, and its own requests never get faults.
  *
- *   GET    /faults            the rules that are on
- *   POST   /faults            a rule, or a list of them, turned on: answers their numbers
- *   DELETE /faults[/NUMBER]   one rule off, or everything
+ *   GET    /faults            lists the active rules
+ *   POST   /faults            activates a rule or a list of rules, and returns their IDs
+ *   DELETE /faults[/ID]       removes one rule, or all faults
  *   POST   /faults/drop-watches | expire-history | stall-watches | release-watches | seed?value=N
  */
 import type { FaultRule, Faults } from "../faults/index.ts";
@@ -44,7 +44,7 @@ function act(faults: Faults, request: ApiRequest, action: string): boolean {
   }
 }
 
-/** Answers a request below /faults; false when the path is another. */
+/** Serves a request below /faults. Returns false for any other path. */
 export async function serveSwitchboard(faults: Faults, request: ApiRequest): Promise<boolean> {
   const [, root, rest = "", ...more] = request.path.split("/");
   if (root !== "faults" || more.length > 0) return false;

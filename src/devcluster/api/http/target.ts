@@ -1,4 +1,4 @@
-/** What a path names: a resource, perhaps an object and a subresource of it. */
+/** Parses an API path into its resource, object name and subresource. */
 
 export interface Target {
   readonly apiVersion: string;
@@ -6,11 +6,11 @@ export interface Target {
   readonly plural: string;
   readonly name: string | undefined;
   readonly subresource: string;
-  /** The old form `/api/v1/watch/…`. */
+  /** The path has the deprecated form `/api/v1/watch/…`. */
   readonly watch: boolean;
 }
 
-/** Undefined for a path that is not of the form of a resource's. */
+/** Returns undefined if the path is not a resource path. */
 export function parseTarget(path: string): Target | undefined {
   let parts: string[];
   try {
@@ -26,7 +26,7 @@ export function parseTarget(path: string): Target | undefined {
   const watch = rest[0] === "watch";
   if (watch) rest = rest.slice(1);
   let namespace: string | undefined;
-  // `namespaces/x/y` is in a namespace; `namespaces/x` and its own subresources are the Namespace itself
+  // `namespaces/x/y` is a resource in namespace x, unless y is a subresource of the Namespace itself.
   if (
     rest[0] === "namespaces" &&
     rest.length > 2 &&

@@ -1,5 +1,5 @@
 /**
- * TokenRequest: tokens of service accounts. They are signed and a TokenReview knows them again; no request needs one here.
+ * Issues signed service account tokens (TokenRequest) that a TokenReview can verify. The API itself requires no token.
  */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
 import { asText, at, isFields, listAt, secondsTime, stringAt } from "../objects.ts";
@@ -32,7 +32,7 @@ export class Tokens {
     return `${text}.${this.#signature(text).toString("base64url")}`;
   }
 
-  /** The claims of a token that was signed here and is still valid. */
+  /** Verifies a token and returns its claims. Undefined if it is forged or expired, or its service account is gone. */
   #claims(token: string): Fields | undefined {
     const [head = "", body = "", signature = ""] = token.split(".");
     const given = Buffer.from(signature, "base64url");
@@ -46,7 +46,7 @@ export class Tokens {
     return stored?.object.metadata.uid === stringAt(account, "uid") ? claims : undefined;
   }
 
-  /** The status of a TokenReview. */
+  /** Builds the status of a TokenReview. */
   review(token: string, spec: unknown): Fields {
     const claims = this.#claims(token);
     if (claims === undefined) return { user: {}, error: "invalid bearer token" };
@@ -77,7 +77,7 @@ function claimsOf(state: ApiState, account: ApiObject, audiences: readonly strin
   };
 }
 
-/** Answers POST …/serviceaccounts/NAME/token; false when the path is another. */
+/** Serves POST …/serviceaccounts/NAME/token. Returns false for any other path. */
 export async function serveTokenRequest(state: ApiState, tokens: Tokens, request: ApiRequest): Promise<boolean> {
   const match = /^\/api\/v1\/namespaces\/([^/]+)\/serviceaccounts\/([^/]+)\/token$/.exec(request.path);
   if (match === null) return false;

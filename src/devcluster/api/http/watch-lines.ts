@@ -1,4 +1,4 @@
-/** The lines of a watch, each made once per change and view however many watch. */
+/** Serializes watch events. Each line is encoded once per change and API version, and shared by all watches. */
 import type { ApiObject } from "../objects.ts";
 import { shownBytes, shownObject } from "../operations/encode.ts";
 import type { View } from "../resources/definition.ts";
@@ -32,7 +32,7 @@ interface WithLines {
   [LINES]?: Map<View, Lines>;
 }
 
-/** The line of an event; the same bytes for all watches of the view. */
+/** Returns an event's JSON line, cached for all watches of the API version. */
 export function eventLine(view: View, event: WatchEvent): Buffer {
   const cache = ((event.stored as WithLines)[LINES] ??= new Map());
   let lines = cache.get(view);
@@ -40,7 +40,7 @@ export function eventLine(view: View, event: WatchEvent): Buffer {
   return (lines[event.type] ??= Buffer.concat([heads[event.type], shownBytes(view, event.stored), NEWLINE]));
 }
 
-/** The state before a change with the revision of the change: what a watch shows of an object that left its selection. */
+/** The old object with the new revision: the payload of the DELETED event when an object stops matching a selector. */
 function leaving(change: Change, before: StoredVersion): StoredVersion {
   let made = change.encodings.get(leaving) as StoredVersion | undefined;
   if (made === undefined) {
@@ -54,7 +54,7 @@ function leaving(change: Change, before: StoredVersion): StoredVersion {
   return made;
 }
 
-/** What a watch with this selection is told of a change; undefined = nothing. */
+/** The event that a change causes for a watch with these selectors, if any. */
 export function eventOf(view: View, change: Change, selection: Selection): WatchEvent | undefined {
   const { before, after, deleted } = change;
   if (selection.namespace !== undefined && view.definition.namespaced && after.namespace !== selection.namespace)

@@ -1,4 +1,6 @@
-/** Watches: changes from a revision on, one line of JSON each, until the client, its time limit or the server ends it. */
+/**
+ * Serves watches: streams changes as JSON lines until the client disconnects, the timeout expires or the server stops.
+ */
 import type { ServerResponse } from "node:http";
 import type { Fields } from "../objects.ts";
 import { shownObject } from "../operations/encode.ts";
@@ -23,12 +25,12 @@ export interface WatchOptions {
   readonly include: IncludeObject;
 }
 
-/** How often a watch that wants bookmarks gets one. */
+/** The interval between bookmark events. */
 const BOOKMARK_MS = 60_000;
-/** A client that reads nothing while so much waits for it is cut off; it resumes from its last revision. */
+/** A client with more unread bytes than this is disconnected. It can resume from its last revision. */
 const BACKLOG = 64 * 1024 * 1024;
 
-/** All watches that are open; faults act on them. */
+/** The open watches, for fault injection. */
 export class Watches {
   readonly #open = new Set<Watch>();
   #stalled = false;
@@ -46,18 +48,18 @@ export class Watches {
     this.#open.delete(watch);
   }
 
-  /** Cuts every watch in mid-stream. */
+  /** Closes every watch connection abruptly. */
   drop(): void {
     for (const watch of this.#open) watch.cut();
   }
 
-  /** Holds every event back until it is called with false. */
+  /** Buffers all events until this is called with false. */
   stall(on: boolean): void {
     this.#stalled = on;
     for (const watch of this.#open) watch.hold(on || watch.stalledBy !== undefined);
   }
 
-  /** Gives the watches that a rule held what they missed. */
+  /** Resumes the watches that a rule stalled, and sends their buffered events. */
   release(rule: number): void {
     for (const watch of this.#open) {
       if (watch.stalledBy !== rule) continue;
@@ -77,7 +79,7 @@ interface Plan {
 const refusedMatch = (why: string): StatusError =>
   optionsInvalid("ListOptions", fieldForbidden("resourceVersionMatch", why));
 
-/** What a watch begins with; "expired" when its revision is too old. */
+/** Computes a watch's initial events. Returns "expired" if its resourceVersion is too old. */
 function planOf(
   state: ApiState,
   options: WatchOptions,
@@ -116,7 +118,7 @@ export class Watch {
   #held: Buffer[] | undefined;
   #timers: NodeJS.Timeout[] = [];
   #stop: () => void = () => undefined;
-  /** The fault that holds this watch. */
+  /** The ID of the fault rule that stalls this watch. */
   stalledBy: number | undefined;
 
   constructor(state: ApiState, options: WatchOptions, response: ServerResponse) {
@@ -159,13 +161,13 @@ export class Watch {
     this.#response.once("close", this.#stop);
   }
 
-  /** Ends the connection without the end of the answer. */
+  /** Closes the connection without finishing the response. */
   cut(): void {
     this.#stop();
     this.#response.destroy();
   }
 
-  /** Holds back what comes from now on, or sends what was held. */
+  /** Starts buffering events, or stops and sends the buffered ones. */
   hold(on: boolean): void {
     const held = this.#held;
     if (on) this.#held ??= [];
@@ -249,7 +251,7 @@ const expiredLine = (wanted: string, oldest: number): Buffer =>
     })}\n`,
   );
 
-/** Answers a watch request; returns once it has begun. */
+/** Starts a watch, and returns while it continues to stream. */
 export function serveWatch(state: ApiState, request: ApiRequest, options: WatchOptions, watches: Watches): void {
   new Watch(state, options, request.response).start(request, watches);
 }

@@ -1,4 +1,4 @@
-/** Options of a write from its query. */
+/** Parses the options of a write request from its query. */
 import type { Fields } from "../objects.ts";
 import type { WriteOptions } from "../operations/context.ts";
 import { fieldForbidden, fieldNotSupported, fieldRequired, optionsInvalid } from "../status.ts";
@@ -6,7 +6,7 @@ import type { ApiRequest } from "./request.ts";
 
 type Kind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
 
-/** The options as webhooks are told them. */
+/** The options to pass to webhooks in the AdmissionReview. */
 function sentOptions(query: URLSearchParams): Fields {
   const sent: Fields = {};
   if (query.has("dryRun")) sent["dryRun"] = query.getAll("dryRun");

@@ -1,4 +1,4 @@
-/** Whoever reaches this API is its administrator. */
+/** The identity of every client of the embedded API. */
 export const administrator = {
   username: "kubernetes-admin",
   groups: ["system:masters", "system:authenticated"],

@@ -1,4 +1,4 @@
-/** Cluster IPs and node ports, each given once. */
+/** Allocates cluster IPs and node ports in sequence. */
 export class Allocator {
   #ip = 10;
   #port = 30_000;

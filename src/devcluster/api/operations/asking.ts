@@ -1,16 +1,17 @@
 /**
- * Operations that may have to ask: a write is a generator that yields its questions to the admission webhooks and goes on
- * with their answer. Code in this process runs it unasked and gets its result at once; requests run it asked (admission/).
+ * Connects write operations to admission. A write is a generator that yields admission requests (`Question`) and
+ * resumes with the mutated object. HTTP requests run it through the webhooks (admission/); in-process callers run it
+ * synchronously without them.
  */
 import type { ApiObject, Fields } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
 
-/** A subresource whose document is not the object itself: what webhooks are shown instead of it. */
+/** Converts between an object and the document of a subresource such as scale, which webhooks receive instead. */
 export interface Disguise {
   readonly subresource: string;
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
   show(object: ApiObject): Fields;
-  /** The object after a webhook changed what it was shown. */
+  /** Applies a webhook's changes to the subresource document back to the object. */
   read(object: ApiObject, shown: Fields): ApiObject;
 }
 
@@ -21,20 +22,20 @@ export interface Question {
   readonly subresource: string;
   readonly disguise: Disguise | undefined;
   readonly namespace: string;
-  /** "" while a generated name is not known, and for each object of a deleted collection. */
+  /** "" before generateName is resolved, and for the objects of a deletecollection request. */
   readonly name: string;
   readonly object: ApiObject | undefined;
   readonly old: ApiObject | undefined;
   readonly dryRun: boolean;
-  /** CreateOptions, UpdateOptions or DeleteOptions as they were sent. */
+  /** The request's CreateOptions, UpdateOptions or DeleteOptions. */
   readonly options: Fields;
   readonly warn: (text: string) => void;
 }
 
-/** Yields questions; the answer to a mutating one is the changed object, undefined where nothing was changed. */
+/** A write that yields admission requests. After a mutating one it resumes with the changed object, or undefined. */
 export type Asking<T> = Generator<Question, T, ApiObject | undefined>;
 
-/** Runs an operation without asking anybody. */
+/** Runs a write operation without calling webhooks. */
 export function unasked<T>(steps: Asking<T>): T {
   let step = steps.next();
   while (step.done !== true) step = steps.next(undefined);

@@ -1,7 +1,7 @@
 /**
- * What controllers of a real cluster do after a deletion: dependents follow their owner, `orphan` and
- * `foregroundDeletion` are worked off, namespaces and definitions lose their content first. Runs behind the request that
- * caused it, never inside.
+ * Garbage collection, as a cluster's controllers do it: deletes dependents, processes the `orphan` and
+ * `foregroundDeletion` finalizers, and empties deleted Namespaces and CRDs. It always runs after the request that
+ * caused it.
  */
 import type { ApiObject } from "../objects.ts";
 import { listAt } from "../objects.ts";
@@ -18,14 +18,14 @@ const isDefinition = (resource: ResourceName): boolean =>
 
 const CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
 
-/** Deletes a stored object as a client would, but that no webhook is asked. */
+/** Deletes a stored object like a client's DELETE, but without calling webhooks. */
 function deleteStored(state: ApiState, resource: ResourceName, stored: StoredVersion): void {
   const view = state.registry.storageView(resource.group, resource.plural);
   if (view === undefined) return;
   unasked(remove(state, view, stored.namespace, stored.object.metadata.name, defaultDeleteOptions));
 }
 
-/** After `owner` is gone: deletes what names it and has no other owner left. */
+/** Deletes the dependents of a deleted owner, unless they have another owner. */
 function collectDependents(state: ApiState, owner: ApiObject): void {
   const { uid, namespace } = owner.metadata;
   setImmediate(() => {
@@ -54,19 +54,19 @@ const withOwners = (
   return { ...object, metadata };
 };
 
-/** An owner that waits for its dependents may be done now. */
+/** Retries the deletion of an owner that may have been waiting for its dependents. */
 function retryOwner(state: ApiState, uid: string): void {
   const at = state.database.locate(uid);
   if (at !== undefined) continueDeletion(state, at.resource, at.key);
 }
 
-/** The aftermath of deletions of `state`. */
+/** The garbage collector's hooks for the delete operation. */
 export const aftermathOf = (state: () => ApiState): Aftermath => ({
   gone: (owner) => collectDependents(state(), owner),
   marked: (resource, key) => continueDeletion(state(), resource, key),
 });
 
-/** Deletes what names only owners that do not exist, a moment after it was written. */
+/** Deletes objects whose owners are all missing, shortly after they are written. */
 export function followOwners(state: ApiState): void {
   state.database.listen((resource, change) => {
     const references = change.deleted ? undefined : change.after.object.metadata.ownerReferences;
@@ -94,7 +94,7 @@ function retryDefinition(state: ApiState, gone: ApiObject): void {
   }
 }
 
-/** Works on an object that is marked as deleted: does what its finalizers stand for and removes it when none is left. */
+/** Processes the built-in finalizers of an object with a deletionTimestamp, and removes it when none is left. */
 function continueDeletion(state: ApiState, resource: ResourceName, key: string): void {
   setImmediate(() => {
     const store = state.database.store(resource);

@@ -1,4 +1,4 @@
-/** What every operation works with. */
+/** The shared state and the options of API operations. */
 import type { ApiObject, Fields } from "../objects.ts";
 import type { ResourceName } from "../status.ts";
 import type { Database } from "../storage/database.ts";
@@ -7,11 +7,11 @@ import type { RuleContext } from "../resources/definition.ts";
 import type { Allocator } from "./allocator.ts";
 import type { Disguise } from "./asking.ts";
 
-/** What goes on behind a deletion that was answered (see collector.ts). */
+/** Hooks that start garbage collection after a delete request (see collector.ts). */
 export interface Aftermath {
-  /** `owner` is gone. */
+  /** The object was removed. */
   gone(owner: ApiObject): void;
-  /** The object under `key` is marked as deleted. */
+  /** The object under `key` got a deletionTimestamp. */
   marked(resource: ResourceName, key: string): void;
 }
 
@@ -25,16 +25,16 @@ export interface ApiState {
   readonly uid: () => string;
 }
 
-/** Options of one write, as its query (or DeleteOptions) gave them. */
+/** The options of one write request. */
 export interface WriteOptions {
   readonly fieldManager: string;
   readonly fieldValidation: "Strict" | "Warn" | "Ignore";
   readonly dryRun: boolean;
   readonly force: boolean;
   readonly subresource: "" | "status";
-  /** Set where the request is for a document that stands for the object (scale). */
+  /** Set for a subresource with its own document type, such as scale. */
   readonly disguise?: Disguise;
-  /** The options as they were sent, for webhooks. */
+  /** The request's original options, for webhooks. */
   readonly sent: Fields;
   /** Collects `Warning:` headers. */
   readonly warn: (text: string) => void;

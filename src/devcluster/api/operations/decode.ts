@@ -1,4 +1,4 @@
-/** From a request's body to an object of a kind: strict check, pruning, defaults. */
+/** Decodes a request body to an object: checks for unknown fields, prunes them and applies defaults. */
 import { isFields } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
@@ -43,8 +43,8 @@ function decodeCustom(view: View, body: Fields, unknown: string[]): ApiObject {
 }
 
 /**
- * The object that `body` stands for in the view's version, with `kind` and `apiVersion` set. Unknown fields are refused, told or
- * dropped as `fieldValidation` says.
+ * Decodes `body` in the request's API version, and sets `kind` and `apiVersion`. `fieldValidation` decides whether
+ * unknown fields cause an error, a warning or nothing.
  */
 export function decode(view: View, body: unknown, options: WriteOptions, old?: ApiObject): ApiObject {
   if (!isFields(body)) throw badRequest(`couldn't get version/kind; json parse error: json: cannot unmarshal`);
@@ -81,7 +81,7 @@ export function reportUnknown(view: View, unknown: readonly string[], options: W
   for (const text of texts) options.warn(text);
 }
 
-/** Checks what a body says about itself against where it is sent. */
+/** Checks that a body's apiVersion, kind, namespace and name match the request's URL. */
 export function checkIdentity(view: View, body: unknown, namespace: string, name: string | undefined): void {
   if (!isFields(body)) return;
   const { apiVersion, kind } = body;

@@ -15,9 +15,9 @@ export interface DeleteOptions {
   readonly uid: string | undefined;
   readonly resourceVersion: string | undefined;
   readonly dryRun: boolean;
-  /** The options as they were sent, for webhooks. */
+  /** The request's original options, for webhooks. */
   readonly sent: Fields;
-  /** Part of a collection: webhooks are not told the name apart from the object. */
+  /** Part of a deletecollection request, for which the AdmissionReview has no name. */
   readonly collection: boolean;
   readonly warn: (text: string) => void;
 }
@@ -32,7 +32,7 @@ export const defaultDeleteOptions: DeleteOptions = {
   warn: () => undefined,
 };
 
-/** From a DeleteOptions body and the query. */
+/** Parses the options from a DeleteOptions body and the query. */
 export function deleteOptions(
   body: unknown,
   query: URLSearchParams,
@@ -62,7 +62,7 @@ export function deleteOptions(
 }
 
 export interface Deleted {
-  /** The object's last state (or its present one, where finalizers keep it). */
+  /** The object's last state, or its current one if finalizers keep it. */
   readonly stored: StoredVersion;
   readonly gone: boolean;
 }
@@ -95,7 +95,7 @@ function pendingFinalizers(view: View, object: ApiObject, options: DeleteOptions
   return [...finalizers];
 }
 
-/** A webhook can refuse a deletion; it cannot change what is deleted. */
+/** Yields the admission requests for a deletion. Webhooks can deny it, but cannot mutate the object. */
 function* askAbout(view: View, stored: StoredVersion, options: DeleteOptions): Asking<void> {
   const old = shownObject(view, stored);
   const question = {
@@ -115,7 +115,7 @@ function* askAbout(view: View, stored: StoredVersion, options: DeleteOptions): A
   yield { ...question, phase: "validating" };
 }
 
-/** Deletes an object, or marks it when something has to happen first. */
+/** Deletes an object, or sets its deletionTimestamp if it must be finalized first. */
 export function* remove(
   state: ApiState,
   view: View,
@@ -165,7 +165,10 @@ function markDeleted(
   return object;
 }
 
-/** Removes an object whose last finalizer went with this write; false where something else still keeps it. */
+/**
+ * Removes a terminating object after its last finalizer was removed. Returns false for a Namespace, which must be
+ * emptied first.
+ */
 export function completeDeletion(state: ApiState, view: View, stored: StoredVersion, last: ApiObject): boolean {
   if (view.definition.group === "" && view.definition.plural === "namespaces") return false;
   state.database.store(view.definition).remove(stored.key, last);

@@ -1,4 +1,4 @@
-/** What a view shows of a stored version: the object and its bytes, each made once. */
+/** Converts stored objects to the requested API version, and caches the result and its JSON. */
 import type { ApiObject } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
 import { applyDefaults, prune } from "../schema/structural.ts";
@@ -17,7 +17,7 @@ function convert(view: View, object: ApiObject): ApiObject {
     object.apiVersion === view.apiVersion ? object : (prune(object, view.schema, "", [], true) as ApiObject),
   );
   shown.apiVersion = view.apiVersion;
-  // a default that the schema gained later shows at once; other versions' defaults are not filled in on read
+  // A default added to the schema later appears on read, but only in the stored API version.
   if (object.apiVersion === view.apiVersion) applyDefaults(shown, view.schema);
   return shown;
 }
@@ -32,22 +32,22 @@ function encodingOf(view: View, stored: StoredVersion): Encoding {
   return encoding;
 }
 
-/** The object in the view's version. Not to be changed. */
+/** The object in the view's API version. Do not modify it. */
 export const shownObject = (view: View, stored: StoredVersion): ApiObject => encodingOf(view, stored).object;
 
-/** Its JSON. */
+/** The JSON of `shownObject`. */
 export function shownBytes(view: View, stored: StoredVersion): Buffer {
   const encoding = encodingOf(view, stored);
   return (encoding.bytes ??= Buffer.from(JSON.stringify(encoding.object)));
 }
 
-/** The object as it is stored. */
+/** Converts an object to its storage version. */
 export function toStored(view: View, object: ApiObject): ApiObject {
   if (view.toStored !== undefined) return view.toStored(object);
   if (view.definition.builtIn || view.version === view.definition.storageVersion) return object;
   return { ...object, apiVersion: `${view.definition.group}/${view.definition.storageVersion}` };
 }
 
-/** An object of one version as another version of the same resource shows it. */
+/** Converts an object between two API versions of the same resource. */
 export const convertedObject = (from: View, to: View, object: ApiObject): ApiObject =>
   shownObject(to, storedVersion("", toStored(from, object), 0));

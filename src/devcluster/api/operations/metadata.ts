@@ -1,4 +1,4 @@
-/** The server's part of metadata, and what is demanded of the client's. */
+/** Sets the server-managed metadata fields, and validates the client's. */
 import type { ApiObject, Metadata } from "../objects.ts";
 import { isFields, secondsTime } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
@@ -8,7 +8,7 @@ import type { ApiState } from "./context.ts";
 
 const ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 
-/** Drops what a client may not say of an object that is to be created; its namespace is the URL's. */
+/** Removes the server-managed fields from a new object's metadata, and sets the namespace from the URL. */
 export function draftMetadata(view: View, given: Metadata, namespace: string): Metadata {
   const metadata: Metadata = { ...given };
   const ours = [
@@ -24,7 +24,7 @@ export function draftMetadata(view: View, given: Metadata, namespace: string): M
   return metadata;
 }
 
-/** Fills in what creation gives: name, uid, times. */
+/** Sets a new object's generated name, uid, creationTimestamp and generation. */
 export function initialMetadata(view: View, given: Metadata, namespace: string, state: ApiState): Metadata {
   const metadata = draftMetadata(view, given, namespace);
   if (!metadata.name && metadata.generateName) {
@@ -38,7 +38,7 @@ export function initialMetadata(view: View, given: Metadata, namespace: string, 
   return metadata;
 }
 
-/** The new metadata of an existing object: the server's fields stay as they were. */
+/** The metadata for an update: the client's, with the server-managed fields of the old object. */
 export function keptMetadata(given: Metadata, old: Metadata): Metadata {
   const metadata: Metadata = { ...given, name: old.name };
   const keep = [
@@ -73,7 +73,7 @@ const QUALIFIED_TEXT =
 const LABEL_VALUE_TEXT =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
-/** What is wrong with a DNS-1123 subdomain; undefined when nothing is. */
+/** Validates a DNS-1123 subdomain. Returns the error message, or undefined. */
 export function subdomainFault(name: string): string | undefined {
   if (name.length > 253) return "must be no more than 253 bytes";
   return SUBDOMAIN.test(name) ? undefined : SUBDOMAIN_TEXT;
@@ -84,10 +84,10 @@ export function labelFault(name: string): string | undefined {
   return LABEL.test(name) ? undefined : LABEL_TEXT;
 }
 
-/** DNS-1035: begins with a letter. */
+/** Whether the name is a DNS-1035 label, which must start with a letter. */
 export const isLabel1035 = (name: string): boolean => name.length <= 63 && LABEL_1035.test(name);
 
-/** What is wrong with the key of a label or annotation. */
+/** Validates a label or annotation key. Returns the error message, or undefined. */
 export function qualifiedNameFault(key: string): string | undefined {
   const slash = key.indexOf("/");
   const prefix = slash === -1 ? undefined : key.slice(0, slash);
@@ -177,7 +177,7 @@ function finalizerErrors(metadata: Metadata, old: Metadata | undefined): FieldEr
   return errors;
 }
 
-/** A name that only has to stand in a path. */
+/** Validates a name that only needs to be a valid URL path segment. */
 function pathErrors(name: string): FieldError[] {
   if (name === "." || name === "..") return [fieldInvalid("metadata.name", name, `may not be '${name}'`)];
   return ["/", "%"]

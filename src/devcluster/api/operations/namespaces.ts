@@ -1,11 +1,11 @@
-/** Namespaces: creating in a missing or terminating one is refused; a deleted one takes its content along. */
+/** The NamespaceLifecycle admission check. */
 import type { ResourceDefinition } from "../resources/definition.ts";
 import { StatusError, notFound, qualified } from "../status.ts";
 import type { ApiState } from "./context.ts";
 
 export const namespaces = { group: "", plural: "namespaces" } as const;
 
-/** Refuses to create in a namespace that is missing or going. */
+/** Rejects creating an object in a missing or terminating namespace. */
 export function checkNamespace(state: ApiState, resource: ResourceDefinition, namespace: string, name: string): void {
   const stored = state.database.store(namespaces).get(namespace);
   if (stored === undefined) throw notFound(namespaces, namespace);

@@ -1,4 +1,4 @@
-/** metadata.managedFields of a write. */
+/** Maintains metadata.managedFields on writes. */
 import { FieldSetBuilder } from "../apply/field-set.ts";
 import type { FieldSet } from "../apply/field-set.ts";
 import { readManagers, writeManagers } from "../apply/managers.ts";
@@ -21,7 +21,7 @@ const pathSet = (...paths: readonly (readonly string[])[]): FieldSet => {
 const nothing = pathSet();
 const statusFields = pathSet(["f:status"]);
 
-/** Fields that a write to the endpoint leaves alone and so cannot own. */
+/** The fields that a write to this endpoint ignores, and so cannot own. */
 function resetFields(view: View, subresource: string): FieldSet {
   if (subresource === "status") {
     const paths = [...view.type.fields.keys()].filter((name) => name !== "status").map((name) => [`f:${name}`]);
@@ -31,7 +31,7 @@ function resetFields(view: View, subresource: string): FieldSet {
   return view.definition.status ? statusFields : nothing;
 }
 
-/** What an object of this kind is before anything is written to it. */
+/** The zero value of the kind, against which a create is compared. */
 function emptyObject(view: View): unknown {
   const head = { apiVersion: view.apiVersion, kind: view.definition.kind };
   if (view.schema !== undefined) return head;
@@ -60,7 +60,7 @@ function writeOf(
   };
 }
 
-/** Sets the managed fields of `object`, which replaces `old`, in place. */
+/** Sets `object`'s managedFields in place, for a create or for an update of `old`. */
 export function ownUpdate(
   view: View,
   old: ApiObject | undefined,
@@ -75,7 +75,7 @@ export function ownUpdate(
     delete object.metadata.managedFields;
     return;
   }
-  // what the client sends as managedFields is taken over (a JSON patch may rewrite it), else the old ones stand
+  // managedFields that the client sends replace the stored ones, so that a JSON patch can rewrite them.
   const write = writeOf(view, sent === undefined ? old : object, state, options, false);
   const managers = updateManagers(old ?? emptyObject(view), object, write);
   const entries = writeManagers(managers);
@@ -112,7 +112,10 @@ function conflictStatus(error: ApplyConflict): StatusError {
   });
 }
 
-/** The object after a server-side apply of `config` onto `live`, managed fields included. `sentNamespace`: as the client wrote it, for messages. */
+/**
+ * Returns the object after a server-side apply of `config` to `live`, including its managedFields. `sentNamespace` is
+ * the namespace in the request body, for error messages.
+ */
 export function applyOnto(
   view: View,
   live: ApiObject | undefined,

@@ -1,4 +1,4 @@
-/** All checks of an object that is about to be stored; throws 422. */
+/** Validates an object before it is stored. Failures are thrown as 422. */
 import { asText, at } from "../objects.ts";
 import type { ApiObject } from "../objects.ts";
 import type { RuleContext, View } from "../resources/definition.ts";
@@ -7,7 +7,7 @@ import { fieldInvalid, invalid } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import { metadataErrors } from "./metadata.ts";
 
-/** The numbers behind a custom resource's scale subresource. */
+/** Validates the replica counts that a custom resource's scale subresource points to. */
 function scaleErrors(view: View, object: ApiObject): FieldError[] {
   const { scale } = view.definition;
   const errors: FieldError[] = [];

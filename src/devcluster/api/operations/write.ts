@@ -1,4 +1,7 @@
-/** Create, update and patch: decode, default, own, ask the webhooks, validate, store. */
+/**
+ * Create, update and patch. Each decodes, applies defaults, tracks field ownership, runs admission, validates and
+ * stores.
+ */
 import type { Asking, Question } from "./asking.ts";
 import { applyOnto, ownUpdate } from "./ownership.ts";
 import type { ApiState, WriteOptions } from "./context.ts";
@@ -35,14 +38,14 @@ export interface Written {
 
 const store = (state: ApiState, view: View) => state.database.store(view.definition);
 
-/** The stored object, or 404. */
+/** Returns the stored object, or throws 404. */
 export function read(state: ApiState, view: View, namespace: string, name: string): StoredVersion {
   const stored = store(state, view).get(storageKey(view.definition, namespace, name));
   if (stored === undefined) throw notFound(view.definition, name);
   return stored;
 }
 
-/** What webhooks are asked about a write; without an answer a question changes nothing. */
+/** Builds the admission request for a write. */
 function questionOf(
   view: View,
   options: WriteOptions,
@@ -53,7 +56,7 @@ function questionOf(
   return { view, subresource, disguise, dryRun, options: sent, warn, ...about };
 }
 
-/** Decodes what a mutating webhook made of an object. */
+/** Decodes the object that a mutating webhook returned. */
 const decodeMutated = (view: View, mutated: ApiObject, options: WriteOptions, old?: ApiObject): ApiObject =>
   decode(view, mutated, { ...options, fieldValidation: "Ignore" }, old);
 
@@ -70,7 +73,7 @@ export function* create(
   return yield* finishCreate(state, view, namespace, object, options);
 }
 
-/** What a webhook sees of an object that is about to be created: nothing that the server will give it. */
+/** Runs mutating admission on a new object, before the server sets its uid and other fields. */
 function* mutatedDraft(view: View, namespace: string, draft: ApiObject, options: WriteOptions): Asking<ApiObject> {
   const mutated = yield questionOf(view, options, {
     phase: "mutating",
@@ -125,10 +128,10 @@ function* finishCreate(
   return { stored: store(state, view).put(key, toStored(view, object)), created: true };
 }
 
-/** How often a write without a resourceVersion begins again because another came between. */
+/** How often a write without a resourceVersion is attempted when concurrent writes conflict with it. */
 const ATTEMPTS = 5;
 
-/** Runs an attempt until nobody changed the object while the webhooks were asked. */
+/** Retries a write if the object changed while the webhooks were called. */
 function* settled(view: View, name: string, attempt: () => Asking<Written | undefined>): Asking<Written> {
   for (let i = 0; i < ATTEMPTS; i++) {
     const written = yield* attempt();
@@ -177,7 +180,7 @@ function* replace(
   return yield* finishUpdate(state, view, stored, object, options);
 }
 
-/** What a PATCH makes of the current object. */
+/** Applies a PATCH body to the current object. */
 export type PatchFunction = (current: ApiObject) => unknown;
 
 /** Patches an existing object (JSON, merge or strategic merge). */
@@ -198,7 +201,7 @@ export function* patch(
   });
 }
 
-/** A patch whose result does not decode is invalid, where a body that does not is a bad request. */
+/** Decodes a patched object. As in kube-apiserver, a failure is 422 Invalid, not 400 as for a request body. */
 function decodePatched(view: View, body: unknown, options: WriteOptions, old: ApiObject): ApiObject {
   try {
     return decode(view, body, options, old);
@@ -238,7 +241,7 @@ export function* apply(
   return yield* settled(view, name, () => applyOnce(state, view, namespace, sent, options));
 }
 
-/** An applied configuration; `namespace` as the client wrote it. */
+/** A server-side apply configuration. `namespace` is the one in the request body. */
 interface SentConfiguration {
   readonly named: ApiObject;
   readonly namespace: string;
@@ -270,7 +273,7 @@ function* applyOnce(
   return yield* finishUpdate(state, view, stored, object, options, applied.metadata.managedFields ?? []);
 }
 
-/** The parts that the endpoint does not write are the old ones. */
+/** Restores the old values of the fields that this endpoint (main or /status) does not write. */
 function writable(view: View, object: ApiObject, old: ApiObject, subresource: string): ApiObject {
   if (!view.definition.status) return object;
   if (subresource === "") {
@@ -317,7 +320,7 @@ function checkPreconditions(view: View, object: ApiObject, old: ApiObject): void
 const withoutTimes = (entries: readonly ManagedFieldsEntry[] | undefined): unknown =>
   entries?.map(({ time: _time, ...rest }) => rest);
 
-/** Whether nothing but time stamps of managed fields differs. */
+/** Whether the objects differ only in resourceVersion and managedFields timestamps. */
 function unchanged(object: ApiObject, old: ApiObject): boolean {
   const { metadata: a, ...restA } = object;
   const { metadata: b, ...restB } = old;
@@ -337,7 +340,9 @@ function contentChanged(view: View, object: ApiObject, old: ApiObject): boolean 
   return !deepEqual(strip(object), strip(old));
 }
 
-/** Stores the new state; undefined when the stored one changed while webhooks were asked. */
+/**
+ * Admits, validates and stores an update. Returns undefined if the stored object changed while webhooks were called.
+ */
 function* finishUpdate(
   state: ApiState,
   view: View,
@@ -360,7 +365,7 @@ function* finishUpdate(
     object = writable(view, decodeMutated(view, mutated, options, old), old, options.subresource);
     object = { ...object, metadata: keptMetadata(object.metadata, old.metadata) };
   }
-  // after it: what the server allocates is nobody's
+  // This runs after ownership is recorded, so that no manager owns server-allocated values.
   definition.rules.prepareUpdate?.(object, old, context);
   if (definition.generation && contentChanged(view, object, old)) {
     object.metadata.generation = (old.metadata.generation ?? 0) + 1;

@@ -2,7 +2,7 @@
 import { deepCopy, deepEqual, isFields, setOwn } from "../objects.ts";
 import { StatusError, badRequest } from "../status.ts";
 
-/** A `test` that fails, or a path that does not exist. `cause`: which one, for those who are told. */
+/** The error for a failed `test` or a missing path. The detail is in `cause`, not in the message for clients. */
 const rejected = (why?: string): StatusError =>
   Object.assign(new StatusError(422, "Invalid", "the server rejected our request due to an error in our request", {}), {
     cause: why,
@@ -68,7 +68,7 @@ function remove(root: Root, path: readonly string[]): void {
   else throw rejected();
 }
 
-/** The patched value; nothing of `target` is changed. */
+/** Returns the patched value without modifying `target`. */
 export function jsonPatch(target: unknown, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw badRequest("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
   const root: Root = { value: deepCopy(target) };

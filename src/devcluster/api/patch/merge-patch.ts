@@ -2,7 +2,7 @@
 import { isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 
-/** The patched value; nothing of `target` is changed. */
+/** Returns the patched value without modifying `target`. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
   if (!isFields(patch)) return patch;
   const result: Fields = isFields(target) ? { ...target } : {};

@@ -1,4 +1,7 @@
-/** Strategic merge patch: merge patch in which lists of built-in kinds merge by key, with `$patch` and its relatives. */
+/**
+ * Strategic merge patch: a merge patch that merges lists of built-in kinds by key, and supports directives such as
+ * `$patch`.
+ */
 import { deepEqual, isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { ListNode, TypeNode } from "../schema/type-node.ts";
@@ -8,7 +11,7 @@ import { StatusError } from "../status.ts";
 const DELETE_FROM = "$deleteFromPrimitiveList/";
 const ORDER = "$setElementOrder/";
 
-/** `a:1 b:x`: the inside of a map as Go prints it. */
+/** Formats a map's entries as Go does: `a:1 b:x`. */
 const goMap = (value: unknown): string =>
   isFields(value)
     ? Object.keys(value)
@@ -20,7 +23,7 @@ const goMap = (value: unknown): string =>
 const missingKey = (key: string, item: unknown): StatusError =>
   new StatusError(500, "", `map: map[${goMap(item)}] does not contain declared merge key: ${key}`);
 
-/** The patched value; nothing of `target` is changed. */
+/** Returns the patched value without modifying `target`. */
 export function strategicMerge(target: unknown, patch: unknown, node: TypeNode): unknown {
   if (!isFields(patch)) return patch;
   const directive = patch["$patch"];
@@ -59,7 +62,7 @@ function mergeMaps(target: Fields, patch: Fields, node: TypeNode): Fields {
     const list = own(result, name);
     const order = own(patch, key);
     if (type?.kind !== "list" || type.mergeKey === undefined || !Array.isArray(list) || !Array.isArray(order)) continue;
-    // without an order of its own a patched list begins with the patch's items
+    // Without `$setElementOrder`, the order of the patch's own items applies.
     if (key === name && Object.hasOwn(patch, `${ORDER}${name}`)) continue;
     setOwn(result, name, inOrder(list, order, type, listAt(target, name)));
   }
@@ -111,7 +114,7 @@ function mergeLists(live: readonly unknown[], patch: readonly unknown[], node: L
   return result;
 }
 
-/** Items that the order names stand in its order; live items it does not name keep their place before their successors. */
+/** Sorts the items that `order` lists. Other live items stay before the items that they preceded. */
 function inOrder(
   list: readonly unknown[],
   order: readonly unknown[],

@@ -18,7 +18,7 @@ function typeOf(apiVersion: string, kind: string): StructNode | undefined {
   }
 }
 
-/** The JSON form of a protobuf body. */
+/** Decodes a protobuf request body to its JSON form. */
 export function decodeProtobuf(bytes: Buffer): Fields {
   if (!isProtobuf(bytes)) throw badRequest("provided data does not appear to be a protobuf message");
   try {

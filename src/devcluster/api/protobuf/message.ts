@@ -1,4 +1,4 @@
-/** Messages of the built-in types, read by the field numbers of their type tree into the JSON form. */
+/** Decodes protobuf messages of built-in types to JSON, using the field numbers in their type trees. */
 import { setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { ScalarType, StructNode, TypeNode } from "../schema/type-node.ts";
@@ -8,7 +8,7 @@ import type { WireValue } from "./wire.ts";
 const asText = (value: WireValue): string => (Buffer.isBuffer(value) ? value.toString("utf8") : String(value));
 const asNumber = (value: WireValue): number => (Buffer.isBuffer(value) ? 0 : Number(BigInt.asIntN(64, value)));
 
-/** Time{1 seconds, 2 nanos}; an empty message is no time. */
+/** Decodes Time{1 seconds, 2 nanos}. An empty message means unset. */
 function timeOf(value: WireValue, micro: boolean): string | undefined {
   if (!Buffer.isBuffer(value) || value.length === 0) return undefined;
   const fields = readFields(value);
@@ -19,7 +19,7 @@ function timeOf(value: WireValue, micro: boolean): string | undefined {
   return micro ? `${whole}.${String(Math.floor(number(2) / 1000)).padStart(6, "0")}Z` : `${whole}Z`;
 }
 
-/** IntOrString{1 type, 2 intVal, 3 strVal}. */
+/** Decodes IntOrString{1 type, 2 intVal, 3 strVal}. */
 function intOrString(value: WireValue): unknown {
   if (!Buffer.isBuffer(value)) return asNumber(value);
   const fields = readFields(value);
@@ -54,7 +54,7 @@ function readValue(value: WireValue, node: TypeNode): unknown {
   if (node.kind === "scalar") return readScalar(value, node.type);
   if (!Buffer.isBuffer(value)) return undefined;
   if (node.kind === "struct") return readMessage(value, node);
-  // a raw extension: {1 raw}
+  // RawExtension{1 raw}
   const raw = bytesField(readFields(value), 1);
   return raw === undefined ? undefined : (JSON.parse(raw.toString("utf8")) as unknown);
 }
@@ -74,7 +74,7 @@ interface OwnField {
 
 const ownFields = new WeakMap<StructNode, ReadonlyMap<number, OwnField>>();
 
-/** The struct's fields by number, without those of inlined structs (whose numbers are their own). */
+/** The struct's fields by protobuf number, except those of inlined structs, which are numbered separately. */
 function fieldsByNumber(node: StructNode): ReadonlyMap<number, OwnField> {
   let known = ownFields.get(node);
   if (known === undefined) {
@@ -86,7 +86,7 @@ function fieldsByNumber(node: StructNode): ReadonlyMap<number, OwnField> {
   return known;
 }
 
-/** A message as the JSON object that it stands for. */
+/** Decodes a message to its JSON form. */
 export function readMessage(bytes: Buffer, node: StructNode): Fields {
   const byNumber = fieldsByNumber(node);
   const result: Fields = {};

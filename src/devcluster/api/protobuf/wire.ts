@@ -1,4 +1,4 @@
-/** The protobuf wire format, reading only. */
+/** A reader for the protobuf wire format. */
 
 export type WireValue = bigint | Buffer;
 
@@ -39,7 +39,7 @@ class Cursor {
   }
 }
 
-/** The fields of a message in their order. Throws RangeError for bytes that are no message. */
+/** Reads a message's fields in order. Throws RangeError if the bytes are malformed. */
 export function readFields(bytes: Buffer): readonly WireField[] {
   const cursor = new Cursor(bytes);
   const fields: WireField[] = [];
@@ -66,7 +66,7 @@ export function readFields(bytes: Buffer): readonly WireField[] {
   return fields;
 }
 
-/** The last value of a field that is written as bytes. */
+/** The last value of a length-delimited field. */
 export function bytesField(fields: readonly WireField[], number: number): Buffer | undefined {
   const value = fields.findLast((field) => field.number === number)?.value;
   return Buffer.isBuffer(value) ? value : undefined;

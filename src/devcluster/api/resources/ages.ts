@@ -1,4 +1,4 @@
-/** Times as tables show them: `3m10s`, `5d`, `<unknown>`. */
+/** Formats the Age column of tables: `3m10s`, `5d`, `<unknown>`. */
 
 /** A duration in the short form that kubectl prints. */
 export function shortDuration(ms: number): string {
@@ -20,7 +20,7 @@ export function shortDuration(ms: number): string {
   return `${years}y`;
 }
 
-/** Age of a time stamp; `<unknown>` when there is none. */
+/** The age of a timestamp, or `<unknown>` if it is missing. */
 export function age(time: unknown, now: number): string {
   if (typeof time !== "string" || time === "") return "<unknown>";
   const at = Date.parse(time);

@@ -1,4 +1,4 @@
-/** The built-in resources, in the order of discovery. */
+/** Builds the definitions and API versions of the built-in resources. */
 import { builtinType } from "../schema/compact-types.ts";
 import { metadataFields } from "../selectors/fields.ts";
 import type { FieldReader } from "../selectors/fields.ts";
@@ -68,7 +68,7 @@ function viewOf(shape: Shape): View {
   };
 }
 
-/** events.k8s.io/v1: the stored core Event in its newer shape. */
+/** Serves the stored core Events as events.k8s.io/v1. */
 function newEvents(core: View): View {
   const fields = new Map(metadataFields);
   for (const path of core.fieldReaders.keys()) {
@@ -93,7 +93,7 @@ function newEvents(core: View): View {
   };
 }
 
-/** All built-in views but CustomResourceDefinition's (see crd-view.ts). */
+/** The API versions of all built-in resources except CustomResourceDefinition (see crd-definition.ts). */
 export function builtInViews(): readonly View[] {
   const views = shapes.map(viewOf);
   const core = views.find((view) => view.definition.kind === "Event");

@@ -1,4 +1,4 @@
-/** Serves what CustomResourceDefinitions define: follows their store, keeps views registered and conditions up to date. */
+/** The CRD controller: watches CustomResourceDefinitions, registers their API versions and updates their conditions. */
 import { secondsTime } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { defaultWriteOptions } from "../operations/context.ts";
@@ -23,7 +23,7 @@ interface Condition {
   readonly observedGeneration?: number;
 }
 
-/** Which name of the definition another one of its group has already; undefined for none. */
+/** Finds a name conflict with another CRD of the same group. */
 function clash(state: ApiState, object: ApiObject): Pick<Condition, "reason" | "message"> | undefined {
   const spec = specOf(object);
   for (const record of state.database.store(customResourceDefinitions).records()) {
@@ -74,7 +74,7 @@ function acceptedStatus(state: ApiState, object: ApiObject): Fields {
   return { conditions, acceptedNames: refused === undefined ? spec.names : { plural: "", kind: "" }, storedVersions };
 }
 
-/** The conditions as they must be; undefined when they are so already. */
+/** The status that the CRD should have, or undefined if it is up to date. */
 function wantedStatus(state: ApiState, object: ApiObject): Fields | undefined {
   const status = object["status"] as { conditions?: Condition[] | null; storedVersions?: string[] } | undefined;
   const storage = specOf(object).versions.find((version) => version.storage)?.name ?? "";
@@ -102,10 +102,10 @@ const isEstablished = (object: ApiObject): boolean => {
   );
 };
 
-/** Whose the conditions are. */
+/** The write options for the status, with kube-apiserver as the field manager. */
 const writer = { ...defaultWriteOptions, fieldManager: "kube-apiserver", subresource: "status" } as const;
 
-/** Starts following; the views of established definitions are in the registry from then on. */
+/** Starts the CRD controller, which registers the API versions of every established CRD. */
 export function followDefinitions(state: ApiState): void {
   const store = state.database.store(customResourceDefinitions);
   const served = new Map<string, readonly View[]>();
@@ -127,7 +127,7 @@ export function followDefinitions(state: ApiState): void {
     }
     if (isEstablished(object)) serve(key, viewsOf(object));
     const status = wantedStatus(state, object);
-    // the condition is a write of its own, after the one that is being told now
+    // Update the status in a separate write, after the current one has notified its listeners.
     if (status !== undefined) setImmediate(() => refresh(key));
   });
   const refresh = (key: string): void => {

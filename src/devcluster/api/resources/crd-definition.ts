@@ -1,4 +1,4 @@
-/** The resource customresourcedefinitions itself. */
+/** The built-in resource `customresourcedefinitions`. */
 import { anyNode } from "../schema/type-node.ts";
 import type { StructNode, TypeNode } from "../schema/type-node.ts";
 import { objectMetaType } from "../schema/compact-types.ts";
@@ -11,7 +11,7 @@ import { rulesOf } from "./rules/index.ts";
 const text: TypeNode = { kind: "scalar", type: "string" };
 const flag: TypeNode = { kind: "scalar", type: "bool" };
 
-/** `always`: fields that are written even when they are empty. */
+/** `always` lists the fields that are serialized even when empty. */
 const struct = (name: string, fields: Record<string, TypeNode>, always: readonly string[] = []): StructNode => ({
   kind: "struct",
   name,
@@ -112,7 +112,7 @@ const type = struct("CustomResourceDefinition", { metadata: objectMetaType, spec
   "status",
 ]);
 
-/** The view of apiextensions.k8s.io/v1. */
+/** The API version apiextensions.k8s.io/v1. */
 export const definitionView: View = {
   definition: {
     group: "apiextensions.k8s.io",

@@ -1,4 +1,4 @@
-/** CustomResourceDefinition specs as stored. */
+/** The types of a stored CustomResourceDefinition's spec. */
 import type { ApiObject } from "../objects.ts";
 import type { StructuralSchema } from "../schema/structural.ts";
 
@@ -48,7 +48,7 @@ export interface DefinitionSpec {
 
 export const specOf = (object: ApiObject): DefinitionSpec => object["spec"] as DefinitionSpec;
 
-/** `.spec.a` and `.spec.list[0].b` as keys; the simple paths that printer columns and scale use. */
+/** Splits a simple JSONPath such as `.spec.list[0].b` into keys. */
 export function jsonPathKeys(path: string): readonly string[] {
   return [...path.matchAll(/\.([^.[\]'"\\]+)|\[['"]?([^\]'"]+)['"]?\]|\.((?:\\.|[^.[\]])+)/g)].map((m) =>
     (m[1] ?? m[2] ?? m[3] ?? "").replaceAll("\\", ""),

@@ -1,4 +1,4 @@
-/** Views made from a CustomResourceDefinition. */
+/** Builds the served API versions (views) of a CustomResourceDefinition. */
 import { asText, isFields } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { customResourceType } from "../schema/structural.ts";
@@ -46,7 +46,7 @@ function columnsOf(version: DefinitionVersion): readonly Column[] {
   return [nameColumn, ...more];
 }
 
-/** The schema with what every object has, for `kubectl explain`. */
+/** Adds apiVersion, kind and metadata to the schema, for `kubectl explain`. */
 function openApiOf(version: DefinitionVersion): Fields {
   const schema = (version.schema?.openAPIV3Schema ?? {}) as Fields;
   const properties = isFields(schema["properties"]) ? schema["properties"] : {};
@@ -77,7 +77,7 @@ function fieldReaders(version: DefinitionVersion): View["fieldReaders"] {
   return readers;
 }
 
-/** The views of all served versions; [] while nothing is served. The storage version's comes first. */
+/** The views of all served versions, with the storage version first. */
 export function viewsOf(object: ApiObject): readonly View[] {
   const spec = specOf(object);
   const storage = spec.versions.find((version) => version.storage) ?? spec.versions[0];
@@ -152,7 +152,7 @@ const newest = (versions: readonly string[], own: string, group: string, kind: s
   return best === undefined || best === own ? "" : `; use ${group}/${best} ${kind}`;
 };
 
-/** Order of stability: v2, v1, v1beta2, v1beta1, v1alpha1, then others by name. */
+/** Sorts versions by Kubernetes priority: v2, v1, v1beta2, v1beta1, v1alpha1, then others by name. */
 export function compareVersions(a: string, b: string): number {
   const parse = (version: string): readonly number[] | undefined => {
     const match = /^v(\d+)(?:(alpha|beta)(\d+))?$/.exec(version);

@@ -1,4 +1,4 @@
-/** What the API knows of a resource: one definition, served in one or more versions (views). */
+/** Describes a resource: one `ResourceDefinition`, and one `View` for each API version that serves it. */
 import type { ApiObject, Fields } from "../objects.ts";
 import type { StructuralSchema } from "../schema/structural.ts";
 import type { StructNode } from "../schema/type-node.ts";
@@ -6,7 +6,7 @@ import type { FieldReaders } from "../selectors/fields.ts";
 import type { FieldError, KindName, ResourceName } from "../status.ts";
 import type { ResourceStore } from "../storage/resource-store.ts";
 
-/** A column of a Table. `cell` makes what is shown; ages are texts made by the server. */
+/** A column of a Table response. `cell` computes its value; the server formats ages as text. */
 export interface Column {
   readonly name: string;
   readonly type: "string" | "integer" | "number" | "boolean" | "date";
@@ -17,26 +17,26 @@ export interface Column {
   cell(object: ApiObject, now: number): unknown;
 }
 
-/** What rules may ask of the rest of the API. */
+/** The API state that a kind's rules can use. */
 export interface RuleContext {
   readonly now: number;
   random(): number;
   warn(text: string): void;
   store(resource: ResourceName): ResourceStore;
-  /** A new address of the service range. */
+  /** Allocates a cluster IP from the service range. */
   allocateIP(): string;
   allocateNodePort(): number;
 }
 
-/** The rules of one kind. Objects may be changed in place here: they are not stored yet. */
+/** A kind's defaulting and validation. These hooks may modify the object, which is not stored yet. */
 export interface KindRules {
-  /** Defaults that decoding fills in; `old` is the stored object of an update. */
+  /** Applies defaults after decoding. `old` is the stored object in an update. */
   defaults?(object: ApiObject, old: ApiObject | undefined): void;
-  /** What creation adds or removes (allocated addresses, status). */
+  /** Sets the fields that the server fills on create, such as allocated addresses and status. */
   prepareCreate?(object: ApiObject, context: RuleContext): void;
   prepareUpdate?(object: ApiObject, old: ApiObject, context: RuleContext): void;
   validate?(object: ApiObject, old: ApiObject | undefined, context: RuleContext): FieldError[];
-  /** How a metadata.name is judged; default: DNS-1123 subdomain. */
+  /** How metadata.name is validated; default: DNS-1123 subdomain. */
   readonly nameRule?: "subdomain" | "label" | "service" | "path" | "none";
 }
 
@@ -52,45 +52,45 @@ export interface ResourceDefinition extends ResourceName, KindName {
   readonly namespaced: boolean;
   readonly shortNames: readonly string[];
   readonly categories: readonly string[];
-  /** False: made by a CustomResourceDefinition. */
+  /** False for a custom resource. */
   readonly builtIn: boolean;
   readonly storageVersion: string;
-  /** Whether metadata.generation is kept. */
+  /** Whether the server maintains metadata.generation. */
   readonly generation: boolean;
   readonly status: boolean;
-  /** Built-ins whose status endpoint also takes labels and annotations. */
+  /** Whether the /status endpoint also writes labels and annotations. */
   readonly statusTakesMetadata: boolean;
   readonly scale: ScalePaths | undefined;
-  /** A PUT must name the resourceVersion that it replaces. */
+  /** A PUT must include the current resourceVersion. */
   readonly conditionalUpdate: boolean;
   /** PUT to a missing name creates it. */
   readonly createOnUpdate: boolean;
-  /** DELETE answers with the object, not with a Status. */
+  /** DELETE returns the object instead of a Status. */
   readonly deleteAnswersObject: boolean;
-  /** DELETE without a policy leaves the dependents. */
+  /** DELETE without a propagationPolicy orphans the dependents. */
   readonly orphansByDefault: boolean;
   readonly rules: KindRules;
-  /** Set while the CustomResourceDefinition is being deleted: nothing is created any more. */
+  /** Set while the CRD is being deleted. New objects are then rejected. */
   terminating?: boolean;
 }
 
-/** A resource as one served version shows it. */
+/** One served API version of a resource. */
 export interface View {
   readonly definition: ResourceDefinition;
   readonly version: string;
-  /** `v1`, `apps/v1`. */
+  /** For example `v1` or `apps/v1`. */
   readonly apiVersion: string;
-  /** The kind in this version (the same everywhere but for Event's two groups). */
+  /** This version's API group. It differs from the definition's only for events.k8s.io. */
   readonly group: string;
   readonly type: StructNode;
-  /** Custom resources: their schema. */
+  /** Set for custom resources. */
   readonly schema: StructuralSchema | undefined;
   readonly columns: readonly Column[];
   readonly fieldReaders: FieldReaders;
   readonly verbs: readonly string[];
-  /** Warning sent with every answer of a deprecated version. */
+  /** The warning to send with every response of a deprecated version. */
   readonly deprecation: string | undefined;
-  /** Stored form → this version's form; identity where undefined. */
+  /** Converts a stored object to this version. Undefined if no conversion is needed. */
   readonly fromStored: ((object: ApiObject) => ApiObject) | undefined;
   readonly toStored: ((object: ApiObject) => ApiObject) | undefined;
   /** The OpenAPI schema shown to `kubectl explain`. */

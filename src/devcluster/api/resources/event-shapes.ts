@@ -1,4 +1,4 @@
-/** Events are one object in two shapes: core `v1` (as stored) and `events.k8s.io/v1`. */
+/** Converts Events between core `v1`, in which they are stored, and `events.k8s.io/v1`. */
 import { own } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 
@@ -18,7 +18,7 @@ function rename(object: ApiObject, apiVersion: string, from: 0 | 1, to: 0 | 1): 
   const result: Fields = {};
   for (const key of Object.keys(object)) {
     const value = own(object, key);
-    // both shapes have reportingInstance; only the old names are renamed
+    // Fields that both APIs share, such as reportingInstance, keep their name.
     result[names.get(key) ?? key] = value;
   }
   result["apiVersion"] = apiVersion;

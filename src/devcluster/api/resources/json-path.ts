@@ -46,7 +46,7 @@ function bracketStep(body: string): Step {
   return fieldStep(String(literal(body)));
 }
 
-/** A function that finds the path's values in an object. */
+/** Compiles a JSONPath to a function that returns the matching values. */
 export function evaluateJsonPath(path: string): (value: unknown) => readonly unknown[] {
   const steps: Step[] = [];
   const token = /\.((?:\\.|[^.[\]])+)|\[((?:\?\((?:[^()]|\([^()]*\))*\))|'[^']*'|"[^"]*"|[^\]]*)\]/g;

@@ -1,4 +1,4 @@
-/** Which resources are served, by group, version and plural. Custom resources come and go while the server runs. */
+/** The served resources by group, version and plural. CRDs add and remove entries while the server runs. */
 import type { ResourceDefinition, View } from "./definition.ts";
 
 export class Registry {
@@ -6,7 +6,7 @@ export class Registry {
   readonly #order: View[] = [];
   #generation = 0;
 
-  /** Grows with each change: discovery documents are made again. */
+  /** Increases with each change, which invalidates the cached discovery documents. */
   get generation(): number {
     return this.#generation;
   }
@@ -37,7 +37,7 @@ export class Registry {
     return this.#order.find((view) => view.apiVersion === apiVersion && view.definition.kind === kind);
   }
 
-  /** The view in which objects of a definition are stored. */
+  /** The view of a resource's storage version. */
   storageView(group: string, plural: string): View | undefined {
     return this.#order.find(
       (view) =>
@@ -48,7 +48,7 @@ export class Registry {
     );
   }
 
-  /** In the order of registration. */
+  /** All views, in registration order. */
   views(): readonly View[] {
     return this.#order;
   }

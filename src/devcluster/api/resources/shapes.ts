@@ -1,6 +1,6 @@
-/** What the built-in resources are called and which of the API's habits they have. */
+/** The names and API behavior of the built-in resources. */
 
-/** One built-in resource; what is not said is no. */
+/** One built-in resource. Omitted flags are false. */
 export interface Shape {
   readonly group: string;
   readonly version: string;
@@ -16,9 +16,9 @@ export interface Shape {
   readonly deleteAnswersObject?: true;
   readonly createOnUpdate?: true;
   readonly conditionalUpdate?: true;
-  /** A DELETE without a policy leaves the dependents. */
+  /** DELETE without a propagationPolicy orphans the dependents. */
   readonly orphansByDefault?: true;
-  /** Paths beside metadata that a field selector may name. */
+  /** The paths that field selectors support, in addition to metadata.name and metadata.namespace. */
   readonly fields?: readonly string[];
 }
 

@@ -1,10 +1,15 @@
 /**
- * The built-in types of Kubernetes 1.37 that the embedded API serves, in a compact notation (read by compact-types.ts).
- * A line `Name field=NUMBER:TYPE…` is one struct, an indented line goes on. NUMBER is the protobuf field number.
- * TYPE: s string, b bool, i int32, l int64, f double, y bytes, t Time, u MicroTime, q Quantity, o IntOrString, x anything,
- * [T] list, {T} map, else a struct's name; `~Name` is an inlined struct. Suffixes: `()` set, `(a,b)` list map by these keys,
- * `@key` merged by key in a strategic merge patch (`@` alone: as a set), `!` atomic, `^` retainKeys; then how Go writes it:
- * `*` always, `?` unless empty, neither: a pointer, written when it is set.
+ * The built-in types of Kubernetes 1.37 that the embedded API serves, in a compact notation that compact-types.ts
+ * parses.
+ *
+ * A line `Name field=NUMBER:TYPE…` defines a struct, and indented lines continue it. NUMBER is the protobuf field
+ * number.
+ * TYPE is s string, b bool, i int32, l int64, f double, y bytes, t Time, u MicroTime, q Quantity, o IntOrString, x any,
+ * [T] list, {T} map, or a struct's name. `~Name` is an inlined struct.
+ * Merge suffixes: `()` set, `(a,b)` list map with these keys, `@key` strategic merge key (`@` alone merges as a set),
+ * `!` atomic, `^` retainKeys.
+ * The last suffix says when Go serializes the field: `*` always, `?` unless it is empty, neither when its pointer is
+ * set.
  */
 export const builtinTypes = `
 OwnerReference apiVersion=5:s* kind=1:s* name=3:s* uid=4:s* controller=6:b blockOwnerDeletion=7:b

@@ -1,4 +1,4 @@
-/** Kubernetes' own CEL functions, as far as custom resources use them here. */
+/** The subset of Kubernetes' CEL library that the installed CRDs use. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { isIPv4, isIPv6 } from "node:net";
 import { RE2JS } from "re2js";
@@ -8,7 +8,6 @@ const isCidr = (text: string): boolean => {
   return /^\d+$/.test(bits) && ((isIPv4(address) && Number(bits) <= 32) || (isIPv6(address) && Number(bits) <= 128));
 };
 
-/** Registers them and returns the environment. */
 export function registerKubernetesFunctions(environment: Environment): Environment {
   environment.registerFunction("isURL(string): bool", (text: string) => URL.canParse(text));
   environment.registerFunction("isIP(string): bool", (text: string) => isIPv4(text) || isIPv6(text));

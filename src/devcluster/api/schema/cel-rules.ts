@@ -1,4 +1,4 @@
-/** x-kubernetes-validations: rules in CEL on any node of a schema. */
+/** Evaluates the CEL rules in a schema's x-kubernetes-validations. */
 import { Environment } from "@marcbachmann/cel-js";
 import type { ParseResult } from "@marcbachmann/cel-js";
 import { deepEqual, isFields, own, canonicalJson } from "../objects.ts";
@@ -21,7 +21,7 @@ const environment = registerKubernetesFunctions(
 
 const compiled = new Map<string, ParseResult | Error>();
 
-/** The parsed expression, or what is wrong with it. */
+/** Compiles and caches a rule. Returns the error if it is invalid. */
 export function compileRule(expression: string): ParseResult | Error {
   let result = compiled.get(expression);
   if (result !== undefined) return result;
@@ -38,7 +38,7 @@ export function compileRule(expression: string): ParseResult | Error {
 
 const withRules = new WeakMap<object, boolean>();
 
-/** Whether the schema holds a rule at any depth. */
+/** Whether the schema has a rule at any depth. */
 export function hasRules(schema: StructuralSchema): boolean {
   let known = withRules.get(schema);
   if (known === undefined) {
@@ -69,7 +69,7 @@ function errorOf(rule: CelRule, path: string, message: string, shown: unknown): 
   }
 }
 
-/** Scalars are told, objects and lists are not. */
+/** The error includes the value only if it is a scalar. */
 const ruleInvalid = (field: string, value: unknown, detail: string): FieldError =>
   typeof value === "object" ? fieldInvalidUnshown(field, detail) : fieldInvalid(field, value, detail);
 
@@ -98,7 +98,7 @@ class Rules {
 
   #judge(rule: CelRule, value: unknown, old: unknown, schema: StructuralSchema, path: string): void {
     if (usesOldSelf(rule) && old === undefined && rule.optionalOldSelf !== true) return;
-    // an unchanged value that an added rule would refuse stays allowed
+    // Validation ratcheting: an unchanged value stays valid even if a newer rule would reject it.
     if (!usesOldSelf(rule) && old !== undefined && deepEqual(value, old)) return;
     const program = compileRule(rule.rule);
     if (program instanceof Error) {
@@ -122,7 +122,7 @@ class Rules {
 
 const ruleName = (rule: CelRule): string => rule.message ?? rule.rule;
 
-/** What went wrong when an expression ran, as the API server puts it. */
+/** Formats a CEL evaluation error as kube-apiserver does. */
 export function celFailure(error: unknown): string {
   const text =
     error instanceof Error
@@ -140,7 +140,7 @@ function messageOf(rule: CelRule, scope: Record<string, unknown>): string {
         const text: unknown = program(scope);
         if (typeof text === "string" && text.trim() !== "" && !text.includes("\n")) return text;
       } catch {
-        // the rule's own message stands in for an expression that fails
+        // Fall back to the rule's `message` if `messageExpression` fails.
       }
     }
   }
@@ -156,7 +156,7 @@ function oldItems(old: unknown, schema: StructuralSchema): (item: unknown) => un
   return (item) => byKey.get(id(item));
 }
 
-/** Findings of all rules of a schema on a value; `old` is what it replaces. */
+/** Evaluates all CEL rules of a schema. `old` is the stored value in an update. */
 export function celErrors(value: unknown, old: unknown, schema: StructuralSchema): readonly FieldError[] {
   const rules = new Rules();
   rules.visit(value, old, schema, "");

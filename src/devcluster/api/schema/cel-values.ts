@@ -1,4 +1,4 @@
-/** JSON values as CEL sees them: integers are BigInt where the schema says integer, times are times, names are escaped. */
+/** Converts JSON values for CEL: integers become BigInts, timestamps become Dates, and property names are escaped. */
 import { isFields, own } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { StructuralSchema } from "./structural.ts";
@@ -9,7 +9,7 @@ const RESERVED = new Set(
   ),
 );
 
-/** The CEL name of a property (Kubernetes' escaping: `a-b` is written `a__dash__b`); undefined when it cannot be named. */
+/** Escapes a property name as Kubernetes does: `a-b` becomes `a__dash__b`. Undefined if CEL cannot refer to it. */
 export function celName(property: string): string | undefined {
   if (RESERVED.has(property)) return `__${property}__`;
   const escaped = property
@@ -20,7 +20,7 @@ export function celName(property: string): string | undefined {
   return /^[A-Za-z_][A-Za-z0-9_]*$/.test(escaped) ? escaped : undefined;
 }
 
-/** The evaluator looks at an object's `constructor`: keys of that kind are safe in a Map only. */
+/** The CEL library inspects an object's `constructor`, so these keys are safe only in a Map. */
 const HOSTILE = ["__proto__", "constructor"];
 
 function objectValue(value: Fields, schema: StructuralSchema): Fields | Map<string, unknown> {

@@ -21,7 +21,7 @@ interface MutableStruct extends StructNode {
   readonly inlined: Map<number, StructNode>;
 }
 
-/** Length of the bracketed part that begins at `text[0]`. */
+/** The length of the bracketed part at the start of `text`. */
 function bracketEnd(text: string, close: string): number {
   const open = text[0];
   let depth = 0;
@@ -101,7 +101,7 @@ class Reader {
 
 const reader = new Reader(builtinTypes + installedTypes);
 
-/** The type of a built-in kind; groups with an ambiguous name are written `events.Event`. */
+/** The type of a built-in kind. An ambiguous kind has a group prefix, as in `events.Event`. */
 export const builtinType = (name: string): StructNode => reader.struct(name);
 
 /** The type of every object's metadata. */

@@ -1,11 +1,13 @@
-/** Validation of a custom resource: schema first, CEL rules only where the schema found nothing that forbids them. */
+/**
+ * Validates a custom resource against its schema, and then against its CEL rules unless a schema error prevents that.
+ */
 import type { ApiObject } from "../objects.ts";
 import type { FieldError } from "../status.ts";
 import { celErrors, hasRules } from "./cel-rules.ts";
 import type { StructuralSchema } from "./structural.ts";
 import { schemaErrors } from "./validate.ts";
 
-/** Findings that make the CEL rules unsafe to run. */
+/** Schema errors after which the CEL rules cannot run safely. */
 const BLOCKING = new Set([
   "FieldValueRequired",
   "FieldValueTypeInvalid",
@@ -21,7 +23,7 @@ const SKIPPED: FieldError = {
     "Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation",
 };
 
-/** `more`: findings of other checks; they stand between those of the schema and of the rules. */
+/** `more` has errors from other checks. They are listed between the schema errors and the CEL errors. */
 export function validateCustomResource(
   object: ApiObject,
   old: ApiObject | undefined,

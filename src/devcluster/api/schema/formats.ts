@@ -1,4 +1,4 @@
-/** The string formats that a schema can demand; unknown ones are ignored. */
+/** Validates the `format` of strings in a schema. Unknown formats are ignored. */
 import { isIPv4, isIPv6 } from "node:net";
 
 const DATE_TIME = /^(\d{4})-(\d\d)-(\d\d)[Tt](\d\d):(\d\d):(\d\d)(\.\d+)?([Zz]|[+-]\d\d:\d\d)$/;

@@ -1,12 +1,12 @@
 /**
- * Reads the JSON of a built-in kind the way Go's decoder and encoder do together: unknown fields are told and dropped,
- * empty fields vanish or appear according to their declaration, a wrong type is an error.
+ * Normalizes the JSON of a built-in kind like a round trip through its Go type: unknown fields are reported and
+ * dropped, empty fields are omitted or added as their declaration says, and a wrong type is an error.
  */
 import { isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { FieldNode, ScalarType, StructNode, TypeNode } from "./type-node.ts";
 
-/** A value that does not fit; `message` as Go's decoder words it. */
+/** A value has the wrong type. `message` matches Go's JSON decoder. */
 export class DecodeError extends Error {
   /** The same error without Go's terms, for the command line. */
   issue?: { readonly field: string; readonly message: string };
@@ -108,7 +108,7 @@ function decodeScalar(value: unknown, type: ScalarType, owner: string, path: str
   throw mismatch(value, owner, path, goType[type]);
 }
 
-/** What an absent field is written as when Go always writes it. */
+/** The zero value that Go serializes for an absent field without `omitempty`. */
 export function zeroOf(node: TypeNode): unknown {
   if (node.kind === "struct") return decodeStruct({}, node, "", { unknown: [] });
   if (node.kind !== "scalar") return null;
@@ -174,7 +174,7 @@ function decodeValue(value: unknown, node: TypeNode, owner: string, path: string
   }
 }
 
-/** Decodes a whole object: apiVersion and kind stay, the rest becomes what the API server would store. */
+/** Decodes a whole object to the form that kube-apiserver would store. apiVersion and kind are kept unchanged. */
 export function decodeObject(value: Fields, node: StructNode, report: DecodeReport): Fields {
   const { apiVersion, kind, ...rest } = value;
   const head: Fields = {};

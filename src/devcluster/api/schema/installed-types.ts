@@ -1,6 +1,7 @@
 /**
- * Types of what charts install beside the kinds of builtin-types.ts (roles, workloads, budgets, webhook configurations) and of
- * the reviews that kubectl posts; the same notation, and their structs may name the ones there.
+ * More built-in types, in the notation of builtin-types.ts: kinds that Helm charts install (roles, workloads,
+ * disruption budgets, webhook configurations), and the reviews that kubectl posts. They may refer to the structs in
+ * that file.
  */
 export const installedTypes = `
 PersistentVolumeClaimCondition type=1:s* status=2:s* lastProbeTime=3:t* lastTransitionTime=4:t* reason=5:s?

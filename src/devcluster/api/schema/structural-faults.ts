@@ -1,4 +1,4 @@
-/** Whether an openAPIV3Schema is structural: what a CustomResourceDefinition is refused for. */
+/** Checks that a CRD's openAPIV3Schema is structural, as kube-apiserver requires. */
 import { RE2JS } from "re2js";
 import { deepEqual, isFields } from "../objects.ts";
 import type { Fields } from "../objects.ts";
@@ -140,7 +140,9 @@ class Check {
     }
   }
 
-  /** Below anyOf and the like; `typed`: the alternatives of an int-or-string, which name their types. */
+  /**
+   * Checks a schema inside allOf, anyOf, oneOf or not. `typed` allows `type`, for the alternatives of an int-or-string.
+   */
   #junctor(schema: StructuralSchema, path: string, typed = false): void {
     for (const key of ["type", "default", "nullable", "additionalProperties", "description", "title"] as const) {
       const value = (schema as Fields)[key];
@@ -158,7 +160,7 @@ class Check {
   }
 }
 
-/** Everything that keeps the schema from being structural; paths begin with `path`. */
+/** Returns every violation of the structural schema rules. Field paths start with `path`. */
 export function schemaFaults(schema: StructuralSchema, path: string): readonly FieldError[] {
   const check = new Check();
   check.node(schema, path, true);

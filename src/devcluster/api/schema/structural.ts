@@ -1,4 +1,4 @@
-/** Structural schemas of custom resources: their shape, pruning and defaulting. */
+/** Structural schemas of custom resources: their type, pruning and defaulting. */
 import { deepCopy, isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import { objectMetaType } from "./compact-types.ts";
@@ -14,7 +14,7 @@ export interface CelRule {
   readonly optionalOldSelf?: boolean;
 }
 
-/** openAPIV3Schema as a CustomResourceDefinition holds it. */
+/** A CRD's openAPIV3Schema. */
 export interface StructuralSchema {
   readonly type?: string;
   readonly description?: string;
@@ -59,7 +59,7 @@ const additional = (schema: StructuralSchema): StructuralSchema | undefined => {
 
 const join = (path: string, key: string): string => (path === "" ? key : `${path}.${key}`);
 
-/** A copy without the fields that the schema does not specify; their paths go to `unknown`. */
+/** Returns a copy without the fields that the schema does not specify, and appends their paths to `unknown`. */
 export function prune(
   value: unknown,
   schema: StructuralSchema,
@@ -90,7 +90,7 @@ export function prune(
   return result;
 }
 
-/** Fills in defaults, in place; a null that is not allowed is dropped and defaulted. */
+/** Applies defaults in place. A null in a non-nullable field is replaced with its default. */
 export function applyDefaults(value: unknown, schema: StructuralSchema): void {
   if (Array.isArray(value)) {
     if (schema.items !== undefined) for (const item of value) applyDefaults(item, schema.items);
@@ -111,7 +111,7 @@ export function applyDefaults(value: unknown, schema: StructuralSchema): void {
   for (const key of Object.keys(value)) if (!Object.hasOwn(properties, key)) applyDefaults(value[key], extra);
 }
 
-/** Drops nulls that neither are nullable nor have a default (Kubernetes stores them as absent). */
+/** Removes nulls from non-nullable fields, as Kubernetes does. */
 export function dropNulls(value: unknown, schema: StructuralSchema): void {
   if (Array.isArray(value)) {
     if (schema.items !== undefined) for (const item of value) dropNulls(item, schema.items);
@@ -143,7 +143,7 @@ const scalarOf = (schema: StructuralSchema): ScalarType | undefined => {
   }
 };
 
-/** The type tree that merging uses. */
+/** Converts a schema to the type tree that merging uses. */
 export function typeOf(schema: StructuralSchema, name = ""): TypeNode {
   const scalar = scalarOf(schema);
   if (scalar !== undefined) return { kind: "scalar", type: scalar };
@@ -171,7 +171,7 @@ function structFields(schema: StructuralSchema): Map<string, FieldNode> {
   return fields;
 }
 
-/** The type tree of a whole custom resource: its schema with the metadata of every object. */
+/** The type tree of a whole custom resource, including the standard metadata. */
 export function customResourceType(schema: StructuralSchema, kind: string): StructNode {
   const root = typeOf({ ...schema, type: "object" }, kind);
   const fields = root.kind === "struct" ? root.fields : new Map<string, FieldNode>();

@@ -1,6 +1,6 @@
 /**
- * Types of API objects, as far as merging them needs to know: built-in kinds (compact-types.ts) and custom resources
- * (structural.ts) both give such a tree; server-side apply, strategic merge, decoding and managed fields walk it.
+ * The type tree that server-side apply, strategic merge, decoding and managedFields work on. compact-types.ts builds it
+ * for built-in kinds, and structural.ts for custom resources.
  */
 
 export type ScalarType =
@@ -22,9 +22,9 @@ export interface ScalarNode {
 
 export interface FieldNode {
   readonly type: TypeNode;
-  /** Protobuf field number; 0 where there is none. */
+  /** The protobuf field number, or 0 if there is none. */
   readonly number: number;
-  /** How Go writes the field: always, unless it is empty, or when its pointer is set. */
+  /** When Go serializes the field: always, unless it is empty, or when its pointer is set. */
   readonly presence: "always" | "omitEmpty" | "pointer";
   /** Strategic merge: a patch that sets a field clears the others (`$retainKeys`). */
   readonly retainKeys: boolean;
@@ -39,7 +39,7 @@ export interface StructNode {
   readonly atomic: boolean;
   /** Unknown fields are kept (x-kubernetes-preserve-unknown-fields). */
   readonly open: boolean;
-  /** Protobuf numbers of inlined structs: their fields are found one level deeper on the wire. */
+  /** Inlined structs by protobuf number. Unlike in JSON, their fields are nested in protobuf. */
   readonly inlined: ReadonlyMap<number, StructNode>;
   readonly nullable?: boolean;
 }
@@ -55,11 +55,11 @@ export interface ListNode {
   readonly items: TypeNode;
   readonly list: "atomic" | "set" | "map";
   readonly keys: readonly string[];
-  /** Strategic merge: merged by this key; "" = merged as a set; undefined = replaced. */
+  /** The strategic merge key. "" merges the list as a set; undefined replaces it. */
   readonly mergeKey: string | undefined;
 }
 
-/** Anything: maps are merged key by key, lists are atomic. */
+/** An untyped value: maps are merged key by key, and lists are atomic. */
 export interface AnyNode {
   readonly kind: "any";
 }
@@ -70,7 +70,7 @@ export const anyNode: AnyNode = { kind: "any" };
 const untypedList: ListNode = { kind: "list", items: anyNode, list: "atomic", keys: [], mergeKey: undefined };
 const untypedMap: MapNode = { kind: "map", values: anyNode, atomic: false };
 
-/** What an untyped value is taken for. */
+/** Deduces the type of an untyped node from its value. */
 export function deduce(node: TypeNode, value: unknown): TypeNode {
   if (node.kind !== "any") return node;
   if (Array.isArray(value)) return untypedList;

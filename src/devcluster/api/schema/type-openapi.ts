@@ -1,4 +1,4 @@
-/** An OpenAPI schema of a built-in type, without descriptions: for `kubectl explain`, and for whoever checks names of fields. */
+/** Generates OpenAPI schemas without descriptions for built-in types, for `kubectl explain` and field name checks. */
 import type { Fields } from "../objects.ts";
 import type { FieldNode, ScalarType, StructNode, TypeNode } from "./type-node.ts";
 
@@ -11,16 +11,16 @@ const SCALARS: Readonly<Partial<Record<ScalarType, Fields>>> = {
   quantity: { oneOf: [{ type: "string" }, { type: "number" }] },
 };
 
-/** What Go always writes is required, but for what it cannot leave out: structs, times, and ports that may be a name. */
+/** A field without `omitempty` is required, except for structs, times and IntOrString, which Go cannot omit anyway. */
 function isRequired({ presence, type }: FieldNode): boolean {
   if (presence !== "always" || type.kind === "struct") return false;
   return type.kind !== "scalar" || !["time", "microTime", "intOrString"].includes(type.type);
 }
 
-/** Where the document keeps the schema of a struct; `kubectl explain` shows the last part as the type's name. */
+/** A struct's name in the OpenAPI document. `kubectl explain` shows its last part as the type. */
 const referenceOf = (node: StructNode): string => `io.k8s.api.${node.name.replace(/^\w+\./, "")}`;
 
-/** The schema of a type; structs are named, and added to `named` for the document to hold. */
+/** Converts a type to a schema. A struct becomes a `$ref`, and is added to `named`. */
 function schemaOf(node: TypeNode, named: Map<string, StructNode>): Fields {
   switch (node.kind) {
     case "any":
@@ -47,11 +47,11 @@ function structSchema(node: StructNode, named: Map<string, StructNode>, head: Fi
   return { type: "object", ...(required.length > 0 && { required }), properties };
 }
 
-/** The schema of a built-in kind; those of the structs in it are put into `schemas`. */
+/** Returns the schema of a built-in kind, and adds those of its nested structs to `schemas`. */
 export function openApiOfKind(kind: StructNode, schemas: Fields): Fields {
   const named = new Map<string, StructNode>();
   const schema = structSchema(kind, named, { apiVersion: { type: "string" }, kind: { type: "string" } });
-  // a struct that is met on the way is added at the end, and met in its turn
+  // `structSchema` adds nested structs to `named`, and this loop then visits them too.
   for (const [name, node] of named) schemas[name] ??= structSchema(node, named);
   return schema;
 }

@@ -1,4 +1,4 @@
-/** Validation of a value against a structural schema, in the words of the API server. */
+/** Validates a value against a structural schema, with kube-apiserver's error messages. */
 import { RE2JS } from "re2js";
 import { canonicalJson, deepEqual, isFields, own } from "../objects.ts";
 import type { Fields } from "../objects.ts";
@@ -45,7 +45,7 @@ const child = (path: string, key: string): string => (path === "" ? key : `${pat
 class Validation {
   readonly errors: FieldError[] = [];
 
-  /** `old`: the stored value, if any; where it is equal, what a newer schema refuses stays allowed. */
+  /** `old` is the stored value. An unchanged value is valid even if a newer schema would reject it (ratcheting). */
   value(value: unknown, old: unknown, schema: StructuralSchema, path: string): void {
     if (old !== undefined && deepEqual(value, old)) return;
     if (value === null && schema.nullable === true) return;
@@ -70,7 +70,7 @@ class Validation {
 
   #string(value: string, schema: StructuralSchema, path: string): void {
     const length = [...value].length;
-    // only the first of these is told
+    // Report only the first of the length and pattern errors.
     if (schema.maxLength !== undefined && length > schema.maxLength)
       this.errors.push(fieldTooLong(path, schema.maxLength));
     else if (schema.minLength !== undefined && length < schema.minLength) {
@@ -191,7 +191,7 @@ const keysOf = (item: unknown, keys: readonly string[]): Fields => {
   return found;
 };
 
-/** The findings of the alternative that came closest. */
+/** The errors of the alternative with the fewest errors. */
 function bestErrors(value: unknown, parts: readonly StructuralSchema[], path: string): readonly FieldError[] {
   const all = parts.map((part) => judge(value, part, path));
   return all.toSorted((a, b) => a.length - b.length)[0] ?? [];
@@ -211,7 +211,7 @@ function judge(value: unknown, schema: StructuralSchema, path: string): readonly
   return validation.errors;
 }
 
-/** Everything that is wrong with a value; `old` is what it replaces. */
+/** Returns all schema errors. `old` is the stored value in an update. */
 export function schemaErrors(value: unknown, old: unknown, schema: StructuralSchema, path = ""): readonly FieldError[] {
   const validation = new Validation();
   validation.value(value, old, schema, path);

@@ -1,4 +1,4 @@
-/** Field selectors: `metadata.name=a,status.phase!=Running`, over the fields that a resource knows. */
+/** Parses field selectors such as `metadata.name=a,status.phase!=Running`. */
 import type { ApiObject } from "../objects.ts";
 import { badRequest } from "../status.ts";
 
@@ -7,7 +7,7 @@ export type FieldReaders = ReadonlyMap<string, FieldReader>;
 
 export interface FieldSelector {
   matches(object: ApiObject): boolean;
-  /** The name that `metadata.name=` demands: such a read need not walk the list. */
+  /** The value of a `metadata.name=` term, which allows a direct lookup instead of a scan. */
   readonly name: string | undefined;
 }
 
@@ -21,7 +21,7 @@ function split(text: string): string[] {
   return (text.match(/(?:\\.|[^,\\])+/g) ?? []).filter((term) => term !== "");
 }
 
-/** Undefined when the selector selects everything. `unknown` words the refusal of an unknown field. */
+/** Returns undefined for an empty selector. `unknown` builds the error message for an unsupported field. */
 export function parseFieldSelector(
   text: string,
   readers: FieldReaders,

@@ -10,7 +10,7 @@ interface Requirement {
   readonly test: Test;
 }
 
-/** Symbols, or words of anything else. */
+/** Matches one token: an operator, punctuation or a word. */
 const TOKEN = /\s*(==|!=|[=!,()<>]|[^\s=!,()<>]+)/gy;
 
 class Tokens {
@@ -95,7 +95,7 @@ function requirement(tokens: Tokens): Requirement {
   return { key, test: operatorTest(tokens) };
 }
 
-/** Undefined when the selector selects everything. */
+/** Returns undefined for an empty selector, which matches everything. */
 export function parseLabelSelector(text: string): LabelMatcher | undefined {
   if (text.trim() === "") return undefined;
   const tokens = new Tokens(text);

@@ -1,11 +1,11 @@
-/** Every resource's store under one revision counter, and the index of owner references that garbage collection uses. */
+/** Holds the stores of all resources, their shared revision counter, and the owner index for garbage collection. */
 import type { ApiObject } from "../objects.ts";
 import { qualified } from "../status.ts";
 import type { ResourceName } from "../status.ts";
 import { ResourceStore } from "./resource-store.ts";
 import type { Change } from "./record.ts";
 
-/** Where a dependent lives. */
+/** The location of a stored object. */
 export interface StoredAt {
   readonly resource: ResourceName;
   readonly key: string;
@@ -17,7 +17,7 @@ export class Database {
   readonly #dependents = new Map<string, Map<string, StoredAt>>();
   readonly #historyCapacity: number;
   readonly #listeners: ((resource: ResourceName, change: Change) => void)[] = [];
-  /** Where a store that is made again begins to know its past. */
+  /** The revision at which each store was dropped. A recreated store has no history before it. */
   readonly #dropped = new Map<string, number>();
   #revision = 0;
 
@@ -29,7 +29,7 @@ export class Database {
     return this.#revision;
   }
 
-  /** The store of a resource; made on first use. */
+  /** The store of a resource, created on first use. */
   store(resource: ResourceName): ResourceStore {
     const id = qualified(resource.plural, resource.group);
     const known = this.#stores.get(id);
@@ -47,7 +47,7 @@ export class Database {
     return store;
   }
 
-  /** `listener` hears each change of every resource, in the moment it is stored. */
+  /** Calls `listener` synchronously for each change of any resource. */
   listen(listener: (resource: ResourceName, change: Change) => void): void {
     this.#listeners.push(listener);
   }
@@ -59,7 +59,7 @@ export class Database {
     this.#dropped.set(id, this.#revision);
   }
 
-  /** Where the object with this uid is. */
+  /** Finds an object by its uid. */
   locate(uid: string): StoredAt | undefined {
     return this.#byUid.get(uid);
   }
@@ -69,7 +69,9 @@ export class Database {
     return [...(this.#dependents.get(uid)?.values() ?? [])];
   }
 
-  /** Forgets the past of every resource: watches from older revisions and old continue tokens are then refused. */
+  /**
+   * Discards the history of all resources, so that watches from older revisions and old continue tokens are rejected.
+   */
   expireHistory(): void {
     for (const store of this.#stores.values()) store.history.expire(this.#revision);
   }

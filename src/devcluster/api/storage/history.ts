@@ -1,11 +1,11 @@
-/** The last changes of one resource: what a watch from an older resourceVersion and a page of an older list are made of. */
+/** The recent changes of one resource, for resuming watches and for listing at an older resourceVersion. */
 import type { Change, StoredVersion } from "./record.ts";
 
 export class History {
   readonly #capacity: number;
   #changes: Change[] = [];
   #start = 0;
-  /** The oldest revision that can still be read: everything after it is known. */
+  /** The oldest readable revision. All later changes are retained. */
   #floor: number;
 
   constructor(capacity: number, floor: number) {
@@ -35,18 +35,18 @@ export class History {
     this.#start = 0;
   }
 
-  /** Changes after `revision` in order; undefined when they are not all known any more. */
+  /** The changes after `revision`, in order. Undefined if some are no longer retained. */
   since(revision: number): readonly Change[] | undefined {
     if (revision < this.#floor) return undefined;
     return this.#changes.slice(this.#firstAfter(revision));
   }
 
-  /** The records as they were at `revision`, made from those of now. */
+  /** Reconstructs the records at `revision` by undoing later changes. Undefined if the history is too short. */
   rollBack(records: readonly StoredVersion[], revision: number): readonly StoredVersion[] | undefined {
     const changes = this.since(revision);
     if (changes === undefined) return undefined;
     if (changes.length === 0) return records;
-    // only the oldest state after `revision` counts for each key
+    // For each key, the first change after `revision` has the state to restore.
     const before = new Map<string, StoredVersion | undefined>();
     for (const change of changes) if (!before.has(change.after.key)) before.set(change.after.key, change.before);
     const kept = records.filter((record) => !before.has(record.key));

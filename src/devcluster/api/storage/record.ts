@@ -2,12 +2,12 @@
 import type { ApiObject } from "../objects.ts";
 
 export interface StoredVersion {
-  /** `namespace/name`, or the bare name of a cluster-scoped object: the order of lists. */
+  /** `namespace/name`, or the name of a cluster-scoped object. Lists are sorted by it. */
   readonly key: string;
   readonly namespace: string;
   readonly object: ApiObject;
   readonly revision: number;
-  /** What served views made of this version, each once: bytes are shared by every list and watch. */
+  /** Caches the converted object and its JSON per API version, for all lists and watches. */
   readonly encodings: Map<object, unknown>;
 }
 
@@ -19,13 +19,13 @@ export const storedVersion = (key: string, object: ApiObject, revision: number):
   encodings: new Map(),
 });
 
-/** One change of one object. `before` is absent for a creation, `after` for a deletion. */
+/** One change of one object. `before` is undefined for a creation. */
 export interface Change {
   readonly revision: number;
   readonly before: StoredVersion | undefined;
   /** The new version; for a deletion the last state, carrying the revision of the deletion. */
   readonly after: StoredVersion;
   readonly deleted: boolean;
-  /** Bytes of watch events, each once (see http/watch-lines.ts). */
+  /** Caches data derived for watch events (see http/watch-lines.ts). */
   readonly encodings: Map<object, unknown>;
 }

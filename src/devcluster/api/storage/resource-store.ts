@@ -1,4 +1,4 @@
-/** All objects of one resource (in whatever versions it is served), their history and those who watch them. */
+/** Stores all objects of one resource, across its API versions, with their history and listeners. */
 import type { ApiObject } from "../objects.ts";
 import { History } from "./history.ts";
 import { storedVersion } from "./record.ts";
@@ -38,12 +38,12 @@ export class ResourceStore {
     return this.#byKey.get(key);
   }
 
-  /** All records in the order of keys: a snapshot that later writes leave alone. */
+  /** All records sorted by key, as a snapshot that later writes do not affect. */
   records(): readonly StoredVersion[] {
     return this.#sorted.snapshot();
   }
 
-  /** Stores a new version under `key`; `object` gets its resourceVersion here and is not to be changed afterwards. */
+  /** Stores a new version under `key` and sets its resourceVersion. Do not modify `object` afterwards. */
   put(key: string, object: ApiObject): StoredVersion {
     const before = this.#byKey.get(key);
     const revision = this.#revisions.next();
@@ -55,7 +55,7 @@ export class ResourceStore {
     return after;
   }
 
-  /** Removes an object; `last` is its final state (default: the stored one). Returns what watchers are told. */
+  /** Removes an object, and returns the version for the DELETED event. `last` overrides the stored final state. */
   remove(key: string, last?: ApiObject): StoredVersion | undefined {
     const before = this.#byKey.get(key);
     if (before === undefined) return undefined;
@@ -69,13 +69,13 @@ export class ResourceStore {
     return after;
   }
 
-  /** Calls `listener` for each later change, in order, within the write. */
+  /** Calls `listener` synchronously for each later change. Returns a function that unsubscribes. */
   listen(listener: ChangeListener): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Calls `listener` when the resource stops to exist (its definition was deleted). */
+  /** Calls `listener` when the resource's CRD is deleted. */
   onClose(listener: () => void): () => void {
     this.#closers.add(listener);
     return () => this.#closers.delete(listener);

@@ -1,6 +1,6 @@
 /**
- * The versions of one resource in the order of their keys. A write costs a binary search and one move of pointers; the
- * array handed out is never changed afterwards (the next write copies it first), so that pages and watches may keep it.
+ * The objects of one resource, sorted by key. A write costs a binary search and an array splice. The array is copied on
+ * the first write after a snapshot, so list pages and watches can keep theirs.
  */
 import type { StoredVersion } from "./record.ts";
 
@@ -16,10 +16,10 @@ export function lowerBound(records: readonly StoredVersion[], key: string): numb
   return low;
 }
 
-/** Index range of the records of `namespace`; everything for undefined. */
+/** The index range of a namespace's records, or of all records if it is undefined. */
 export function rangeOf(records: readonly StoredVersion[], namespace: string | undefined): [number, number] {
   if (namespace === undefined) return [0, records.length];
-  // "0" follows "/": the first key behind all keys that begin with `namespace/`
+  // "0" is the character after "/", so the upper bound follows all keys that start with `namespace/`.
   return [lowerBound(records, `${namespace}/`), lowerBound(records, `${namespace}0`)];
 }
 
@@ -27,7 +27,7 @@ export class SortedRecords {
   #records: StoredVersion[] = [];
   #shared = false;
 
-  /** All records; stays as it is when others are written. */
+  /** All records, as an array that later writes do not affect. */
   snapshot(): readonly StoredVersion[] {
     this.#shared = true;
     return this.#records;

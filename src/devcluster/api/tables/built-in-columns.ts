@@ -62,6 +62,6 @@ const columns: Readonly<Record<string, readonly Column[]>> = {
   ],
 };
 
-/** Name and Age where a kind has nothing of its own. */
+/** A kind's table columns. The default is Name and Age. */
 export const columnsOf = (kind: string): readonly Column[] =>
   columns[kind] ?? installedColumns[kind] ?? [nameColumn, ageColumn];

@@ -1,4 +1,4 @@
-/** Columns of what charts install: roles, budgets, jobs and the like. */
+/** Table columns of the kinds that Helm charts install, such as roles, disruption budgets and jobs. */
 import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
 import type { ApiObject } from "../objects.ts";
 import { age, shortDuration } from "../resources/ages.ts";
@@ -19,7 +19,7 @@ const orElse = (object: ApiObject, other: string, ...path: readonly string[]): s
   return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? String(value) : other;
 };
 
-/** What kinds without columns of their own show. */
+/** The columns of kinds that define none of their own. */
 export const plainColumns: readonly Column[] = [
   nameColumn,
   column("Created At", (object) => object.metadata.creationTimestamp ?? "", { type: "date" }),
@@ -71,7 +71,7 @@ function jobDuration(object: ApiObject, now: number): string {
   return shortDuration((Number.isNaN(end) ? now : end) - start);
 }
 
-/** `cpu: <unknown>/80%`, two of them and how many more. */
+/** Formats an autoscaler's first two metrics, such as `cpu: <unknown>/80%`, and the number of others. */
 function metricsText(object: ApiObject): string {
   const metrics = listAt(object, "spec", "metrics");
   const current = listAt(object, "status", "currentMetrics");

@@ -62,7 +62,7 @@ function endpointAddresses(object: ApiObject): string {
 
 export const endpointsColumns: readonly Column[] = [nameColumn, column("Endpoints", endpointAddresses), ageColumn];
 
-/** The first three, and how many more. */
+/** Lists the first three items and the number of others. */
 function firstThree(items: readonly string[]): string {
   if (items.length === 0) return "<unset>";
   const more = items.length > 3 ? ` + ${items.length - 3} more...` : "";

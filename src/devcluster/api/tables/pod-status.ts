@@ -1,13 +1,13 @@
-/** What `kubectl get pods` says of a pod: ready containers, status, restarts. */
+/** Computes the Ready, Status and Restarts columns of `kubectl get pods`. */
 import { at, isFields, listAt, stringAt } from "../objects.ts";
 import type { ApiObject } from "../objects.ts";
 import { age } from "../resources/ages.ts";
 
 export interface PodStatus {
-  /** `1/2`. */
+  /** For example `1/2`. */
   readonly ready: string;
   readonly text: string;
-  /** `3`, `3 (10s ago)`. */
+  /** For example `3` or `3 (10s ago)`. */
   readonly restarts: string;
 }
 
@@ -30,7 +30,7 @@ function terminatedText(status: unknown, prefix: string): string | undefined {
   return signal !== 0 ? `${prefix}Signal:${signal}` : `${prefix}ExitCode:${number(terminated, "exitCode")}`;
 }
 
-/** The text while init containers run; undefined once they are done. */
+/** The Status column while init containers run. Undefined once they are done. */
 function initText(object: ApiObject): string | undefined {
   const total = listAt(object, "spec", "initContainers").length;
   for (const [i, status] of listAt(object, "status", "initContainerStatuses").entries()) {

@@ -1,4 +1,4 @@
-/** Labels and label selectors as tables show them. */
+/** Formats labels and label selectors for tables. */
 import { asText, isFields, listAt, stringAt } from "../objects.ts";
 
 const orNone = (text: string): string => (text === "" ? "<none>" : text);

@@ -1,4 +1,4 @@
-/** Tables: what `kubectl get` asks for. */
+/** Builds the Table responses that `kubectl get` requests. */
 import type { ApiObject, Fields } from "../objects.ts";
 import type { View } from "../resources/definition.ts";
 import { rowConditions } from "./row-conditions.ts";
@@ -29,7 +29,7 @@ export function tableRow(view: View, object: ApiObject, now: number, include: In
   return row;
 }
 
-/** A whole Table; `columns: false` leaves the definitions out (later events of a watch). */
+/** Builds a Table. `columns: false` omits the column definitions, as in a watch's later events. */
 export const tableOf = (view: View, metadata: Fields, rows: readonly Fields[], columns = true): Fields => ({
   kind: "Table",
   apiVersion: "meta.k8s.io/v1",

@@ -1,7 +1,7 @@
 /**
- * A load client that counts as a client would: a lane is a number of workers that send one kind of request to one
- * address, one after the other. It honours `Connection: close` and GOAWAY, repeats the h2 streams that were refused
- * before they were processed (RFC 9113 section 8.7), and counts as failed only what a user would have seen.
+ * A load generator. A lane is a set of workers that each send one kind of request to one address in sequence. Like a
+ * real client, it honors `Connection: close` and GOAWAY, and retries h2 streams that were refused unprocessed (RFC 9113
+ * section 8.7), so only failures that a user would see count.
  */
 import { http1Client } from "./http1.ts";
 import { http2Client } from "./http2.ts";
@@ -16,7 +16,7 @@ function percentiles(latencies: Float64Array): LaneReport["latency"] {
   return { p50: at(0.5), p95: at(0.95), p99: at(0.99), max: latencies.at(-1) ?? 0 };
 }
 
-/** Starts a lane at once. */
+/** Starts sending a lane's requests. */
 export function startLane(plan: LanePlan): LoadGenerator {
   const began = performance.now();
   const expected = new Set(plan.expect ?? [200]);
@@ -77,7 +77,7 @@ export function startLane(plan: LanePlan): LoadGenerator {
   };
 }
 
-/** Adds reports up; the latencies are the worst of each. */
+/** Sums the counters of several lanes, and collects their failures. */
 export function sumOf(
   reports: readonly LaneReport[],
 ): Pick<LaneReport, "requests" | "failed" | "repeated" | "failures"> {

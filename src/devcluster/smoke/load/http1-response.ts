@@ -2,7 +2,7 @@
 
 export interface ParsedResponse {
   readonly status: number;
-  /** Names in lower case; of a repeated header the last value. */
+  /** By lowercase name. A repeated header has its last value. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
   /** The server will read another request on this connection. */
@@ -28,18 +28,18 @@ function parseHead(text: string): Head {
 }
 
 export class ResponseParser {
-  /** Set once the response is whole. */
+  /** Set once the response is complete. */
   response: ParsedResponse | undefined;
   #pending: Buffer = Buffer.alloc(0);
   #head: Head | undefined;
   readonly #body: Buffer[] = [];
 
-  /** True once any byte of the answer came. */
+  /** Whether any byte of the response has arrived. */
   get started(): boolean {
     return this.#head !== undefined || this.#pending.length > 0;
   }
 
-  /** Takes bytes in; throws on what is no HTTP. */
+  /** Parses the next bytes. Throws if they are not valid HTTP. */
   feed(chunk: Buffer): void {
     this.#pending = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
     while (this.#head === undefined) {
@@ -47,7 +47,7 @@ export class ResponseParser {
       if (end < 0) return;
       const head = parseHead(this.#pending.toString("latin1", 0, end));
       this.#pending = this.#pending.subarray(end + 4);
-      // 100 and 103 announce an answer and are none.
+      // Skip informational responses such as 100 and 103.
       if (head.status >= 200) this.#head = head;
     }
     const { headers } = this.#head;
@@ -56,7 +56,7 @@ export class ResponseParser {
     else if (this.#head.status === 204 || this.#head.status === 304) this.#complete(true);
   }
 
-  /** The connection has ended: a body without a length is whole now. */
+  /** Call this when the connection closes. It completes a body that has no declared length. */
   end(): void {
     if (this.response !== undefined || this.#head === undefined) return;
     const { headers } = this.#head;

@@ -1,4 +1,4 @@
-/** One HTTP/1.1 connection at a time over a bare socket, so that nothing repeats or hides a request behind our back. */
+/** An HTTP/1.1 client on a raw socket, so that no library retries a request and hides its failure. */
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { ResponseParser } from "./http1-response.ts";
@@ -17,12 +17,12 @@ function open(plan: LanePlan): Socket {
           rejectUnauthorized: tls.ca !== undefined,
           ...(tls.ca === undefined ? {} : { ca: tls.ca }),
         });
-  // Between two requests nobody listens; an error then shows as a closed socket at the next request.
+  // Ignore errors between requests. The next request finds the socket closed.
   socket.on("error", () => undefined);
   return socket;
 }
 
-/** The bytes of the lane's request; they are the same each time. */
+/** Serializes the lane's request, which never changes. */
 function requestBytes(plan: LanePlan): Buffer {
   const body = plan.body ?? Buffer.alloc(0);
   const head = [
@@ -34,7 +34,7 @@ function requestBytes(plan: LanePlan): Buffer {
   return Buffer.concat([Buffer.from(`${head.join("\r\n")}\r\n\r\n`), plan.method === "POST" ? body : Buffer.alloc(0)]);
 }
 
-/** Sends one request over the socket; `reusable` says whether the next one may follow on it. */
+/** Sends one request. `reusable` tells whether the connection can be kept alive. */
 function exchange(socket: Socket, bytes: Buffer, timeoutMs: number): Promise<{ attempt: Attempt; reusable: boolean }> {
   return new Promise((done) => {
     const parser = new ResponseParser();
@@ -85,7 +85,7 @@ export function http1Client(plan: LanePlan): Client {
   let idle: Socket | undefined;
   return {
     async request() {
-      // A connection that its peer has closed (or half-closed) while idle is not used again: no request is lost on it.
+      // Do not reuse an idle connection that the peer has closed or half-closed, because the request would be lost.
       const usable = idle !== undefined && !idle.destroyed && !idle.readableEnded && idle.writable;
       if (!usable) idle?.destroy();
       const socket = usable ? idle! : open(plan);

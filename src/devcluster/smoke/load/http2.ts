@@ -1,4 +1,4 @@
-/** One HTTP/2 session at a time over TLS with ALPN (or prior knowledge without TLS), through node:http2. */
+/** An HTTP/2 client with one session at a time: over TLS with ALPN, or in cleartext with prior knowledge. */
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import type { Attempt, Client, LanePlan } from "./types.ts";
 
@@ -67,7 +67,7 @@ export function http2Client(plan: LanePlan): Client {
   let session: ClientHttp2Session | undefined;
   return {
     async request() {
-      // After a GOAWAY a session takes no new stream; those in flight end on it.
+      // After a GOAWAY, open a new session. Streams in flight finish on the old one.
       if (session === undefined || session.closed || session.destroyed) session = open(plan);
       return exchange(session, plan);
     },

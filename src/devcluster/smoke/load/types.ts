@@ -3,7 +3,7 @@
 export interface Target {
   readonly address: string;
   readonly port: number;
-  /** TLS with this server name; without `ca` the certificate is not judged (the lane measures traffic, not trust). */
+  /** Enables TLS with this server name. Without `ca`, the certificate is not verified. */
   readonly tls?: { readonly servername: string; readonly ca?: string };
 }
 
@@ -11,23 +11,23 @@ export interface LanePlan {
   readonly name: string;
   readonly target: Target;
   readonly protocol: "http/1.1" | "h2";
-  /** "one-shot" opens a connection for each request and asks for its closing; h2 lanes are always "keep-alive". */
+  /** "one-shot" opens a connection per request and sends `Connection: close`. h2 lanes are always "keep-alive". */
   readonly connection: "keep-alive" | "one-shot";
   readonly method: "GET" | "POST";
   /** The Host (:authority) of the requests. */
   readonly host: string;
   readonly path: string;
-  /** Body of a POST; its length is announced. */
+  /** The body of a POST, sent with a Content-Length. */
   readonly body?: Buffer;
-  /** Requests in flight at once. */
+  /** The number of concurrent requests. */
   readonly workers: number;
-  /** Pause of each worker between its requests; 0 = as fast as they are answered. */
+  /** Each worker's pause between requests. 0 sends the next one at once. */
   readonly pauseMs?: number;
-  /** The lane ends by itself after so many requests. */
+  /** The lane stops after this many requests. */
   readonly limit?: number;
-  /** A request that is not answered within this time has failed; default 10 s. */
+  /** The request timeout; default 10 s. */
   readonly timeoutMs?: number;
-  /** Statuses that are no failure; default 200 alone. */
+  /** The status codes that count as success; default 200. */
   readonly expect?: readonly number[];
   readonly onAnswer?: (answer: Answer) => void;
 }
@@ -36,12 +36,12 @@ export interface Answer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
-  /** Milliseconds of `performance.now()`. */
+  /** From `performance.now()`. */
   readonly startedAt: number;
   readonly endedAt: number;
 }
 
-/** What one try came to: an answer, a refusal that may be repeated, or a failure. */
+/** The outcome of one attempt: a response, a refused stream that can be retried, or a failure. */
 export type Attempt =
   | {
       readonly kind: "answer";
@@ -59,15 +59,15 @@ export interface Client {
 
 export interface LaneReport {
   readonly name: string;
-  /** Requests that came to an end, failed ones included. */
+  /** Completed requests, including failed ones. */
   readonly requests: number;
   readonly failed: number;
-  /** h2 streams refused unprocessed and repeated; each was then answered, or is among `failed`. */
+  /** Retries of h2 streams that were refused unprocessed. */
   readonly repeated: number;
   /** The first failures, with the time since the lane's start. */
   readonly failures: readonly string[];
   readonly statuses: Readonly<Record<string, number>>;
-  /** Milliseconds; 0 without answers. */
+  /** In milliseconds; 0 if there were no responses. */
   readonly latency: { readonly p50: number; readonly p95: number; readonly p99: number; readonly max: number };
 }
 
@@ -75,6 +75,6 @@ export interface LoadGenerator {
   report(): LaneReport;
   /** Resolves when the lane's limit is reached, or after stop(). */
   readonly done: Promise<LaneReport>;
-  /** Lets the requests in flight end; then resolves. */
+  /** Stops sending, and resolves when the requests in flight have finished. */
   stop(): Promise<LaneReport>;
 }

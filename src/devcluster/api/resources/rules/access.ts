@@ -1,4 +1,6 @@
-/** Rules of roles and their bindings, network policies, budgets, autoscalers and priority classes. */
+/**
+ * Defaulting and validation of RBAC objects, NetworkPolicies, PodDisruptionBudgets, autoscalers and PriorityClasses.
+ */
 import { at, deepEqual, isFields, listAt, stringAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import { fieldForbidden, fieldInvalid, fieldRequired } from "../../status.ts";

@@ -1,4 +1,4 @@
-/** Rules of namespaces, config maps, secrets and service accounts. */
+/** Defaulting and validation of Namespaces, ConfigMaps, Secrets and other core kinds. */
 import { deepEqual, isFields, at, stringAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import { fieldForbidden, fieldInvalid, fieldRequired } from "../../status.ts";
@@ -33,7 +33,7 @@ function dataErrors(object: ApiObject, fields: readonly string[]): FieldError[] 
     for (const [key, value] of Object.entries(data)) {
       if (!KEY.test(key) || key === "." || key === "..") errors.push(fieldInvalid(`${field}[${key}]`, key, KEY_TEXT));
       else if (key.length > 253) errors.push(fieldInvalid(`${field}[${key}]`, key, "must be no more than 253 bytes"));
-      // What is written in base64 counts as the bytes that it stands for.
+      // The size limit applies to the decoded bytes of base64 values.
       const encoding = field === "binaryData" || object["kind"] === "Secret" ? "base64" : "utf8";
       size += typeof value === "string" ? Buffer.byteLength(value, encoding) : 0;
     }
@@ -126,7 +126,7 @@ export const leaseRules: KindRules = {
   },
 };
 
-/** What the newer API demands. */
+/** The additional validation of events.k8s.io/v1. */
 function newEventErrors(object: ApiObject): FieldError[] {
   const errors: FieldError[] = [];
   if (typeof object["eventTime"] !== "string") errors.push(fieldRequired("eventTime"));

@@ -1,4 +1,4 @@
-/** Rules of CustomResourceDefinitions. */
+/** Defaulting and validation of CustomResourceDefinitions. */
 import type { ApiObject, Fields } from "../../objects.ts";
 import { isFields } from "../../objects.ts";
 import { fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";
@@ -51,7 +51,7 @@ function versionErrors(version: DefinitionVersion, path: string, schemaPath: str
   return errors;
 }
 
-/** A format nobody checks is allowed, and told. */
+/** An unrecognized `format` is allowed, but causes a warning. */
 function warnOfFormats(schema: StructuralSchema | undefined, context: RuleContext): void {
   if (schema === undefined) return;
   if (schema.format !== undefined && !knownFormat(schema.format)) {

@@ -1,4 +1,4 @@
-/** The rules of the built-in kinds. */
+/** The defaulting and validation rules of the built-in kinds. */
 import type { KindRules } from "../definition.ts";
 import {
   autoscalerRules,
@@ -46,5 +46,5 @@ const rules: Readonly<Record<string, KindRules>> = {
   ValidatingWebhookConfiguration: validatingConfigurationRules,
 };
 
-/** No entry: nothing but what holds for every object. */
+/** A kind without an entry gets only the validation that applies to every object. */
 export const rulesOf = (kind: string): KindRules => rules[kind] ?? {};

@@ -1,4 +1,4 @@
-/** Rules of ingresses and ingress classes. */
+/** Defaulting and validation of Ingresses, IngressClasses and EndpointSlices. */
 import { isIP } from "node:net";
 import { asText, at, isFields, listAt, stringAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
@@ -106,7 +106,7 @@ function validateIngress(object: ApiObject, old: ApiObject | undefined): FieldEr
   return errors;
 }
 
-/** The class a new ingress gets when it names none. */
+/** The newest default IngressClass, for an Ingress that is created without a class. */
 function defaultClass(context: RuleContext): string | undefined {
   const classes = context.store({ group: "networking.k8s.io", plural: "ingressclasses" }).records();
   const marked = classes.filter((record) => record.object.metadata.annotations?.[DEFAULT_CLASS] === "true");
@@ -170,7 +170,7 @@ function addressErrors(type: unknown, endpoint: unknown, path: string): FieldErr
   return errors;
 }
 
-/** Loopback addresses are allowed here, unlike in a cluster: pods of a development machine live there. */
+/** Unlike in a cluster, loopback addresses are allowed, because the pods of `haptic dev` use them. */
 export const endpointSliceRules: KindRules = {
   defaults(object) {
     const ports = object["ports"];

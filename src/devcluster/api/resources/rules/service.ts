@@ -1,4 +1,4 @@
-/** Rules of services. */
+/** Defaulting and validation of Services. */
 import { asText, at, isFields, listAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import { isLabel1035, labelFault } from "../../operations/metadata.ts";
@@ -18,7 +18,7 @@ function portDefaults(port: Fields): Fields {
   return made;
 }
 
-/** `VIP` is how an address of a load balancer is meant unless something else is said. */
+/** A load balancer ingress entry with an IP defaults to ipMode `VIP`. */
 const entryDefaults = (entry: unknown): unknown =>
   at(entry, "ip") === undefined ? entry : { ipMode: "VIP", ...(entry as Fields) };
 
@@ -45,7 +45,7 @@ function defaults(object: ApiObject): void {
 
 const isExternal = (spec: Fields): boolean => spec["type"] === "NodePort" || spec["type"] === "LoadBalancer";
 
-/** A service that is no longer reached from outside loses what it only had for that. */
+/** Clears the node ports and external settings of a Service whose type is no longer NodePort or LoadBalancer. */
 function dropNodePorts(spec: Fields, before: Fields): void {
   if (isExternal(spec) || !isExternal(before)) return;
   spec["ports"] = listAt(spec, "ports").map((port) => {
@@ -63,7 +63,7 @@ function withNodePort(port: Fields, known: readonly unknown[], context: RuleCont
   return { ...port, nodePort: at(same, "nodePort") ?? context.allocateNodePort() };
 }
 
-/** Addresses and ports that the server gives; what `old` has is kept. */
+/** Allocates the cluster IP and node ports, keeping those of `old`. */
 function allocate(object: ApiObject, old: ApiObject | undefined, context: RuleContext): void {
   const spec: Fields = { ...specOf(object) };
   const before = old === undefined ? {} : specOf(old);
@@ -75,7 +75,7 @@ function allocate(object: ApiObject, old: ApiObject | undefined, context: RuleCo
   const wanted = spec["clusterIP"];
   const address = wanted === undefined || wanted === "" ? (before["clusterIP"] ?? context.allocateIP()) : wanted;
   spec["clusterIP"] = address;
-  // a headless service without a selector may have endpoints of both families
+  // A headless Service without a selector may have endpoints of both IP families.
   const both = address === "None" && spec["selector"] === undefined;
   spec["clusterIPs"] ??= before["clusterIPs"] ?? [address];
   spec["ipFamilies"] ??=

@@ -1,4 +1,4 @@
-/** Rules of jobs, daemon sets and stateful sets. */
+/** Defaulting and validation of Jobs, CronJobs, DaemonSets and StatefulSets. */
 import { at, deepEqual, isFields, listAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import type { KindRules } from "../definition.ts";
@@ -6,7 +6,7 @@ import { containerErrors, podSpecDefaults, templateErrors, withTemplateDefaults 
 
 const fields = (value: unknown): Fields => (isFields(value) ? value : {});
 
-/** A rolling update's settings, where the strategy is one. */
+/** Defaults an update strategy to RollingUpdate, with these settings. */
 function rolling(strategy: unknown, defaults: Fields): Fields {
   const made: Fields = { ...fields(strategy) };
   made["type"] ??= "RollingUpdate";
@@ -14,7 +14,7 @@ function rolling(strategy: unknown, defaults: Fields): Fields {
   return made;
 }
 
-/** An annotation that counts the changes of a DaemonSet's template, from older times. */
+/** A legacy annotation that counts the changes of a DaemonSet's pod template. */
 const TEMPLATE_GENERATION = "deprecated.daemonset.template.generation";
 
 function countTemplate(object: ApiObject, old: ApiObject | undefined): void {
@@ -70,7 +70,7 @@ function jobSpecDefaults(given: unknown): Fields {
   return withTemplateDefaults(spec);
 }
 
-/** The labels by which a Job knows its pods. */
+/** The labels that a Job selects its pods by. */
 function ownLabels(object: ApiObject): Fields {
   const { name, uid } = object.metadata;
   return {
@@ -122,7 +122,7 @@ export const cronJobRules: KindRules = {
     const template = fields(spec["jobTemplate"]);
     const job: Fields = { ...fields(template["spec"]) };
     const pod = fields(job["template"]);
-    // only the pods' own defaults: those of the Job come when it is made
+    // Default only the pod spec. The Job's own defaults are applied when the Job is created.
     if (listAt(pod, "spec", "containers").length > 0) {
       job["template"] = { ...pod, spec: podSpecDefaults(fields(pod["spec"])) };
       spec["jobTemplate"] = { ...template, spec: job };

@@ -1,4 +1,4 @@
-/** Rules of webhook configurations: defaults, and what makes one unusable. */
+/** Defaulting and validation of admission webhook configurations. */
 import { asText, at, isFields, listAt, stringAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import { fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";

@@ -1,18 +1,18 @@
-/** Rules of pods, deployments and replica sets: the defaults that show, and what must be there. */
+/** Defaulting and validation of Pods, Deployments and ReplicaSets. */
 import { asText, at, deepEqual, isFields, listAt } from "../../objects.ts";
 import type { ApiObject, Fields } from "../../objects.ts";
 import { fieldInvalid, fieldRequired } from "../../status.ts";
 import type { FieldError } from "../../status.ts";
 import type { KindRules } from "../definition.ts";
 
-/** `repo/app:tag` → always pull only `latest`. */
+/** The default imagePullPolicy: Always for `latest` or no tag, otherwise IfNotPresent. */
 const pullPolicy = (image: unknown): string => {
   const text = asText(image ?? "");
   const name = text.slice(text.lastIndexOf("/") + 1);
   return !text.includes("@") && (!name.includes(":") || name.endsWith(":latest")) ? "Always" : "IfNotPresent";
 };
 
-/** A reference to a field of the pod names its API version. */
+/** Defaults the apiVersion of a fieldRef. */
 const withFieldVersion = (source: Fields): Fields =>
   isFields(source["fieldRef"]) ? { ...source, fieldRef: { apiVersion: "v1", ...source["fieldRef"] } } : source;
 
@@ -71,7 +71,7 @@ function volumeDefaults(volume: Fields): Fields {
   return made;
 }
 
-/** What a pod spec gets where it says nothing. */
+/** Applies the defaults of a pod spec. */
 export function podSpecDefaults(spec: Fields): Fields {
   const made: Fields = { ...spec };
   made["containers"] = listAt(made, "containers").map(containerDefaults);
@@ -86,7 +86,7 @@ export function podSpecDefaults(spec: Fields): Fields {
   return made;
 }
 
-/** Every pod stands five minutes of a node that is not ready or not reached. */
+/** Adds the default five-minute tolerations for not-ready and unreachable nodes. */
 function tolerations(given: readonly unknown[]): readonly unknown[] {
   const missing = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"].filter(
     (key) => !given.some((toleration) => at(toleration, "key") === key || at(toleration, "key") === undefined),
@@ -97,7 +97,9 @@ function tolerations(given: readonly unknown[]): readonly unknown[] {
   ];
 }
 
-/** Guaranteed: each container's limits are its requests, of both kinds; BestEffort: none says anything. */
+/**
+ * The QoS class: Guaranteed if every container's CPU and memory limits equal its requests, BestEffort if none sets any.
+ */
 function qosClass(spec: Fields): string {
   const containers = [...listAt(spec, "containers"), ...listAt(spec, "initContainers")];
   const amounts = containers.map((container) => ({
@@ -147,14 +149,14 @@ export function containerErrors(object: ApiObject, path: readonly string[]): Fie
   });
 }
 
-/** The spec with its pod template's defaults. */
+/** Applies the defaults of a workload's pod template. */
 export function withTemplateDefaults(spec: Fields): Fields {
   const template = isFields(spec["template"]) ? spec["template"] : {};
   const pod = podSpecDefaults(isFields(template["spec"]) ? template["spec"] : {});
   return { ...spec, template: { ...template, spec: pod } };
 }
 
-/** A workload needs a selector that its template answers to, and containers. */
+/** Validates that a workload has containers, and a selector that matches its pod template. */
 export function templateErrors(object: ApiObject, old: ApiObject | undefined): FieldError[] {
   const errors: FieldError[] = [];
   const selector = at(object, "spec", "selector", "matchLabels");
