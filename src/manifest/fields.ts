@@ -1,4 +1,4 @@
-/** Field paths as messages print them. */
+/** Parses field paths in the form that error messages use. */
 
 export function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value);

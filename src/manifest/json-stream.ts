@@ -1,4 +1,4 @@
-/** JSON values in a row, as `jq` prints them. Large JSON files cost far less here than in the YAML parser. */
+/** Parses concatenated JSON values, as `jq` prints them. This is much faster than the YAML parser for large files. */
 import { parseJson } from "../common/json.ts";
 import { MAX_DEPTH } from "./limits.ts";
 
@@ -23,7 +23,7 @@ function findEnd(text: string, start: number): number | undefined {
   return undefined;
 }
 
-/** Undefined when the text is anything else. The YAML parser then reads it, or reports the error with its line. */
+/** Returns undefined unless the text is a stream of JSON objects or arrays. The caller then parses it as YAML. */
 export function parseJsonStream(text: string): JsonValue[] | undefined {
   const values: JsonValue[] = [];
   const nonSpace = /\S/g;

@@ -1,7 +1,7 @@
 /**
- * A plan as bytes, so that a leader that has just started can read from an agent what its pod runs. Chunks of the plan
- * are compressed one by one and kept compressed, so that encoding a plan again costs only its changed chunks. Contents
- * of files are left out, but for maps and crt-lists, whose entries are compared one by one.
+ * Serializes a plan, so that a new leader can read from an agent what its pod runs. Each chunk is compressed separately
+ * and cached, so encoding the next plan costs only its changed chunks. File contents are omitted, except for maps and
+ * crt-lists, which are diffed entry by entry.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { PlanBlobError } from "../common/errors.ts";
@@ -10,32 +10,32 @@ import type { ChunkedTree } from "./tree/keyed-tree.ts";
 import { assemblePlan, emptyTrees, PLAN_SCHEMA_VERSION } from "./plan.ts";
 import type { Block, FileKind, KeyedTree, PlanFile, RenderPlan, TreeChunk } from "./types.ts";
 
-/** Bound of the agent's contract. */
+/** The agent API's limit for a plan blob. */
 export const MAX_BLOB_BYTES = 8 * 1024 * 1024;
 const MAX_FRAME_BYTES = 64 * 1024 * 1024;
 const MAX_PLAN_BYTES = 256 * 1024 * 1024;
-/** A small window: a chunk is about 16 KiB, and making the tables of a large one costs more than compressing it. */
+/** A small window, because a chunk is about 16 KiB and setting up a large window costs more than compressing it. */
 const ZSTD = { params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_windowLog]: 16 } };
 const MAGIC = Buffer.from("HPLAN001");
 
-/** Entries that go into a tree between two pauses. */
+/** The number of entries added to a tree between pauses. */
 const TREE_BATCH = 512;
 
-/** Awaited now and then by long work, so that other work has its turn. */
+/** Awaited periodically during long computations, to yield to the event loop. */
 export type Pause = () => Promise<void>;
 
 const FRAMES = { structure: 1, backends: 2, profiles: 3, files: 4, maps: 5, block: 6 } as const;
 
 const frames = new WeakMap<object, Buffer>();
 
-/** What a file keeps in a blob: block digests and sizes; contents come in frames of their own. */
+/** A file as stored in the blob: only block digests and sizes. Contents are in separate frames. */
 interface StoredFile extends Omit<PlanFile, "blocks"> {
   readonly blocks: readonly (readonly [digest: string, size: number])[];
 }
 
 /**
- * Encodes; undefined when the result would be over 8 MiB (the agent then gets none). `pause` is awaited about every 8 frames that are
- * made, some 2 ms. Where it fits into `room`, the result is a part of that.
+ * Encodes a plan; undefined if it would exceed 8 MiB, in which case the agent stores none. `pause` is awaited after
+ * every 8 new frames, about 2 ms. If the blob fits into `room`, the result is a view of that buffer.
  */
 export async function encodePlan(plan: RenderPlan, pause: Pause, room?: Buffer): Promise<Buffer | undefined> {
   const parts: Buffer[] = [MAGIC, Buffer.from(plan.id, "hex")];
@@ -85,7 +85,7 @@ export async function encodePlan(plan: RenderPlan, pause: Pause, room?: Buffer):
   let length = 0;
   for (const part of parts) length += part.length;
   if (length > MAX_BLOB_BYTES) return undefined;
-  // Some room to grow, as the next plan does.
+  // Allocate some slack, so that a slightly larger next plan can reuse the buffer.
   const whole = room !== undefined && room.length >= length ? room : Buffer.allocUnsafeSlow(length + (length >>> 4));
   const blob = whole.subarray(0, length);
   let at = 0;
@@ -93,7 +93,7 @@ export async function encodePlan(plan: RenderPlan, pause: Pause, room?: Buffer):
   return blob;
 }
 
-/** Reads a blob back and proves that it is the plan it says. Throws PlanBlobError. */
+/** Decodes a blob and verifies that its content matches its plan ID. Throws PlanBlobError. */
 export async function decodePlan(blob: Uint8Array, pause: Pause): Promise<RenderPlan> {
   const bytes = Buffer.from(blob.buffer, blob.byteOffset, blob.length);
   const head = MAGIC.length + 32;

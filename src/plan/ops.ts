@@ -1,4 +1,4 @@
-/** Typed runtime operations: what a plan difference asks of one HAProxy worker (agent contract, op kinds). */
+/** The typed runtime operations that a plan diff produces and the agent runs on an HAProxy worker. */
 
 export type OpKind =
   | "backend_add"

@@ -1,4 +1,4 @@
-/** Making plans: the trees with their value digests, files from blocks, and the identity over all of it. */
+/** Builds plans: the trees and their value digests, files from blocks, and the plan ID. */
 import { rootDigest, totalSize } from "./tree/chunks.ts";
 import { sha256 } from "./tree/digest.ts";
 import { ChunkedTree } from "./tree/keyed-tree.ts";
@@ -31,7 +31,7 @@ export const fileDigest = (value: PlanFile): Digest =>
   );
 export const mapDigest = (value: PlanMap): Digest => sha256(`${value.ordered} ${value.fileDigest}`);
 
-/** The parts of a plan, as trees that a render updates in place of rebuilding them. */
+/** The parts of a plan, as trees that a render updates incrementally. */
 export interface PlanTrees {
   readonly structure: ChunkedTree<Digest>;
   readonly backends: ChunkedTree<PlanBackend>;
@@ -75,7 +75,7 @@ export function planFile(
   };
 }
 
-/** A backend of this record and section text. */
+/** Builds a plan backend, with its digests, from its record and section text. */
 export function planBackend(record: BackendRecord, text: string): PlanBackend {
   const lines = meaningfulLines(text);
   return {
@@ -86,7 +86,7 @@ export function planBackend(record: BackendRecord, text: string): PlanBackend {
   };
 }
 
-/** One text for one record: values at fixed places, absent ones null. */
+/** Canonical JSON of a record: values in fixed positions, with null for absent ones. */
 function canonicalRecord(record: BackendRecord): string {
   const { name, guid, mode, balance, hashType, profile, defaultServer, body, comments, shape, shapeReason } = record;
   const servers = record.servers.map((server) => [
@@ -115,7 +115,7 @@ function canonicalRecord(record: BackendRecord): string {
   ]);
 }
 
-/** Lines that mean something to HAProxy (no comments, no blank lines), without surrounding blanks. */
+/** The trimmed lines of `text`, without comments and blank lines. */
 export function meaningfulLines(text: string): string[] {
   const lines: string[] = [];
   for (const raw of text.split("\n")) {

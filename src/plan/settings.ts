@@ -1,6 +1,6 @@
 /**
- * Settings of backends that rules read from maps at run time, keyed by the backend's name. Each has a map file of its own; the
- * files' names tell them apart from maps that templates write.
+ * Backend settings that rules read from maps at run time, keyed by backend name. Each setting has its own map file,
+ * whose name prefix distinguishes it from the maps that templates write.
  */
 
 const PREFIX = "haptic-setting-";

@@ -38,14 +38,14 @@ export function sectionKeyword(line: string): string | undefined {
 
 const SEPARATOR = "\t";
 
-/** Where the text before the first header belongs. */
+/** The pseudo-header of the text before the first section. */
 export const PREAMBLE = "head of haproxy.cfg";
 
-/** Headers of keys that stand for no section. */
+/** Pseudo-headers for structure keys that do not belong to a section. */
 export const SECTION_ORDER = "the order of sections";
 export const POST_PROCESSING = "postProcessing of haproxy.cfg";
 
-/** Ends a line that does no harm in a running worker after it has left haproxy.cfg. Its position is not tracked. */
+/** Marks a line that may stay in a running worker after its removal from haproxy.cfg. Its position is not tracked. */
 const REMOVABLE_MARKER = " # haptic:removable";
 
 export const withoutMarker = (line: string): string =>
@@ -60,8 +60,8 @@ export interface StructurePiece {
 }
 
 /**
- * Cuts text at section headers. `header` is the section that the text begins in. Blank lines and comments mean nothing to
- * HAProxy and are left out, but for a comment that continues a line (the line before ends with a backslash).
+ * Splits text at section headers. `header` is the section in which the text begins. Blank lines and comments are
+ * dropped, except for a comment that continues a line ending in a backslash.
  */
 export function structurePieces(
   text: string,
@@ -92,7 +92,7 @@ export function structurePieces(
   return { pieces, header: current };
 }
 
-/** Key of a piece in the structure tree: its section, then what tells pieces of one section apart. */
+/** The key of a piece in the structure tree: its section, then a discriminator that is unique within the section. */
 export function structureKey(header: string, discriminator: string): string {
   return header + SEPARATOR + discriminator;
 }
@@ -100,12 +100,14 @@ export function structureKey(header: string, discriminator: string): string {
 /** Key of a removable line in the structure tree. */
 export const removableKey = (header: string, digest: Digest): string => structureKey(header, `removable ${digest}`);
 
-/** Whether a difference of the structure tree is a removable line that left. The worker keeps it until its next reload. */
+/**
+ * Whether this structure difference is the removal of a removable line, which the worker keeps until its next reload.
+ */
 export function isDeferredRemoval({ key, after }: Readonly<{ key: string; after: Digest | undefined }>): boolean {
   return after === undefined && key.startsWith(removableKey(sectionOf(key), ""));
 }
 
-/** Discriminator of what a mounted snippet writes for one object (`namespace\0name`), for the nth mount of haproxy.cfg. */
+/** The discriminator for a snippet's output for one object (`namespace\0name`), at the nth mount in haproxy.cfg. */
 export function mountDiscriminator(index: number, snippet: string, key: string): string {
   return `mount ${index} ${snippet} ${key}`;
 }

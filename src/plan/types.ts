@@ -1,7 +1,7 @@
 /**
- * The render plan: what a render declares of its own structure, so that two renders can be compared without parsing
- * haproxy.cfg. Files and records are trees of hashed chunks whose borders depend on content and keys only, never on
- * history: equal inputs give equal trees, one change costs its own path.
+ * The render plan: the structure that a render declares, so that two renders can be compared without parsing
+ * haproxy.cfg. Files and records are trees of hashed chunks whose borders depend only on content and keys. Equal inputs
+ * therefore give equal trees, and a change rehashes only its own chunk and the root.
  */
 
 import type { Op } from "./ops.ts";
@@ -14,7 +14,9 @@ export type Digest = string;
 export interface Block {
   readonly digest: Digest;
   readonly size: number;
-  /** The content; empty (though `size` is not 0) in a plan that was read back from a blob, but for maps and crt-lists. */
+  /**
+   * The content. In a plan decoded from a blob it is empty, although `size` is not 0, except for maps and crt-lists.
+   */
   readonly bytes: Uint8Array;
 }
 
@@ -30,9 +32,9 @@ export interface PlanFile {
   readonly size: number;
   readonly reloadOnChange: boolean;
   readonly blocks: readonly Block[];
-  /** Of a crt-list: false = its first entry is no default certificate (strict-sni). */
+  /** For a crt-list: false if its first entry is not a default certificate (strict-sni). */
   readonly defaultFirst?: boolean;
-  /** Holds key material: never logged, never published but as a Secret. */
+  /** The file contains secrets. It is never logged, and is published only in a Secret. */
   readonly secret: boolean;
 }
 
@@ -61,25 +63,25 @@ export interface BackendRecord {
   /** Name of the `defaults` section that the backend inherits from, as planRegistry.Profile returned it. */
   readonly profile?: string;
   readonly defaultServer?: string;
-  /** Free text inside the section beside the servers; empty for a dynamic backend. */
+  /** The section's directives other than servers; empty for a dynamic backend. */
   readonly body?: string;
   readonly comments?: readonly string[];
   readonly servers: readonly ServerRecord[];
-  /** dynamic = everything HAProxy must know is in profile, guid and servers. */
+  /** A `dynamic` backend is fully described by its profile, GUID and servers, so it can be added at run time. */
   readonly shape: "dynamic" | "structural";
   readonly shapeReason?: string;
 }
 
-/** A backend as the plan holds it: the record and digests of what it says. */
+/** A backend in a plan: its record, and the digests that diffs compare. */
 export interface PlanBackend {
   readonly record: BackendRecord;
-  /** Of the record's canonical form. */
+  /** Digest of the record's canonical form. */
   readonly digest: Digest;
-  /** Of the section's text without comments and blank lines. */
+  /** Digest of the section's text without comments and blank lines. */
   readonly textDigest: Digest;
-  /** Of the same without server lines: what only a reload changes. */
+  /** Digest of that text without server lines. Only a reload can apply a change to it. */
   readonly residueDigest: Digest;
-  /** The object whose template run declared it, `Kind namespace/name`; no part of the identity. */
+  /** The object that the backend was rendered for, as `Kind namespace/name`. Not part of the plan ID. */
   readonly origin?: string;
 }
 
@@ -111,7 +113,7 @@ export interface KeyedTree<V> {
   values(): IterableIterator<V>;
 }
 
-/** A place in a template, and the object that holds the template. */
+/** A source location in a template, and the object that contains the template. */
 export interface TemplateLocation {
   /** `HAProxyTemplateConfig default/x`, or a library. */
   readonly object: string;
@@ -125,7 +127,7 @@ export interface TemplateLocation {
 
 /** The configuration that a plan was rendered by. */
 export interface PlanConfiguration {
-  /** Digest of all that it says: where it is another one, the configuration has changed. */
+  /** A digest of the whole configuration, for detecting changes. */
   readonly id: Digest;
   /** `HAProxyTemplateConfig default/x`; "" where it is not known. */
   readonly name: string;
@@ -133,12 +135,12 @@ export interface PlanConfiguration {
   locate(section: string, line?: string, other?: PlanConfiguration): TemplateLocation | undefined;
 }
 
-/** What a render knows of who made the parts of its plan; told in reasons. No part of the plan's identity, and not in its blob. */
+/** The sources of a plan's parts, for reload reasons. Not part of the plan ID, and not stored in the blob. */
 export interface PlanOrigins {
   readonly configuration: PlanConfiguration;
   /**
-   * Objects whose change led to the run that made a part what it is: by structure key, `file PATH`, `backend NAME`, `profile NAME`.
-   * Also of parts that are gone since. What a first run made is not here.
+   * The objects whose change last altered or removed each part, by structure key, `file PATH`, `backend NAME` or
+   * `profile NAME`. Parts that are unchanged since their first render have no entry.
    */
   readonly objects: ReadonlyMap<string, string>;
 }
@@ -147,7 +149,7 @@ export interface RenderPlan {
   /** Merkle root over everything below: the plan's identity (`plan_id` of the agent's contract). */
   readonly id: Digest;
   readonly schemaVersion: number;
-  /** haproxy.cfg with each declared backend section and profile replaced by a token line: digest of what only a reload changes. */
+  /** Digests of the haproxy.cfg text outside declared backends and profiles, by section. Changing it needs a reload. */
   readonly structure: KeyedTree<Digest>;
   readonly backends: KeyedTree<PlanBackend>;
   readonly profiles: KeyedTree<PlanProfile>;
@@ -166,7 +168,7 @@ export interface PlanDiff {
   /** The texts of `reloads`. */
   readonly reasons: readonly string[];
   readonly ops: readonly Op[];
-  /** What may run at once where a reload is needed and has to wait: servers of backends that stay. */
+  /** Server operations on remaining backends, which may run at once while a reload is deferred. */
   readonly inPlaceOps: readonly Op[];
   /** Files whose content changed or appeared, and paths that are gone. */
   readonly changed: readonly PlanFile[];

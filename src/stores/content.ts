@@ -1,11 +1,11 @@
-/** Freezing and comparing of plain JSON, which may nest deeper than calls can go. */
+/** Freezes and compares plain JSON, which may be nested too deeply for recursion. */
 
 type Json = Readonly<Record<string, unknown>>;
 
-/** Calls are the faster way down; no usual object is nested deeper than this. */
+/** The depth up to which recursion is used, because it is faster. Ordinary objects are not nested deeper. */
 const SHALLOW = 64;
 
-/** Freezes a plain JSON value through and through and returns it. */
+/** Deeply freezes a plain JSON value and returns it. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;
   const deeper: object[] = [];
@@ -32,8 +32,8 @@ function freezeDown(value: object, depth: number, deeper: object[]): void {
 }
 
 /**
- * Whether two objects say the same, `metadata.resourceVersion` left aside: the server raises it also for changes of fields
- * that were trimmed away. The order of keys does not matter.
+ * Whether two objects are equal, ignoring key order and `metadata.resourceVersion`, which also changes when only
+ * trimmed fields do.
  */
 export function sameContent(a: Json, b: Json): boolean {
   if (a === b) return true;

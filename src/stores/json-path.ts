@@ -204,7 +204,7 @@ function copyWith(object: Json, key: string, item: unknown): Json {
   return copy;
 }
 
-/** Whether trimming `ignored` takes away (a part of) what `needed` reads: such a pair of expressions is a mistake. */
+/** Whether `ignored` removes a field that `needed` reads, which is a configuration mistake. */
 export function trims(ignored: JsonPath, needed: JsonPath): boolean {
   if (ignored.segments.length > needed.segments.length) return false;
   return ignored.segments.every((segment, i) => {

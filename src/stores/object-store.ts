@@ -27,7 +27,7 @@ const encodeKeys = (keys: readonly string[]): string => {
   return encoded;
 };
 
-/** An object's place in the order: the encoded index key, then namespace and name. */
+/** An object's sort key: the encoded index key, then namespace and name. */
 const sortKeyOf = (keys: readonly string[], { metadata }: KubeObject): string =>
   encodeKeys(keys) + encodePart(metadata.namespace ?? "") + encodePart(metadata.name);
 
@@ -48,7 +48,7 @@ export class StoreVersion {
     this.#sortKeys = sortKeys;
   }
 
-  /** All objects by index key, then id; made once a version, never sorted. */
+  /** All objects, ordered by index key and then ID. The array is built once per version, without sorting. */
   list(): readonly KubeObject[] {
     return (this.#list ??= this.#ordered.values());
   }
@@ -74,7 +74,7 @@ export class StoreVersion {
     for (const { before, after } of this.#ordered.differences(other && other.#ordered)) {
       if (before !== undefined && after !== undefined && sameContent(before, after)) continue;
       const id = objectId((after ?? before)!);
-      // An object whose index key changed differs in two places.
+      // An object whose index key changed appears twice: as a removal and as an addition.
       const moved = changes.get(id);
       changes.set(id, {
         id,
@@ -103,8 +103,8 @@ export class StoreVersion {
 }
 
 /**
- * Takes the objects of one list+watch. Writes are O(log n); `version()` is O(1). An object that does not match the field
- * selector, or lacks an indexed field, is not in the store; it leaves the store when it comes to be so.
+ * Stores the objects of one list and watch. Writes are O(log n), and `version()` is O(1). An object that does not match
+ * the field selector or lacks an indexed field is left out, or removed if it was stored before.
  */
 export class ObjectStore {
   readonly apiVersion: string;
@@ -115,7 +115,9 @@ export class ObjectStore {
   readonly #ignored: readonly JsonPath[];
   readonly #namespaces: ReadonlySet<string> | undefined;
   readonly #selector: FieldSelector;
-  /** By id. Keys and places are read from them: kept for each of 30,000 objects they are megabytes. */
+  /**
+   * Objects by ID. Index and sort keys are recomputed from them, as storing those takes megabytes for 30,000 objects.
+   */
   readonly #objects = new Map<string, KubeObject>();
   readonly #ordered = new OrderedTree<KubeObject>();
   readonly #sortKeys = new OrderedTree<string>();
@@ -149,14 +151,14 @@ export class ObjectStore {
     return this.#unindexed;
   }
 
-  /** The present content for good. */
+  /** An immutable snapshot of the current content. */
   version(): StoreVersion {
     return (this.#version ??= new StoreVersion(this, this.revision, this.#ordered.version(), this.#sortKeys.version()));
   }
 
   /**
-   * Takes an added or modified object over: what remains of it after trimming is frozen. Returns whether the content of the
-   * store changed; a change of ignored fields or of `metadata.resourceVersion` alone is none (the object already held stays).
+   * Trims, freezes and stores an added or modified object. Returns whether the store changed. If only ignored fields or
+   * `metadata.resourceVersion` differ, the stored object stays.
    */
   upsert(object: KubeObject): boolean {
     const id = objectId(object);
@@ -190,31 +192,31 @@ export class ObjectStore {
     return true;
   }
 
-  /** What is kept of a selected and trimmed object. */
+  /** Converts a selected and trimmed object to its stored form. */
   protected toStored(object: KubeObject, _previous: KubeObject | undefined): KubeObject {
     return object;
   }
 
-  /** Takes a deleted object out. Returns whether it was there. */
+  /** Removes a deleted object. Returns whether it was stored. */
   remove(object: { readonly metadata: { readonly name: string; readonly namespace?: string } }): boolean {
     const id = objectId(object);
     this.#unindexed.delete(id);
     return this.#drop(id);
   }
 
-  /** Begins a new full list. What is in the store stays visible; a list that broke off is simply begun again. */
+  /** Begins a full relist. Existing objects stay visible. Call it again to restart an interrupted list. */
   beginReplace(): void {
     this.#seen = new Set();
   }
 
-  /** Takes a page of the list. Returns the number of effective changes. */
+  /** Stores a page of the list. Returns the number of changes. */
   page(objects: readonly KubeObject[]): number {
     let changes = 0;
     for (const object of objects) if (this.upsert(object)) changes++;
     return changes;
   }
 
-  /** Ends the list: objects that it did not hold are taken out. Returns how many. */
+  /** Ends the relist and removes the objects that it did not contain. Returns their number. */
   endReplace(): number {
     const seen = this.#seen;
     this.#seen = undefined;
@@ -234,7 +236,7 @@ export class ObjectStore {
     return kept;
   }
 
-  /** The index key; undefined in the place of a field that has no value. */
+  /** The index key, with undefined for each field that has no value. */
   keysOf(object: KubeObject): (string | undefined)[] {
     return this.#index.map((path) => scalarText(firstValue(path, object)));
   }

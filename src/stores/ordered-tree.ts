@@ -1,9 +1,9 @@
 /**
- * A B+ tree from text to values whose versions are immutable. `version()` costs nothing: it gives every node away, and the
- * next write copies the nodes on its path, once; writes between two versions work in place.
+ * A copy-on-write B+ tree with string keys. `version()` is O(1): it gives up ownership of all nodes, so the next write
+ * copies the nodes on its path. Later writes change those copies in place until the next version.
  */
 
-/** Most entries of a leaf and most children of a branch. 64 keeps a copied path near one microsecond. */
+/** The maximum size of a leaf or branch. With 64, copying a path takes about one microsecond. */
 const MAX = 64;
 const MIN = MAX / 4;
 const MOST_ARGUMENTS = 8_192;
@@ -113,7 +113,7 @@ function unsharedLeaves<V>(a: Node<V>, b: Node<V>): Leaf<V>[][] {
 
 function concatAll<T>(lists: readonly T[][]): T[] {
   let out: T[] = [];
-  // concat() of arrays is one copy of memory each; pushing 50,000 values takes four times as long.
+  // concat() copies each array in one step; pushing 50,000 values takes four times as long.
   for (let i = 0; i < lists.length; i += MOST_ARGUMENTS) out = out.concat(...lists.slice(i, i + MOST_ARGUMENTS));
   return out;
 }
@@ -162,7 +162,7 @@ function childOf(keys: readonly string[], key: string): number {
   return low - 1;
 }
 
-/** The writable head of the versions. */
+/** The mutable tree from which immutable versions are taken. */
 export class OrderedTree<V> extends TreeVersion<V> {
   #owner: object = {};
   #version: TreeVersion<V> | undefined;
@@ -172,7 +172,7 @@ export class OrderedTree<V> extends TreeVersion<V> {
     super(from instanceof OrderedTree ? (from as OrderedTree<V>).version() : from);
   }
 
-  /** The present content for good; later writes are not seen in it. O(1). */
+  /** An immutable snapshot of the current content. O(1). */
   version(): TreeVersion<V> {
     if (this.#version === undefined) {
       this.#version = new TreeVersion(this);
@@ -263,13 +263,13 @@ export class OrderedTree<V> extends TreeVersion<V> {
     return found;
   }
 
-  /** Joins a small child with a neighbour, and cuts the pair again when it is too large. */
+  /** Merges an undersized child with a sibling, and splits the result if it is too large. */
   #mergeChild(node: Branch<V>, at: number): void {
     const left = at > 0 ? at - 1 : at;
     const a = this.#owned(node.values[left]!);
     const b = node.values[left + 1]!;
     node.values[left] = a;
-    // The first bound of a branch that is not the leftmost is the one that its parent knows it by: both come from a split.
+    // Keys can simply be concatenated: since its split, a right sibling's first bound equals its key in the parent.
     a.keys.push(...b.keys);
     (a.values as unknown[]).push(...b.values);
     if (a.keys.length <= MAX) {

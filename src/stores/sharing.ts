@@ -1,7 +1,7 @@
-/** What configurations share: a stream of the API server and the stores that it fills, used by the one that serves and by the one that warms beside it. */
+/** Keys for sharing watch streams and their stores between the serving configuration and one that is starting. */
 import type { StoreOptions } from "./types.ts";
 
-/** What one list+watch asks of the API server. */
+/** The request parameters that identify one list and watch. */
 export interface StreamIdentity {
   readonly apiVersion: string;
   readonly resource: string;
@@ -10,7 +10,7 @@ export interface StreamIdentity {
   readonly labelSelector?: string;
 }
 
-/** The key of a stream: what has the same one may read the same stream. */
+/** Watches with equal keys can share one stream. */
 export function streamKey({
   apiVersion,
   resource,
@@ -33,6 +33,6 @@ export function storeKey({
 
 export interface Shared<T> {
   readonly value: T;
-  /** Gives the share back; the last one closes the thing. A second call does nothing. */
+  /** Releases this reference. The last release closes the value. A second call does nothing. */
   release(): void;
 }

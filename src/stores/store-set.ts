@@ -87,8 +87,8 @@ class Snapshot implements StoreSnapshot {
 }
 
 /**
- * Stores by alias. A store may be in several sets (two configurations that watch the same things share it), so the set has
- * no revision of its own: it is the sum of its stores', which grows with each change of any.
+ * Stores by alias. Configurations with identical watches share stores, so a store may be in several sets. The set's
+ * revision is therefore derived from the sum of its stores' revisions, which grows with every change.
  */
 export class StoreSet {
   readonly #stores = new Map<string, ObjectStore>();
@@ -96,7 +96,7 @@ export class StoreSet {
   #offset = 0;
   #snapshot: Snapshot | undefined;
 
-  /** Puts a store under an alias, in the place of the one that was there. */
+  /** Sets or replaces the store of an alias. */
   attach(alias: string, store: ObjectStore): void {
     this.#recompose(() => this.#stores.set(alias, store));
   }
@@ -132,7 +132,7 @@ export class StoreSet {
   #recompose(change: () => void): void {
     const before = this.revision;
     change();
-    // Whatever the new sum is, the revision has to grow.
+    // The revision must increase, whatever the new sum is.
     this.#offset += before + 1 - this.revision;
     this.#snapshot = undefined;
   }

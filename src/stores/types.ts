@@ -1,4 +1,4 @@
-/** Shapes that the stores share with render and controller. Pure data: nothing here knows a Kubernetes client. */
+/** Types that the stores share with the renderer and the controller. They do not depend on the Kubernetes client. */
 
 /** Any Kubernetes object as the API server sent it, frozen and trimmed; plain JSON. */
 export interface KubeObject {
@@ -17,7 +17,7 @@ export interface KubeObject {
   readonly [key: string]: unknown;
 }
 
-/** What a store must know of its `watchedResources` entry (see HAProxyTemplateConfig.spec.watchedResources). */
+/** The store's settings from its entry in HAProxyTemplateConfig.spec.watchedResources. */
 export interface StoreOptions {
   readonly alias: string;
   /** JSONPath expressions; the composite key of an object, in this order. At least one. */
@@ -28,7 +28,7 @@ export interface StoreOptions {
   readonly fieldSelector: string;
   /** Objects of other namespaces are not stored. Default: all namespaces. */
   readonly namespaces?: readonly string[] | undefined;
-  /** `store: on-demand` */
+  /** Set by `store: on-demand`. */
   readonly onDemand?: boolean;
 }
 

@@ -10,7 +10,7 @@ export function findRepeatedFailures(tests: readonly TestResult[]): Map<Assertio
   for (const { testName, assertions } of tests) {
     for (const assertion of assertions) {
       if (assertion.error === undefined || !SHARED_CHECKS.has(assertion.type)) continue;
-      // Each test's fixtures move the line.
+      // Ignore line numbers, which vary with each test's fixtures.
       const cause = assertion.error.replaceAll(/haproxy\.cfg:\d+/g, "");
       const first = firstTests.get(cause);
       if (first === undefined) firstTests.set(cause, testName);

@@ -72,7 +72,7 @@ export class Scenario {
   async render(values: "test" | "deployed" = "test"): Promise<Rendered> {
     const { spec, program, signal } = this.#environment;
     const overrides = { extraContext: values === "test" ? this.#testValues : this.#deployedValues };
-    // A test cannot know the URLs that the deployed values name, and an isolated one not those of the user's templates.
+    // Unmocked URLs are allowed if they may come from deployed values or, in an isolated test, the user's templates.
     const external = mockHttp(
       this.#layers.flatMap(({ httpResources = [] }) => httpResources),
       { strict: values === "test" && !this.#isIsolated },

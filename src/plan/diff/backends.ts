@@ -1,4 +1,4 @@
-/** What changed backends ask of a running HAProxy. */
+/** Computes the runtime operations or reload reasons for changed backends. */
 import type { DiffBuilder } from "./diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import { treeDifferences, type TreeDifference } from "../tree/keyed-tree.ts";
@@ -40,7 +40,7 @@ export function diffBackends(
   }
 }
 
-/** Single changes to a worker that has loaded `running`. Each adds its operations, or returns false if it needs a reload. */
+/** Applies single backend changes to a worker that runs `running`. Each method returns false if it needs a reload. */
 export class BackendEditor {
   readonly #scene: Scene;
 
@@ -84,7 +84,7 @@ export class BackendEditor {
   }
 }
 
-/** What a change of one backend is judged by. */
+/** The context in which one backend's change is evaluated. */
 interface Scene {
   readonly next: RenderPlan;
   readonly baseline: RenderPlan;
@@ -92,7 +92,7 @@ interface Scene {
   readonly guids: ReadonlyMap<string, string>;
 }
 
-/** Guids of what changes, with their owners: HAProxy has them until the owner is deleted, which waits for its last request. */
+/** The GUIDs of changed backends and their servers, with their owners. A GUID stays taken while its owner drains. */
 function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): ReadonlyMap<string, string> {
   const guids = new Map<string, string>();
   for (const { key, before } of differences) {
@@ -103,7 +103,7 @@ function heldGuids(differences: readonly TreeDifference<PlanBackend>[]): Readonl
   return guids;
 }
 
-/** The ledger, speaking of one backend. */
+/** Records reload reasons for one backend in the DiffBuilder. */
 class BackendNotes {
   readonly builder: DiffBuilder;
   readonly section: string;
@@ -120,13 +120,13 @@ class BackendNotes {
     this.builder.reload(rule, `${section}${text}`, () => ({ section, object: this.#object(), field, change }));
   }
 
-  /** A reason why a server cannot have what is asked for. */
+  /** Records that a server change cannot be made at run time. */
   requireReload(lead: string, server: string, { what, rule, key }: Obstacle): void {
     this.reload(rule, `${lead}server ${server}: ${what}`, `servers.${server}.${key}`);
   }
 }
 
-/** Operations for a new server, its files loaded before, or why it needs a reload. */
+/** The operations that add a server, or why it needs a reload. Also queues the loading of its files. */
 function newServer(
   record: BackendRecord,
   server: ServerRecord,
@@ -196,7 +196,7 @@ function removed(record: BackendRecord, notes: BackendNotes): void {
   builder.add("remove", ops);
 }
 
-/** Fields that HAProxy reads at a load only, and the rule of each. */
+/** Backend fields that only a reload can change, with the reload rule for each. */
 const FIXED = {
   profile: "backend-profile",
   mode: "backend-field",
@@ -209,7 +209,7 @@ const FIXED = {
 type FixedField = keyof typeof FIXED;
 const FIELDS = Object.keys(FIXED) as readonly FixedField[];
 
-/** Values of fields that are no free text. */
+/** Describes the old and new values of these fields, except the free-text `body`. */
 const changesOf = (fields: readonly FixedField[], was: BackendRecord, is: BackendRecord): string =>
   fields
     .flatMap((field) =>
@@ -235,7 +235,7 @@ function changed(before: PlanBackend, after: PlanBackend, scene: Scene): void {
   if (before.digest === after.digest)
     return notes.reload("backend-record", " changed text that its record does not account for", "text");
   const profile = after.record.profile === undefined ? undefined : next.profiles.get(after.record.profile);
-  // What the section says itself stands after what it inherits, and counts.
+  // The backend's own directives come last, so that they override the inherited ones.
   const profileText = `${profile?.text ?? ""}\n${after.record.body ?? ""}`;
   const old = new Map(before.record.servers.map((server) => [server.name, server]));
   for (const server of after.record.servers) {
@@ -305,7 +305,7 @@ function changedServer(
   builder.add("stop", stops);
 }
 
-/** The weight of a server that names none: its default-server's, else 1. */
+/** The weight of a server without its own: that of `default-server`, or else 1. */
 function defaultWeight(record: BackendRecord, profileText: string): number {
   const lines = [...directiveLines(profileText, "default-server"), record.defaultServer ?? ""].join(" ");
   return Number([...lines.matchAll(/\bweight\s+(\d+)/g)].at(-1)?.[1] ?? 1);

@@ -1,4 +1,4 @@
-/** Who made what differs between two plans, as far as the render that made the newer one knows. */
+/** Attributes the differences between two plans to Kubernetes objects and templates, using the plans' `origins`. */
 import type { RenderPlan } from "../types.ts";
 
 /** `Ingress default/web`; cluster-scoped objects have no namespace. `id` is `namespace/name`. */
@@ -6,7 +6,7 @@ export function objectName(kind: string, id: string): string {
   return `${kind} ${id.startsWith("/") ? id.slice(1) : id}`;
 }
 
-/** The first of many, and how many more there are. */
+/** Lists objects briefly: "A", "A and B" or "A and N more". */
 export function fewObjects(objects: Iterable<string>): string {
   const [first = "", second, ...more] = new Set([...objects].filter((object) => object !== ""));
   if (second === undefined) return first;
@@ -22,14 +22,14 @@ export class ChangeSources {
     this.#baseline = baseline;
   }
 
-  /** Name of the configuration where it is another one than the baseline's; "" where it is the same, or nobody knows. */
+  /** The configuration's name if it differs from the baseline's; "" if it is unchanged or unknown. */
   get #configuration(): string {
     const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];
     if (was === undefined || is === undefined || was === is || was.id === is.id) return "";
     return is.name === "" ? "the configuration" : is.name;
   }
 
-  /** The object behind a part; `rendered` is the one whose template run wrote it, where that is known. */
+  /** The object that caused a part to change. `rendered` is the object that the part was rendered for, if known. */
   of(part: string, rendered = ""): string {
     const known = this.#next.origins?.objects.get(part);
     const configuration = this.#configuration;

@@ -1,4 +1,4 @@
-/** What a changed crt-list asks of a running HAProxy: entries that come and go. */
+/** Computes the runtime operations or reload reasons for a changed crt-list. */
 import { X509Certificate } from "node:crypto";
 import { joinBlocks } from "../tree/chunks.ts";
 import { affectedEntries } from "../files/crt-list-changes.ts";
@@ -13,14 +13,14 @@ import type { PlanFile, RenderPlan } from "../types.ts";
 interface ListContext {
   readonly next: RenderPlan;
   readonly builder: DiffBuilder;
-  /** Who made the list. */
+  /** Names the object that caused the list to change. */
   readonly object: () => string;
 }
 
 /**
- * Entries that come and go at run time. An added entry lands at the end of the list; that is the same as its place in the
- * file when no entry after it could answer for the same names. The first entry is the default certificate and stays, unless the list
- * is declared to have none (strict-sni).
+ * Adds and removes crt-list entries at run time. HAProxy appends a new entry, which is equivalent to its position in
+ * the file only if no later entry matches the same names. The first entry is the default certificate and must not
+ * change, unless the list is declared to have no default (strict-sni).
  */
 export function changedCrtList(before: PlanFile, after: PlanFile, { next, builder, object }: ListContext): void {
   const requireReload = (rule: ReloadRuleName, what: string, field = "entries", change = ""): void =>
@@ -89,7 +89,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   const obstacle = orderObstacle(now, new Set(added), grown, next);
   if (obstacle !== undefined) return requireReload("crt-list-order", `: ${obstacle}`);
   for (const { cert } of added) {
-    // Nothing named it when HAProxy started.
+    // A certificate that the worker has not loaded must be loaded first.
     if (builder.holds("certs", cert) !== false) continue;
     if (next.files.get(cert)?.kind === "cert") builder.load("cert", cert);
     else return requireReload("crt-list-file", `: it names ${cert}, which HAProxy has not loaded`, `entry ${cert}`);
@@ -98,7 +98,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   if (long !== undefined)
     return requireReload("entry-size", `: the entry of ${long.cert} has 12 KiB or more`, `entry ${long.cert}`);
   const add = (entry: CrtListEntry, filters: readonly string[]): Op => ({
-    // Other options, or fewer names, of an entry that stays.
+    // `crtlist_set` is for a remaining certificate whose options changed or that lost names.
     kind: replaced.has(entry.cert) ? "crtlist_set" : "crtlist_add",
     path: after.path,
     cert: entry.cert,
@@ -110,7 +110,7 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   builder.add("crtDel", removals);
 }
 
-/** Entries that kept certificate, options and all names, and gained names; with what they were. */
+/** Maps each entry whose only change is additional names to its previous version. */
 function grownEntries(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): Map<CrtListEntry, CrtListEntry> {
   const byCert = new Map(old.map((entry) => [entry.cert, entry]));
   const repeated = new Set([...repeatedCerts(old), ...repeatedCerts(now)]);
@@ -140,7 +140,7 @@ function repeatedCerts(entries: readonly CrtListEntry[]): Set<string> {
   return repeated;
 }
 
-/** Why an entry at the end of the list is not the same as where the file has it; undefined when it is. */
+/** Why appending the new entries would not be equivalent to the file's order; undefined if it would be. */
 function orderObstacle(
   now: readonly CrtListEntry[],
   added: ReadonlySet<CrtListEntry>,
@@ -167,7 +167,7 @@ function orderObstacle(
   return undefined;
 }
 
-/** Names an entry answers for: its filters, else the names in the certificate; undefined when they cannot be told. */
+/** The server names that an entry matches: its SNI filters, or else the certificate's names. Undefined if unknown. */
 function names(entry: CrtListEntry, next: RenderPlan): readonly string[] | undefined {
   if (entry.filters.length > 0)
     return entry.filters.some((filter) => filter.startsWith("!"))

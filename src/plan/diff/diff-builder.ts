@@ -1,4 +1,4 @@
-/** Collects what a difference asks for: operations in their order of safety, and reasons for a reload. */
+/** Collects the result of a plan diff: runtime operations in a safe order, and reload reasons. */
 import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
@@ -11,14 +11,14 @@ export interface LoadedFiles {
   readonly certs: ReadonlySet<string>;
   readonly caFiles: ReadonlySet<string>;
   readonly crtLists: ReadonlySet<string>;
-  /** Absent where the agent does not say. */
+  /** Absent if the agent does not report it. */
   readonly crlFiles?: ReadonlySet<string>;
 }
 
 /**
- * The order in which operations are safe: what new entries point to comes first (certificates and settings before the backends
- * and servers that use them; servers that start before servers that stop, so that no backend is without one in between), then the
- * entries, then what nothing points to any more goes.
+ * The safe order of operations. Dependencies come first: certificates and settings before the backends and servers that
+ * use them, and starting servers before stopping ones, so that no backend is briefly empty. Map entries follow, and
+ * objects that are no longer referenced are removed last.
  */
 const STAGES = [
   "certs",
@@ -47,11 +47,11 @@ export interface DiffBuilderOptions {
 export class DiffBuilder {
   readonly version: number;
   readonly waitMs: number;
-  /** Backends added or removed: each costs more than other operations the more backends there are. */
+  /** The number of added and removed backends. Each is slow when HAProxy has many backends. */
   backendChanges = 0;
   readonly #supported: ReadonlySet<OpKind>;
   readonly #loaded: LoadedFiles | undefined;
-  /** By rule, and of each as many as can be told. */
+  /** Reasons by rule, at most MAX_REASONS for each. */
   readonly #reasons = new Map<ReloadRuleName, ReloadReason[]>();
   readonly #reasonTexts = new Set<string>();
   readonly #stages = new Map<Stage, Op[]>(STAGES.map((stage) => [stage, []]));
@@ -67,7 +67,7 @@ export class DiffBuilder {
     this.waitMs = waitMs;
   }
 
-  /** Notes why a reload is needed. The text names a section, backend or file, never content; `details` are asked of what is told. */
+  /** Records a reload reason. `text` names a section, backend or file, never content. `details` is evaluated lazily. */
   reload(rule: ReloadRuleName, text: string, details: () => ReasonDetails = () => ({})): void {
     this.#obstacles += 1;
     if (this.#reasonTexts.has(text)) return;
@@ -102,13 +102,13 @@ export class DiffBuilder {
     return this.#supported.has(kind);
   }
 
-  /** Whether the worker has the file; undefined = nobody says. An agent without operations for CA files does not list them. */
+  /** Whether the worker has loaded the file; undefined if unknown, as for CA files if the agent lacks CA operations. */
   holds(kind: keyof LoadedFiles, path: string): boolean | undefined {
     if (kind === "caFiles" && !this.supports("ca_set")) return undefined;
     return this.#loaded?.[kind]?.has(path);
   }
 
-  /** A certificate or CA file that the worker is to have before servers and crt-lists name it. */
+  /** Queues the loading of a certificate or CA file, before the servers and crt-lists that refer to it. */
   load(kind: "cert" | "ca", path: string): void {
     if (this.#loading.has(path)) return;
     this.#loading.add(path);
@@ -116,7 +116,7 @@ export class DiffBuilder {
     this.add("certs", [{ kind: `${kind}_${verb}`, path }]);
   }
 
-  /** At least one of each kind before a second one of any, so that many of one kind do not hide another. */
+  /** The reasons, interleaved by rule, so that many of one rule do not hide the others. */
   get reasons(): readonly ReloadReason[] {
     const lists = [...this.#reasons.values()];
     const deepest = Math.max(0, ...lists.map((list) => list.length));
@@ -140,7 +140,7 @@ export class DiffBuilder {
     });
   }
 
-  /** A server of a backend that stays is gone: until a reload removes it, it takes no traffic. */
+  /** Disables a removed server of a remaining backend until a pending reload removes it. */
   stopInPlace(backend: string, server: string): void {
     this.#stopped.push({ kind: "server_disable", backend, server });
   }
@@ -157,7 +157,7 @@ export class DiffBuilder {
     return ops.every((op) => this.#supported.has(op.kind)) ? ops : [];
   }
 
-  /** A new server that names a file which comes with the reload. */
+  /** Whether `op` adds or enables a server that needs a file which only the reload will load. */
   #waiting(op: Op, servers: readonly Op[]): boolean {
     if (this.#loading.size === 0 || (op.kind !== "server_add" && op.kind !== "server_enable")) return false;
     const add = op.kind === "server_add" ? op : servers.find((other) => isAddOf(other, op));

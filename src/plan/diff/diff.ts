@@ -1,6 +1,6 @@
 /**
- * The difference between a plan and what one pod holds: runtime operations, files only, or a reload with its reasons.
- * Costs what changed: trees are compared by digest.
+ * Compares a plan with a pod's plan. The result is runtime operations, a file-only change, or a reload with reasons.
+ * Trees are compared by digest, so the cost is proportional to the change.
  */
 import { diffBackends } from "./backends.ts";
 import { diffFiles } from "./files.ts";
@@ -13,17 +13,17 @@ import { OTHER_SCHEMA, type ReloadReason, UNKNOWN_BASELINE } from "../reasons/re
 import type { PlanDiff, RenderPlan } from "../types.ts";
 
 export interface DiffOptions {
-  /** Of the pod's worker, e.g. `3.4.7`. */
+  /** The pod's HAProxy version, such as `3.4.7`. */
   readonly haproxyVersion: string;
   /** `agent_ops` of the pod's agent. */
   readonly agentOps: ReadonlySet<OpKind>;
   /** `features` of the pod's agent. */
   readonly features?: ReadonlySet<string>;
-  /** What the worker has loaded; undefined = taken to be what the baseline names. */
+  /** The files that the worker has loaded. If absent, the baseline's files are assumed to be loaded. */
   readonly loaded?: LoadedFiles;
   /** Operations one deployment may carry; default 8 batches of 1,000. */
   readonly maxOps?: number;
-  /** Backends added and removed at run time at most; above, writing the file and reloading is faster (default 1,000). */
+  /** The most backends to add or remove at run time; beyond that, a reload is faster. Default: 1,000. */
   readonly maxBackendChanges?: number;
   /** How long one removal may wait for the last request, in ms (default 10,000). */
   readonly waitMs?: number;

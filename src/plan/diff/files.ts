@@ -1,4 +1,4 @@
-/** What changed files ask of a running HAProxy: map entries, certificates, crt-list entries. */
+/** Computes the runtime operations or reload reasons for changed maps, certificates and other files. */
 import { findStaleReference } from "../files/ca-files.ts";
 import { changedCrtList } from "./crt-lists.ts";
 import { changedMap } from "./maps.ts";
@@ -13,7 +13,7 @@ import { oversized } from "../files/payloads.ts";
 import { namedByServers } from "../servers/server-files.ts";
 import type { PlanFile, RenderPlan } from "../types.ts";
 
-/** First version that takes the new content of a CA file at run time. */
+/** The first HAProxy version that can safely update a CA file at run time. */
 const CA_FILE_VERSION = 3002;
 
 export interface FileChanges {
@@ -43,13 +43,13 @@ export function diffFiles(
   return { changed, removed };
 }
 
-/** One new or changed file. */
+/** Diffs one new or changed file. */
 export function diffFile(before: PlanFile | undefined, after: PlanFile, context: FileContext): void {
   if (before === undefined || before.kind !== after.kind) newFile(after, context.sources, context.builder);
   else if (before.digest !== after.digest) changedFile(before, after, context);
 }
 
-/** What is told of a file: its path, who registered it, and how its size changed; never content. */
+/** Reload reason details for a file: its path, the object that registered it and its size change. Never content. */
 const fileReason =
   (file: PlanFile, sources: ChangeSources, field = "content", before?: PlanFile) =>
   (): ReasonDetails => ({
@@ -67,8 +67,8 @@ function removedFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilde
 }
 
 /**
- * Certificates and CA files that are gone from the set go from the worker, too, where it has them and the agent can. HAProxy gives a
- * CA file up although a server uses it, so one that any server names stays until the next reload.
+ * Unloads removed certificates and CA files, if the worker has them and the agent supports it. HAProxy would unload a
+ * CA file that a server still uses, so a file that any server refers to stays until the next reload.
  */
 function unload(files: readonly PlanFile[], next: RenderPlan, baseline: RenderPlan, builder: DiffBuilder): void {
   let named: ReadonlySet<string> | undefined;
@@ -91,13 +91,13 @@ function newFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): 
       return file.reloadOnChange
         ? builder.reload("file", `file ${file.path} is new`, fileReason(file, sources, "reloadOnPush"))
         : undefined;
-    // A new map is read when a section that names it is loaded; the configuration is judged by its structure.
+    // A new map is loaded with the section that refers to it, and haproxy.cfg is compared by its structure tree.
     default:
       return undefined;
   }
 }
 
-/** HAProxy's commands cannot carry it. */
+/** Requires a reload, and returns true, if the file exceeds the runtime API's payload limit. */
 function tooLarge(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): boolean {
   const what = oversized(file);
   if (what === undefined) return false;
@@ -113,7 +113,7 @@ interface FileContext {
   readonly builder: DiffBuilder;
 }
 
-/** The inventory lists whose files the operations for each kind can update. */
+/** For each file kind, the inventory lists whose files its runtime operations can update. */
 const MANAGED: Partial<Record<PlanFile["kind"], readonly (keyof LoadedFiles)[]>> = {
   map: ["maps", "acls"],
   cert: ["certs"],
@@ -145,7 +145,7 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
       return builder.add("certs", [{ kind: "cert_set", path: after.path }]);
     case "ca": {
       if (builder.holds("caFiles", after.path) === false) return;
-      // HAProxy 3.0 loses the certificates of a bind whose CA file changes: they serve on, but take no new content.
+      // After a CA file update, HAProxy 3.0 still serves the bind's certificates but no longer applies updates to them.
       if (builder.version < CA_FILE_VERSION)
         return builder.reload(
           "ca-version",

@@ -1,4 +1,4 @@
-/** The operations that bring a loaded map from one content to another. */
+/** Computes the runtime operations that update a loaded map. */
 import { splices } from "../tree/chunks.ts";
 import type { DiffBuilder, Stage } from "./diff-builder.ts";
 import {
@@ -19,10 +19,10 @@ import type { ReasonDetails } from "../reasons/reasons.ts";
 import { isSettingsMap } from "../settings.ts";
 import type { PlanFile } from "../types.ts";
 
-/** Single entries are changed up to this many; above, the whole map is replaced when that is the smaller part of it. */
+/** Above this many entry changes, the whole map is replaced if they affect more than a third of it. */
 const ENTRY_OPS = 500;
 
-/** What a backend's rules read is there before the backend, and goes after it. */
+/** A backend's settings are added before the backend and deleted after it. */
 const SETTINGS_STAGES = { add: "settings", del: "settingsDel" } as const;
 const MAP_STAGES = { add: "mapAdd", del: "mapDel" } as const;
 
@@ -84,7 +84,7 @@ export function changedMap(
   const edits: [Stage, Op][] = [];
   for (const key of keys) {
     let [was, is] = [valuesIn(oldOnly, key), valuesIn(nowOnly, key)];
-    // Blocks that both have are looked at where they hold the key, which is seldom.
+    // In the rare case that unchanged blocks also contain the key, compare its values in the whole file.
     if ((counts.get(key) ?? 0) > is.length) [was, is] = [valuesOf(old, key), valuesOf(now, key)];
     if (was.length === is.length && was.every((value, index) => value === is[index])) continue;
     // Duplicates have an order, and a single-entry command may touch the wrong one of them.
@@ -102,7 +102,7 @@ export function changedMap(
   for (const [stage, op] of edits) builder.add(stage, [op]);
 }
 
-/** Keys that do not have the same values in both. */
+/** Adds to `into` the keys whose values may differ between `gone` and `come`. */
 function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[], into: Set<string>): void {
   const single = gone.length === 1 && come.length === 1 ? come[0] : undefined;
   for (const index of gone) {
@@ -117,8 +117,8 @@ function differingKeys(gone: readonly BlockIndex[], come: readonly BlockIndex[],
 }
 
 /**
- * Whether single entries can turn the one list into the other although their order matters: what stays keeps its order,
- * and what is new comes last in the file, where the runtime puts it.
+ * Whether single-entry operations preserve an ordered map: remaining entries must keep their order, and new ones must
+ * be at the end of the file, where the runtime API appends them.
  */
 function keepsOrder(
   gone: PlanFile["blocks"],

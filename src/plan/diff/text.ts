@@ -1,4 +1,4 @@
-/** What changed text of haproxy.cfg and changed profiles ask of a running HAProxy: a reload. */
+/** Computes the reload reasons for changed text in haproxy.cfg and for changed profiles. */
 import { sha256 } from "../tree/digest.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { DiffBuilder } from "./diff-builder.ts";
@@ -19,10 +19,10 @@ import {
 } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";
 
-/** Sections that can read from maps what would else be text of theirs. */
+/** Sections in which changing values could be moved into maps. */
 const ROUTING = new Set(["frontend", "listen", "backend"]);
 
-/** Text of haproxy.cfg outside declared backends and profiles: a reason a section, with the objects that it was written for. */
+/** Compares the text outside declared backends and profiles, and records one reload reason per changed section. */
 export function changedText(
   next: RenderPlan,
   baseline: RenderPlan,
@@ -41,7 +41,7 @@ export function changedText(
   }
   const isHeader = (section: string): boolean => sectionKeyword(section) !== undefined;
   for (const [section, { keys, comes, goes }] of sections) {
-    // Sections that come and go stand in another order than before by that alone.
+    // Adding or removing a section also changes the order, which needs no reason of its own.
     if (section === SECTION_ORDER && [...sections.keys()].some(isHeader)) continue;
     const rule = ruleOf(section, comes && !hasSection(section, baseline), goes && !hasSection(section, next));
     const what = rule === "section-new" ? "is new" : rule === "section-gone" ? "is gone" : "changed";
@@ -102,7 +102,7 @@ function detailsOf(
   };
 }
 
-/** Profiles that HAProxy has not loaded: it does so at a reload only. */
+/** Requires a reload for new and changed profiles, which cannot be loaded at run time. */
 export function changedProfiles(
   next: RenderPlan,
   baseline: RenderPlan,
@@ -122,7 +122,7 @@ export function changedProfiles(
   }
 }
 
-/** The object of the first backend that takes a profile up. */
+/** The source object of the first backend that starts using the profile. */
 function firstUser(profile: string, next: RenderPlan, baseline: RenderPlan): string {
   for (const { before, after } of treeDifferences(baseline.backends, next.backends, backendDigest))
     if (after?.record.profile === profile && before?.record.profile !== profile) return after.origin ?? "";

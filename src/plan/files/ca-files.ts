@@ -1,10 +1,10 @@
 /**
- * Who takes a CA file's new content at run time: binds do, and servers with a client certificate. Other servers go on with what the
- * file held when they were made, and HAProxy reports success all the same (seen on 3.0, 3.2 and 3.4).
+ * Finds uses of a CA file that a runtime update does not reach. Binds and servers with a client certificate pick up the
+ * new content. Other servers keep the old content although HAProxy reports success (seen on 3.0, 3.2 and 3.4).
  */
 import type { RenderPlan } from "../types.ts";
 
-/** The first line of the configuration that names the file and would not hear of its new content; undefined when all would. */
+/** The first configuration line that uses the CA file and would keep its old content; undefined if there is none. */
 export function findStaleReference(path: string, plan: RenderPlan): string | undefined {
   const wanted = Buffer.from(path);
   for (const [, file] of plan.files.entries()) {

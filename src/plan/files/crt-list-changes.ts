@@ -48,8 +48,8 @@ function differing(old: readonly CrtListEntry[], now: readonly CrtListEntry[]): 
 }
 
 /**
- * Of both versions, in order: the first entries, the changed ones, and those that share a certificate or a name with a changed one.
- * Undefined if a version cannot be parsed.
+ * Returns, for each version and in order: the first entry, the changed entries, and those that share a certificate or
+ * name with a changed one. Undefined if a version cannot be parsed.
  */
 export function affectedEntries(
   before: readonly Block[],

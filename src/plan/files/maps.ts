@@ -22,13 +22,13 @@ function parseMapLines(lines: readonly string[]): MapEntry[] {
 function parseMapLine(raw: string): MapEntry | undefined {
   const line = raw.trim();
   if (line === "" || line.startsWith("#")) return undefined;
-  // Twice the search for one character is quicker than a pattern's.
+  // Two indexOf calls are faster than a regular expression.
   const [space, tab] = [line.indexOf(" "), line.indexOf("\t")];
   const blank = space < 0 || (tab >= 0 && tab < space) ? tab : space;
   return blank < 0 ? { key: line, value: "" } : { key: line.slice(0, blank), value: line.slice(blank).trim() };
 }
 
-/** A block's bytes as text; they are not copied before. */
+/** Decodes a block as UTF-8, without copying its bytes first. */
 export function textOf({ bytes }: Block): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("utf8");
 }
@@ -38,7 +38,7 @@ export type BlockIndex = ReadonlyMap<string, readonly string[]>;
 
 const indexes = new WeakMap<Block, BlockIndex>();
 
-/** Parsed once a block, and kept as long as the block lives. */
+/** Parses a block's entries, caching the result for the block's lifetime. */
 export function blockIndex(block: Block): BlockIndex {
   let index = indexes.get(block);
   if (index === undefined) indexes.set(block, (index = indexOf(textOf(block).split("\n"))));
@@ -71,8 +71,8 @@ export function valuesIn(indexes: readonly BlockIndex[], key: string): string[] 
 }
 
 /**
- * Entries of two lists of blocks, one of which takes the place of the other. Of one block in the place of one only the lines between
- * their common ends are read: a new entry is one line of forty.
+ * Indexes the entries of `old` and of `now`, which replaces it. If each is a single block, only the lines between their
+ * common prefix and suffix are parsed, because a typical change affects one line.
  */
 export function ownEntries(
   old: readonly Block[],
@@ -84,12 +84,13 @@ export function ownEntries(
   return [[indexOf(before.slice(head, before.length - tail))], [indexOf(after.slice(head, after.length - tail))]];
 }
 
-/** How often each key stands in a list of blocks. One list's counts become those of the list that was made from it. */
+/** Cached key counts by block list. The counts of one list are updated and handed on to its successor. */
 const counted = new WeakMap<readonly Block[], Map<string, number>>();
 
 /**
- * How often each key stands in the blocks of `now`, which have all that those of `old` have but `oldOnly`, and `nowOnly` beside it; `keys` are at
- * least those whose values in the two differ. To look a key up in each of a hundred blocks takes longer than all else of a difference.
+ * Counts each key's occurrences in `now`, incrementally from the counts of `old` if they are cached. `oldOnly` and
+ * `nowOnly` are the removed and added entries, and `keys` includes every key whose values differ. Without the counts,
+ * looking up a key in every block would dominate the cost of a diff.
  */
 export function countKeys(
   old: readonly Block[],
@@ -103,7 +104,7 @@ export function countKeys(
   let counts = counted.get(old);
   if (counts === undefined) {
     counts = new Map();
-    // Not kept as indexes: few of the blocks are ever looked at again.
+    // Do not cache block indexes here, because few of these blocks are read again.
     for (const block of now) for (const { key } of parseMapText(textOf(block))) add(counts, key, 1);
   } else {
     counted.delete(old);
@@ -119,13 +120,13 @@ function add(counts: Map<string, number>, key: string, more: number): void {
   else counts.set(key, count);
 }
 
-/** Can stand on a line of the runtime CLI as one token (agent contract, framing rules). */
+/** Whether `token` is safe as a single word in a runtime API command. */
 export function isLineSafe(token: string): boolean {
   // eslint-disable-next-line no-control-regex -- control characters are exactly what must not pass
   return token !== "" && !/[\s;\\\u0000-\u001f\u007f]/u.test(token) && !token.includes("<<");
 }
 
-/** Can stand as a value in a payload: one line, no control characters, no surrounding blanks. */
+/** Whether `value` is safe in a payload: one line, without control characters or surrounding white space. */
 export function isPayloadSafe(value: string): boolean {
   // eslint-disable-next-line no-control-regex -- as above
   return !/[\u0000-\u0008\u000a-\u001f\u007f]/u.test(value) && value === value.trim();

@@ -1,15 +1,15 @@
 /**
- * What HAProxy's commands can carry: of a PEM file a chain goes in one payload, a CA file in as many as it has blocks; of a map or a
- * crt-list each entry in one. Each stays below the bound of the agent's contract.
+ * Size limits of runtime API payloads. A certificate chain, each block of a CA file and each map or crt-list entry must
+ * fit into one payload.
  */
 import { joinBlocks } from "../tree/chunks.ts";
 import { pemBlocks } from "./pem.ts";
 import type { PlanFile } from "../types.ts";
 
-/** Command lines and payloads stay below this; above tune.bufsize HAProxy applies nothing or, worse, a part. */
+/** Command lines and payloads must stay below this. Above tune.bufsize, HAProxy drops or truncates them. */
 export const LINE_LIMIT = 12 * 1024;
 
-/** What of a certificate or CA file is too large; undefined where it can be sent. */
+/** Describes the part of a certificate or CA file that exceeds the payload limit; undefined if all parts fit. */
 export function oversized(file: PlanFile): string | undefined {
   if (file.size < LINE_LIMIT) return undefined;
   const blocks = pemBlocks(joinBlocks(file.blocks)).map(({ label, text }) => ({
@@ -26,11 +26,11 @@ export function oversized(file: PlanFile): string | undefined {
   return `${what} has ${largest} bytes, more than the runtime API's limit of ${LINE_LIMIT}`;
 }
 
-/** Whether an entry of a map or a crt-list, as a line, can be sent. */
+/** Whether a map or crt-list line exceeds the payload limit. */
 export const isTooLong = (line: string): boolean =>
   line.length * 3 >= LINE_LIMIT && Buffer.byteLength(line) + 1 >= LINE_LIMIT;
 
-/** Whether a file has a line that cannot be sent. */
+/** Whether any line of the file exceeds the payload limit. */
 export function hasLongLine({ blocks }: PlanFile): boolean {
   return blocks.some(
     ({ bytes }) => bytes.length >= LINE_LIMIT && Buffer.from(bytes).toString("utf8").split("\n").some(isTooLong),

@@ -1,15 +1,15 @@
-/** Reads PEM texts as HAProxy's runtime CLI takes them. */
+/** Splits PEM text into blocks in the form that the runtime API accepts. */
 import type { Block } from "../types.ts";
 
 const PEM_BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----[\s\S]*?-----END \1-----/g;
 
-/** The blocks of a PEM text, each ended by a line feed and without empty lines: one of those would end the payload. */
+/** The blocks of a PEM text, each ending in a line feed. Empty lines are removed, because they would end a payload. */
 export function pemBlocks(pem: Uint8Array): { readonly label: string; readonly text: string }[] {
   const text = Buffer.from(pem.buffer, pem.byteOffset, pem.length).toString("utf8");
   return [...text.matchAll(PEM_BLOCK)].map(([block, label = ""]) => ({ label, text: withoutEmptyLines(block) }));
 }
 
-/** Each line trimmed, the last one ended by a line feed. */
+/** Trims each line, drops empty ones and ends the text with a line feed. */
 export function withoutEmptyLines(text: string): string {
   const lines = text
     .split(/\r?\n/)

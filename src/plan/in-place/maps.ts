@@ -8,7 +8,7 @@ import { hasLongLine, isTooLong } from "../files/payloads.ts";
 import type { PlanFile } from "../types.ts";
 import type { EntryOverride } from "./worker-view.ts";
 
-/** Identifiers in a key or value. Slashes are part of them, as in `namespace/name`. */
+/** The identifiers in a key or value. They may contain slashes, as in `namespace/name`. */
 const identifiers = (text: string): string[] => text.match(/[\w./-]+/g) ?? [];
 
 const isOversized = (key: string, value: string | undefined): boolean => isTooLong(`${key} ${value ?? ""}`);
@@ -23,7 +23,7 @@ export class InPlaceMap {
   readonly #entries: Map<string, EntryOverride>;
   readonly #mustReplace: boolean;
 
-  /** `trial` is an empty ledger, for finding out how the map would change without a pending reload. */
+  /** `trial` is an empty DiffBuilder, used to find out how the map would change without a pending reload. */
   constructor(
     before: PlanFile,
     after: PlanFile,

@@ -1,4 +1,6 @@
-/** Decides whether a loaded backend may serve in place of one that only a reload brings. Unknown rules count as guards. */
+/**
+ * Decides whether a loaded backend may stand in for one that needs a reload. Unknown rules are assumed to be guards.
+ */
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
 
 /** A `server` line in the body can lead to a frontend that holds the actual guard. */
@@ -51,7 +53,9 @@ export class Protections {
     this.#next = next;
   }
 
-  /** A rule for all backends does not count: waiting for it would close every route. */
+  /**
+   * Whether `loaded` has the rules of `planned`. Rules common to all profiles are exempt, or every route would close.
+   */
   hasRules(loaded: BackendRecord, planned: BackendRecord): boolean {
     const profile = profileOf(planned, this.#next);
     const held = rulesIn(`${profileOf(loaded, this.#running)}\n${loaded.body ?? ""}`);

@@ -68,7 +68,9 @@ export class InPlaceRoutes {
     });
   }
 
-  /** Gives the removed backends that stand in for others the endpoints of those. Call it after all `valueFor`. */
+  /**
+   * Gives each removed backend the endpoints of the backends that it stands in for. Call after all `valueFor` calls.
+   */
   followSuccessors(): void {
     for (const [name, [first, ...others]] of this.#successors) {
       if (this.#isRemoved(name) && others.every((other) => endpointsOf(other) === endpointsOf(first)))
@@ -85,8 +87,9 @@ export class InPlaceRoutes {
   }
 
   /**
-   * A backend with the same endpoints can always stand in. One with other endpoints (`replaced`) can only while nothing
-   * else of the route has changed: the guards that were removed along with the move were there for those endpoints.
+   * Picks a loaded backend to serve instead of `name`. One with the same endpoints qualifies if it has the same guards.
+   * One with other endpoints (`replaced`) also requires that nothing else of the route changed, because guards removed
+   * together with the move protected those endpoints.
    */
   #standIn(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
     const planned = this.#next.backends.get(name)?.record;
@@ -96,7 +99,7 @@ export class InPlaceRoutes {
         this.#backends.get(candidate) ?? { name: candidate, servers: [], shape: "structural" },
         planned,
       );
-    // A stand-in that is only followed has the endpoints of the previous plan.
+    // A stand-in that `followSuccessors` updated earlier still has the previous plan's endpoints.
     const endpoints = new Set([planned, this.#view.base.backends.get(name)?.record].map(endpointsOf).filter(Boolean));
     const twin = previous.find((each) => endpoints.has(endpointsOf(this.#backends.get(each))) && covers(each));
     if (twin === undefined) return replaced !== undefined && covers(replaced) ? replaced : undefined;

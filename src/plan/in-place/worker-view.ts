@@ -18,10 +18,10 @@ export interface WorkerView {
   readonly base: RenderPlan;
   /** The worker's history is unknown, as after a change of leader, so it may differ in other ways too. */
   readonly isAssumed: boolean;
-  /** Undefined: the worker does not have it. */
+  /** Backends and files that differ from `base`. An undefined value means that the worker does not have it. */
   readonly backends: ReadonlyMap<string, BackendRecord | undefined>;
   readonly files: ReadonlyMap<string, PlanFile | undefined>;
-  /** By path and key. */
+  /** Map entries that differ from `base`, by path and key. */
   readonly entries: ReadonlyMap<string, ReadonlyMap<string, EntryOverride>>;
 }
 

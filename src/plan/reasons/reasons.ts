@@ -1,23 +1,23 @@
 /**
- * Why a reload is needed: what changed and where, which object made it as far as that is known, and what would avoid it.
- * Reasons name sections, fields, files and objects, and values only where they can be no secret; never a file's content.
+ * Reload reasons: what changed and where, which object caused it if known, and how to avoid it. A reason names
+ * sections, fields, files and objects. It includes values only if they cannot be secret, and never file content.
  */
 import { RELOAD_RULES, type ReloadRuleName } from "./reload-rules.ts";
 
 export interface ReloadReason {
-  /** The kind of reload: a row of the table of docs/concepts/reloads.md; "" for how many more there are. */
+  /** The kind of reload, a row of the table in docs/concepts/reloads.md; "" for the "and N more" entry. */
   readonly rule: ReloadRuleName | "";
-  /** A sentence's worth: `backend a changed its balance`. */
+  /** A short sentence, such as `backend a changed its balance`. */
   readonly text: string;
-  /** `roundrobin → leastconn`; "" where it may be a secret, or is not known. */
+  /** Such as `roundrobin → leastconn`; "" if the values may be secret or are unknown. */
   readonly change: string;
-  /** Section of haproxy.cfg, or the file, that only a reload changes; "" where it is the whole. */
+  /** The haproxy.cfg section or the file that changed; "" if the reason concerns the whole plan. */
   readonly section: string;
-  /** What of it: a key of the backend's record, `servers.NAME.extra`, the template it stands in; "" where nothing finer is known. */
+  /** The part that changed: a backend record's key, `servers.NAME.extra` or a template location; "" if unknown. */
   readonly field: string;
-  /** The object that made it, e.g. `Ingress default/web`; "" where no object did, or it is not known. */
+  /** The object that caused the change, such as `Ingress default/web`; "" if there is none or it is unknown. */
   readonly object: string;
-  /** What would avoid the reload next time. */
+  /** Advice on how to avoid the reload. */
   readonly hint: string;
 }
 
@@ -28,29 +28,29 @@ export function reloadReason(rule: ReloadRuleName, text: string, details: Reason
   return { rule, text, change: "", section: "", field: "", object: "", ...details, hint };
 }
 
-/** How many more there are than those that are told. */
+/** The "and N more" entry that stands for omitted reasons. */
 export function moreReasons(count: number): ReloadReason {
   return { rule: "", text: `and ${count} more`, change: "", section: "", field: "", object: "", hint: "" };
 }
 
-/** What happened, and where it comes from. */
+/** Describes the change and its source. */
 export function describeCause({ text, change, field, object }: ReloadReason): string {
   const where = [object === "" ? "" : `from ${object}`, field].filter((part) => part !== "").join(", ");
   return `${text}${change === "" ? "" : `: ${change}`}${where === "" ? "" : ` (${where})`}`;
 }
 
-/** What would avoid it, or that nothing does; "" where there is nothing to say. */
+/** Formats the advice on avoiding the reload; "" if there is none. */
 export function describeHint({ hint }: ReloadReason): string {
   return hint === "" || /^(unavoidable|no action)/.test(hint) ? hint : `to avoid it: ${hint}`;
 }
 
-/** One line that holds all of it: for statuses, Events, logs, the live page. */
+/** The cause and the advice in one line, for statuses, Events, logs and the live page. */
 export function describeReason(reason: ReloadReason): string {
   const hint = describeHint(reason);
   return hint === "" ? describeCause(reason) : `${describeCause(reason)}; ${hint}`;
 }
 
-/** Reasons that are kept of one difference; the last says how many more there are. */
+/** The most reasons that one diff reports. If there are more, the last one counts the rest. */
 export const MAX_REASONS = 8;
 
 const LONGEST_VALUE = 60;

@@ -1,6 +1,6 @@
 /**
- * Every kind of reload: when it comes, and what would avoid it. The table of docs/concepts/reloads.md is made from this. A hint that begins
- * with `unavoidable` or `no action` is printed without the prefix "to avoid it".
+ * Every kind of reload, with its trigger and how to avoid it. The table in docs/concepts/reloads.md is generated from
+ * this. A hint that begins with `unavoidable` or `no action` is printed without the prefix "to avoid it".
  */
 
 interface ReloadRule {

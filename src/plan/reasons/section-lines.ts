@@ -1,4 +1,4 @@
-/** What of a section's text changed: directives by name, and their values where they can be no secret. */
+/** Summarizes the changed directives of a section. Values are shown only if they cannot be secret. */
 import { joinBlocks } from "../tree/chunks.ts";
 import { meaningfulLines } from "../plan.ts";
 import { changeOf } from "./reasons.ts";
@@ -8,17 +8,17 @@ import type { RenderPlan } from "../types.ts";
 export interface ChangedLines {
   /** `maxconn 100 → 123, 2 × bind` */
   readonly change: string;
-  /** A line that is new or other than before, for finding its place in a template; undefined where lines only went. */
+  /** The first new or changed line, for locating it in a template; undefined if lines were only removed. */
   readonly line: string | undefined;
   /** The first line that only the baseline has. */
   readonly removed: string | undefined;
 }
 
-/** Sections with more text than this are not looked into. */
+/** Sections larger than this are not compared line by line. */
 const LONGEST_SECTION = 256 * 1024;
 const MOST_CHANGES = 3;
 
-/** Directives whose values are no secrets. Of all others only the name is told. */
+/** Directives whose values are not secret. For all others, only the name is reported. */
 const OPEN = new Set(
   (
     "balance bind default_backend errorfile fullconn guid hard-stop-after hash-type id log-tag maxconn maxconnrate " +
@@ -26,14 +26,14 @@ const OPEN = new Set(
     "spread-checks ssl-default-bind-options stats-timeout thread-groups timeout"
   ).split(" "),
 );
-/** The second word is part of the directive's name. */
+/** Directives whose second word is part of the name. */
 const PAIRED = new Set(
   "http-after-response http-request http-response no option rate-limit stats tcp-request tcp-response timeout".split(
     " ",
   ),
 );
 
-/** Compares a section of both plans' haproxy.cfg; undefined where the text is not there (a plan read back has none) or too long. */
+/** Compares a section in both plans' haproxy.cfg. Undefined if it is too long, or a decoded plan lacks the text. */
 export function changedLines(section: string, next: RenderPlan, baseline: RenderPlan): ChangedLines | undefined {
   const [before, after] = [sectionLines(section, baseline), sectionLines(section, next)];
   if (before === undefined || after === undefined) return undefined;
@@ -70,13 +70,13 @@ function describeChange(name: string, gone: readonly string[], fresh: readonly s
 
 function directiveOf(line: string): string {
   const [first = "", second = ""] = line.split(/[ \t]+/);
-  // Whatever it is, it is no directive's name.
+  // The first word is not a directive name, so do not report it.
   if (!/^[a-z][a-z0-9._-]*$/i.test(first)) return "a line";
-  // What stands in brackets is an argument, such as a variable's name.
+  // Drop parenthesized arguments, such as a variable's name.
   return PAIRED.has(first) ? `${first} ${second.replace(/[(].*/, "")}`.trim() : first;
 }
 
-/** Lines of the first list that the second has not, as often as they stand there. */
+/** Multiset difference: the lines of `lines` that are not in `others`. */
 function without(lines: readonly string[], others: readonly string[]): string[] {
   const counts = new Map<string, number>();
   for (const line of others) counts.set(line, (counts.get(line) ?? 0) + 1);
@@ -87,7 +87,7 @@ function without(lines: readonly string[], others: readonly string[]): string[] 
   });
 }
 
-/** Meaningful lines of the sections with this header; none where there is no such section. */
+/** The non-comment lines of the sections with this header; undefined if the text is unavailable or too long. */
 function sectionLines(section: string, plan: RenderPlan): readonly string[] | undefined {
   const config = [...plan.files.values()].find((file) => file.kind === "config");
   if (config === undefined || config.blocks.some(({ bytes, size }) => bytes.length !== size)) return undefined;
@@ -102,7 +102,7 @@ function sectionLines(section: string, plan: RenderPlan): readonly string[] | un
     const end = rest.findIndex((line) => sectionKeyword(line) !== undefined);
     if (end < 0 && text.length > LONGEST_SECTION) return undefined;
     const body = rest.slice(0, end < 0 ? rest.length : end).join("\n");
-    // What stands behind a backslash belongs to the line before.
+    // Join lines that a backslash continues.
     lines.push(...meaningfulLines(body.replaceAll(/\\\n\s*/g, " ")));
   }
   return lines;

@@ -1,4 +1,4 @@
-/** Certificates and CA files that a new server names: a dynamic server takes only what the process has loaded already. */
+/** The certificate and CA files that servers refer to. A dynamic server can use only files that are already loaded. */
 import type { DiffBuilder } from "../diff/diff-builder.ts";
 import type { Op } from "../ops.ts";
 import type { Obstacle } from "./servers.ts";
@@ -9,11 +9,11 @@ type FileKeyword = keyof typeof KINDS;
 
 const isFileKeyword = (name: string): name is FileKeyword => Object.hasOwn(KINDS, name);
 
-/** Has files loaded that the worker lacks and the plan holds; an obstacle where nobody could load them. */
+/** Queues the loading of files that these operations need. Returns an obstacle if one cannot be loaded at run time. */
 export function loadServerFiles(ops: readonly Op[], next: RenderPlan, builder: DiffBuilder): Obstacle | undefined {
   for (const { name, args } of ops.flatMap((op) => op.keywords ?? [])) {
     const path = args[0];
-    // A name with an @ is HAProxy's own, such as @system-ca.
+    // Names that start with @, such as @system-ca, are built into HAProxy.
     if (!isFileKeyword(name) || path === undefined || path.startsWith("@")) continue;
     if (builder.holds(KINDS[name], path) !== false) continue;
     const file = next.files.get(path);

@@ -1,11 +1,11 @@
-/** What of a server's keywords changed, in words. */
+/** Describes changes to a server's keywords, for reload reasons. */
 import { changeOf } from "../reasons/reasons.ts";
 import { parseKeywords } from "./servers.ts";
 
 /** Keywords whose values may be secrets. */
 const CLOSED = new Set(["agent-send", "cookie", "hash-key"]);
 
-/** `maxconn 10 → 12, check is new`; "" where the keywords are none that are known. */
+/** Such as `maxconn 10 → 12, check is new`; "" if the keywords cannot be parsed. */
 export function changedKeywords(before: string | undefined, after: string | undefined): string {
   const [was, is] = [valuesByKeyword(before ?? ""), valuesByKeyword(after ?? "")];
   if (was === undefined || is === undefined) return "";

@@ -1,6 +1,6 @@
 /**
- * What HAProxy lets the runtime do with servers: keywords that `add server` takes, by version, and load-balancing
- * algorithms that take dynamic servers (management manual, `add server`; measured on 3.0, 3.2 and 3.4).
+ * The runtime API's limits for servers: the keywords that `add server` accepts in each version, and the balancing
+ * algorithms that support dynamic servers (management manual, `add server`; tested on 3.0, 3.2 and 3.4).
  */
 import { isIP } from "node:net";
 import { isLineSafe } from "../files/maps.ts";
@@ -10,17 +10,17 @@ import type { BackendRecord, ServerRecord } from "../types.ts";
 
 export type Keyword = { name: string; args: string[] };
 
-/** What stands in the way of doing it at run time. */
+/** A reason why a server change needs a reload. */
 export interface Obstacle {
   readonly what: string;
   readonly rule: ReloadRuleName;
-  /** Key of the server's record. */
+  /** The field of the server record that causes it. */
   readonly key: string;
 }
 
 export type ServerOps = Op[] | Obstacle;
 
-/** `major.minor` as a number that compares: 3.4 → 3004. */
+/** `major.minor` as a comparable number: 3.4 → 3004. */
 export type VersionNumber = number;
 
 export function versionNumber(version: string): VersionNumber {
@@ -62,7 +62,7 @@ const LATER: Readonly<Record<string, { readonly args: 0 | 1; readonly since: Ver
   "no-renegotiate": { args: 0, since: 3004 },
 };
 
-/** Keywords in order, or what stands in the way. Quotes, escapes and variables are not looked into. */
+/** Parses server keywords, or returns why they cannot be used at run time, such as quotes, escapes or variables. */
 export function parseKeywords(text: string, version: VersionNumber): Keyword[] | string {
   if (/["'\\$#]/.test(text)) return "keywords with quotes, escapes or variables";
   const tokens = text.split(/\s+/).filter((token) => token !== "");
@@ -87,11 +87,11 @@ export function parseKeywords(text: string, version: VersionNumber): Keyword[] |
   return keywords;
 }
 
-/** What the last texts said: each of thousands of servers asks the same few profiles the same. */
+/** Cache for `directiveLines`, because thousands of servers query the same few profiles. */
 const directives = new Map<string, Map<string, readonly string[]>>();
 const MOST_TEXTS = 64;
 
-/** Lines of a defaults section that begin with this directive, without it. */
+/** The arguments of each line in `text` that begins with this directive. */
 export function directiveLines(text: string, directive: string): readonly string[] {
   let ofText = directives.get(text);
   if (ofText === undefined) {
@@ -113,7 +113,7 @@ function readDirective(text: string, directive: string): readonly string[] {
   return lines;
 }
 
-/** Why the backend's algorithm takes no new server, or no other weight, at run time; undefined when it does. */
+/** Why the balancing algorithm forbids adding or reweighting a server at run time; undefined if it allows it. */
 export function balanceObstacle(
   record: BackendRecord,
   profileText: string,
@@ -139,7 +139,7 @@ export function addressObstacle(server: ServerRecord): Obstacle | undefined {
   return undefined;
 }
 
-/** Names that the runtime CLI and every HAProxy version take. */
+/** Whether the name is valid in the runtime API of every HAProxy version. */
 export function isPlainName(name: string): boolean {
   return /^[A-Za-z0-9_.:-]+$/.test(name);
 }
@@ -195,8 +195,8 @@ export function addServerOps(
 }
 
 /**
- * Checks of a server in the file use TLS and PROXY as its traffic does, where they go to the same port; those of a dynamic server
- * only when told (configuration manual, `check-ssl`, `check-send-proxy`).
+ * Adds the check keywords that HAProxy implies only for static servers: checks on the traffic port use TLS and the
+ * PROXY protocol if traffic does (configuration manual, `check-ssl`, `check-send-proxy`).
  */
 function impliedByCheck(keywords: readonly Keyword[]): Keyword[] {
   const has = (...names: readonly string[]): boolean => keywords.some(({ name }) => names.includes(name));
@@ -208,7 +208,7 @@ function impliedByCheck(keywords: readonly Keyword[]): Keyword[] {
   return implied;
 }
 
-/** Takes `weight N` out of a keyword list: it travels as a field of its own. */
+/** Removes `weight N` from a keyword list, because operations have a separate field for it. */
 function stripWeight(text: string, found: (weight: number) => void): string {
   return text.replace(/(^|\s)weight\s+(\d+)(?=\s|$)/g, (_all, lead: string, value: string) => {
     found(Number(value));
@@ -216,7 +216,7 @@ function stripWeight(text: string, found: (weight: number) => void): string {
   });
 }
 
-/** Takes a server out: no new requests at once, then gone when its last one has ended. */
+/** The operations that disable a server at once and delete it after its last request. */
 export function removeServerOps(backend: string, server: string, waitMs: number): Op[] {
   return [
     { kind: "server_disable", backend, server },

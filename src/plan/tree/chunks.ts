@@ -1,16 +1,16 @@
 /**
- * Files as lists of blocks. Borders depend on the content alone (a line whose hash has the right low bits ends a block),
- * so the same text has the same blocks whatever was there before, and a local edit changes one or two blocks.
+ * Content-defined chunking of files into blocks. A block ends at a line whose hash has certain low bits, so the same
+ * text always has the same blocks, and a local edit changes only one or two of them.
  */
 import { hash } from "node:crypto";
 import { sha256 } from "./digest.ts";
 import type { Block, Digest } from "../types.ts";
 
-/** No border is looked for before a block has this size, in bytes. */
+/** Minimum block size in bytes, except for the last block. */
 const MIN_BLOCK = 8 * 1024;
-/** The first line end after this size is a border in any case. */
+/** A block always ends at the first line end after this size. */
 const MAX_BLOCK = 64 * 1024;
-/** One line in 256 is a border: about 8 KiB more of lines of 32 bytes, so blocks are about 16 KiB. */
+/** One line in 256 ends a block. With 32-byte lines that adds about 8 KiB, so blocks are about 16 KiB. */
 const BORDER_MASK = 0xff;
 
 const NEWLINE = 0x0a;
@@ -52,7 +52,7 @@ function nextLine(bytes: Uint8Array, from: number): number {
   return at < 0 ? bytes.length : at + 1;
 }
 
-/** FNV-1a with a final mix, since the low bits decide. */
+/** FNV-1a with a final mix, because only the low bits are used. */
 function lineHash(bytes: Uint8Array, from: number, to: number): number {
   let value = 0x811c9dc5;
   for (let i = from; i < to; i++) value = Math.imul(value ^ (bytes[i] as number), 0x01000193);
@@ -64,14 +64,14 @@ function lineHash(bytes: Uint8Array, from: number, to: number): number {
 type BlockRef = { readonly digest: Digest; readonly size: number };
 
 const ENTRY = 36;
-/** Shorter lists are quicker made anew than remembered, in blocks. */
+/** Block lists shorter than this are not cached, because encoding them again is faster. */
 const REMEMBERED = 16;
-/** What the digests of lists are made of, while the lists live: most of a list is what another one was. */
+/** The encoded hash input of each block list. A list that was derived from another reuses most of its bytes. */
 const entriesOf = new WeakMap<readonly BlockRef[], Buffer>();
 
 /**
- * A file's digest: SHA-256 over each block's digest (32 raw bytes) followed by its size (uint32, big-endian). `before` = a list that this
- * one was made from: of blocks that are in both only the others are looked at.
+ * A file's digest: SHA-256 over each block's digest (32 raw bytes) followed by its size (uint32, big-endian). `before`
+ * is the list that `blocks` was derived from; their common prefix and suffix are not encoded again.
  */
 export function rootDigest(blocks: readonly BlockRef[], before: readonly BlockRef[] = []): Digest {
   return hash("sha256", entries(blocks, before), "hex");
@@ -104,7 +104,7 @@ function entries(blocks: readonly BlockRef[], before: readonly BlockRef[]): Buff
   return buffer;
 }
 
-/** How many elements two lists have in common at their beginnings, and how many of the others at their ends. Looks into none. */
+/** The lengths of the common prefix and suffix of two lists, without overlap. Elements are compared by identity. */
 export function commonEnds<T>(a: readonly T[], b: readonly T[]): readonly [head: number, tail: number] {
   const shorter = Math.min(a.length, b.length);
   let head = 0;
@@ -127,8 +127,8 @@ export interface BlockSplice {
 }
 
 /**
- * What turns one block list into the other: splices with ascending indexes of the old list, not overlapping. Costs a
- * comparison of digests; blocks that stay are found again after insertions (first match forward, not minimal).
+ * The splices that turn one block list into the other, with ascending, non-overlapping indexes into the old list.
+ * Blocks are matched greedily by digest, so the result is not always minimal.
  */
 export function splices(oldBlocks: readonly Block[], newBlocks: readonly Block[]): BlockSplice[] {
   let head = 0;

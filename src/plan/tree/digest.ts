@@ -1,4 +1,4 @@
-/** Digests and canonical encodings that the plan's identity rests on. Changing any of them changes every plan id. */
+/** The digests and canonical encodings from which plan IDs are computed. Changing any of them changes every plan ID. */
 import { hash } from "node:crypto";
 import type { Digest } from "../types.ts";
 
@@ -7,12 +7,12 @@ export function sha256(data: string | Uint8Array): Digest {
   return hash("sha256", data, "hex");
 }
 
-/** Length-prefixed, so that no choice of parts can imitate another. */
+/** Adds a length prefix, so that concatenated fields are unambiguous. */
 export function field(text: string): string {
   return `${text.length}:${text}`;
 }
 
-/** JSON with sorted object keys and without undefined members: one text for one value. */
+/** Canonical JSON: object keys are sorted, and undefined members are omitted. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
   if (typeof value === "object" && value !== null) {

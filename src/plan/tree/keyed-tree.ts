@@ -1,7 +1,7 @@
 /**
- * A keyed tree: sorted entries in chunks whose borders are keys with the right hash, and a root over the chunks' digests.
- * The borders depend on the set of keys alone, so equal content gives equal chunks and an equal digest whatever the
- * history; an update touches only the chunks that hold changed keys and rebuilds the root.
+ * A two-level Merkle tree of sorted entries. Chunks begin at keys with a certain hash, and the root digest covers the
+ * chunks' digests. Chunk borders depend only on the keys, so equal content has equal chunks and digests regardless of
+ * history. An update rebuilds only the changed chunks and the root.
  */
 import { commonEnds } from "./chunks.ts";
 import { field, sha256 } from "./digest.ts";
@@ -13,7 +13,7 @@ const KEYS_PER_CHUNK = 40;
 class Chunk<V> implements TreeChunk<V> {
   readonly keys: readonly string[];
   readonly values: readonly V[];
-  /** Of the values. */
+  /** The digest of each value. */
   readonly digests: readonly Digest[];
   #digest: Digest | undefined;
 
@@ -23,7 +23,7 @@ class Chunk<V> implements TreeChunk<V> {
     this.digests = digests;
   }
 
-  /** Made when somebody asks. */
+  /** Computed lazily. */
   get digest(): Digest {
     if (this.#digest === undefined) {
       let text = "";
@@ -34,7 +34,7 @@ class Chunk<V> implements TreeChunk<V> {
   }
 }
 
-/** Chunks and their digests, one after another. */
+/** Chunks and their concatenated digests. */
 interface Hashed<V> {
   readonly chunks: readonly Chunk<V>[];
   readonly digests: string;
@@ -63,12 +63,12 @@ export function compareKeys(a: string, b: string): number {
 /** Length of a digest in hex. */
 const DIGEST = 64;
 
-/** Immutable; `update` gives a new tree that shares the untouched chunks, of which it looks at none. */
+/** Immutable. `update` returns a new tree that shares the unchanged chunks without reading them. */
 export class ChunkedTree<V> implements KeyedTree<V> {
   readonly size: number;
   readonly chunks: readonly Chunk<V>[];
   readonly #digestOf: ValueDigest<V>;
-  /** Of this tree, or of the last one before it whose digest somebody asked for: most chunks are those. */
+  /** The chunk digests of this tree or of its last hashed ancestor, most of which the next digest reuses. */
   #hashed: Hashed<V> | undefined;
   #digest: Digest | undefined;
 
@@ -84,7 +84,7 @@ export class ChunkedTree<V> implements KeyedTree<V> {
     this.#hashed = hashed;
   }
 
-  /** Made when somebody asks: trees that stand for text never are. */
+  /** Computed lazily, because trees that only hold text never need it. */
   get digest(): Digest {
     if (this.#digest === undefined) {
       this.#hashed = { chunks: this.chunks, digests: digestsOf(this.chunks, this.#hashed) };
@@ -176,7 +176,7 @@ function search(keys: readonly string[], key: string): number {
   return -1 - low;
 }
 
-/** Digests of chunks that are mostly those of a former tree. */
+/** Concatenates the chunks' digests, reusing the common prefix and suffix from `former`. */
 function digestsOf<V>(chunks: readonly Chunk<V>[], former: Hashed<V> | undefined): string {
   const [head, tail] = former === undefined ? [0, 0] : commonEnds(former.chunks, chunks);
   let text = former === undefined ? "" : former.digests.slice(0, head * DIGEST);
@@ -186,10 +186,10 @@ function digestsOf<V>(chunks: readonly Chunk<V>[], former: Hashed<V> | undefined
 
 interface Edit<V> {
   readonly key: string;
-  /** Undefined = the key goes. */
+  /** Undefined deletes the key. */
   readonly value: V | undefined;
   readonly digest: Digest;
-  /** What `search` says of the key in its chunk. */
+  /** The result of `search` for the key in its chunk. */
   readonly at: number;
 }
 
@@ -201,7 +201,7 @@ class Builder<V> {
   #values: V[] = [];
   #digests: Digest[] = [];
 
-  /** Untouched chunks, as they are. Each begins with a border, but the first of all, before which there is nothing. */
+  /** Reuses unchanged chunks. Each starts at a border key or is the tree's first, so none needs merging. */
   share(chunks: readonly Chunk<V>[], from: number, to: number): void {
     this.#flush();
     if (from < to) this.#pieces.push(chunks.slice(from, to));
@@ -224,7 +224,7 @@ class Builder<V> {
     return this.#pieces.length === 1 ? (this.#pieces[0] as Chunk<V>[]) : this.#pieces.flat();
   }
 
-  /** Entries of a chunk: of them only the first one can be a border. */
+  /** Copies a range of a chunk's entries. Only a chunk's first key can be a border. */
   #copy(chunk: Chunk<V>, from: number, to: number): void {
     if (from >= to) return;
     if (from === 0) this.#add(chunk.keys[0] as string, chunk.values[0] as V, chunk.digests[0] as Digest);
@@ -252,7 +252,7 @@ class Builder<V> {
     this.#digests.push(digest);
   }
 
-  /** The border before this key is gone: what followed it belongs to the chunk before. */
+  /** Reopens the previous chunk to append entries whose border key was deleted. */
   #reopen(): void {
     const piece = this.#pieces.at(-1);
     const last = piece?.pop();

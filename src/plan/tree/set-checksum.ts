@@ -1,7 +1,7 @@
 /**
- * The proof beside a plan's identity: what its files amount to, from what the agent has verified itself. A sum over the files' own
- * digests, so that neither order nor history counts. It guards against mistakes, such as a difference that meets another set
- * than it was made for; against forgers there is the agents' mutual TLS.
+ * The checksum of a file set (`plan_proof` in the API), which the agent can compute from the files that it has
+ * verified. It is a sum of per-file hashes, so order and history do not matter. It detects mistakes, such as a delta
+ * applied to the wrong set; mutual TLS protects against forgery.
  */
 import { sha256 } from "./digest.ts";
 import type { FileKind, PlanFile, RenderPlan, TreeChunk } from "../types.ts";
@@ -9,17 +9,17 @@ import type { FileKind, PlanFile, RenderPlan, TreeChunk } from "../types.ts";
 export interface ChecksumFile {
   readonly path: string;
   readonly kind: FileKind;
-  /** Root over the blocks. */
+  /** The digest of the file's block list. */
   readonly digest: string;
   readonly size: number;
 }
 
 const MODULUS = 1n << 256n;
 
-/** Files are not changed once they are made: each is hashed once. */
+/** Files are immutable, so each is hashed only once. */
 const leaves = new WeakMap<ChecksumFile, bigint>();
 
-/** What one file adds to the sum. */
+/** One file's term in the checksum. */
 export function checksumTerm(file: ChecksumFile, reloadOnChange: boolean): bigint {
   let leaf = leaves.get(file);
   if (leaf === undefined) {
@@ -34,7 +34,7 @@ export const formatProof = (sum: bigint): string => (sum % MODULUS).toString(16)
 
 const chunkSums = new WeakMap<TreeChunk<PlanFile>, bigint>();
 
-/** The proof of a plan's files. Only chunks that no earlier plan had are summed. */
+/** The checksum of a plan's files. Chunk sums are cached, so only new chunks are summed. */
 export function planChecksum(plan: RenderPlan): string {
   let total = 0n;
   for (const chunk of plan.files.chunks) {

@@ -37,7 +37,7 @@ export function encodeRequest(config: PlanFile, data: readonly PlanFile[]): Buff
 
 const malformed = (problem: string): Error => new Error(`decode response: ${problem}`);
 
-/** Throws unless the body is a verdict on the files. */
+/** Throws if the response is malformed, or reports a sidecar error instead of findings. */
 export function decodeResponse(body: Buffer): Findings {
   let response: unknown;
   try {

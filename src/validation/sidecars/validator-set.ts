@@ -1,4 +1,6 @@
-/** Sends rendered files to the sidecars in `spec.validators`. Verdicts are never cached: a sidecar's rules can change. */
+/**
+ * Sends rendered files to the sidecars in `spec.validators`. Results are never cached: a sidecar's rules can change.
+ */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
 import { compileFileGlob, type Validator } from "../../config/index.ts";
 import { ValidatorError } from "../../common/errors.ts";
@@ -14,7 +16,7 @@ const MAX_DIAGNOSTIC_LENGTH = 1_024;
 
 export class ValidatorSet {
   readonly #sidecars: readonly Sidecar[];
-  /** The last validation ended without a verdict. */
+  /** True if the last validation ended without a result. */
   wasInterrupted = false;
 
   constructor(validators: readonly Validator[]) {
@@ -26,7 +28,7 @@ export class ValidatorSet {
     return this.#sidecars.length === 0;
   }
 
-  /** Throws ValidatorError when a sidecar gives no verdict. */
+  /** Throws ValidatorError if a sidecar returns no result. */
   async check(plan: RenderPlan, signal: AbortSignal): ReturnType<CheckPlan> {
     const files = [...plan.files.values()];
     const finished = new AbortController();
@@ -65,7 +67,7 @@ export class ValidatorSet {
     };
   }
 
-  /** One message per socket that accepts no connection. */
+  /** Returns an error message for each sidecar whose socket accepts no connection. */
   async probe(): Promise<string[]> {
     const results = await Promise.allSettled(this.#sidecars.map((sidecar) => sidecar.probe()));
     return results.flatMap((result) => (result.status === "rejected" ? (result.reason as Error).message : []));
@@ -115,7 +117,7 @@ class Sidecar {
     signal.throwIfAborted();
     const frame = encodeRequest(file, data);
     if (frame === undefined) {
-      // The output is at fault, so the object that made it too large can be isolated.
+      // Report this as an error in the output, so that the object that made it too large can be isolated.
       const message = `request frame exceeds maximum size of ${MAX_FRAME_BYTES} bytes`;
       return { warnings: [], errors: [{ path: file.path, line: 0, column: 0, message }] };
     }
