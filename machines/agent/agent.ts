@@ -3,9 +3,9 @@
  * connects to the worker and brings it up to date, then runs one apply at a time. Files are written later, at
  * checkpoints (`fold`), and reloads are rate limited.
  *
- * Reads: APPLY.REQUESTED and START.REQUESTED (the HTTP server and the local socket), WORKER.LOST (the connection ended),
- * REMOVALS.QUEUED (an apply left servers or backends to remove).
- * Emits: nothing; requests are answered by its actions and actors.
+ * Reads: APPLY.REQUESTED (from the HTTP server), START.REQUESTED (from the local socket), WORKER.LOST (the connection
+ * to the worker closed), REMOVALS.QUEUED (an apply left servers or backends to remove).
+ * Emits: nothing. Its actions and actors respond to the requests.
  */
 import { assign, fromPromise, raise, sendTo, setup, stateIn } from "xstate";
 import { agentApplyMachine } from "./agentApply.ts";
@@ -14,7 +14,7 @@ import { agentRemovalsMachine } from "./agentRemovals.ts";
 
 export type AgentEvent =
   | { readonly type: "APPLY.REQUESTED"; readonly id: number }
-  /** The start wrapper of HAProxy wants the files to be whole. */
+  /** HAProxy's start wrapper needs all journaled changes written to the files before it starts HAProxy. */
   | { readonly type: "START.REQUESTED"; readonly id: number }
   | { readonly type: "WORKER.LOST" }
   | { readonly type: "REMOVALS.QUEUED" }
@@ -24,26 +24,29 @@ export type AgentEvent =
   | { readonly type: "RELOAD.OWED" };
 
 /**
- * `more` came meanwhile; `diverged`: the worker is not what its operations were to make of it, and a reload is owed; `owed`: one
- * is owed, for whatever reason.
+ * The result of a checkpoint, which writes the journaled changes to the files.
+ * `whole`: the files are up to date.
+ * `more`: new changes arrived meanwhile.
+ * `diverged`: runtime operations did not leave the worker in the expected state, so it needs a reload.
+ * `owed`: a reload is pending for any reason.
  */
 export type FoldEnd = "whole" | "more" | "diverged" | "owed";
 
 export interface AgentInput {
-  /** Least time between two reloads, in milliseconds; 0 = none. Old workers stretch it. */
+  /** Minimum time between two reloads, in milliseconds; 0 for no limit. Running old workers can extend it. */
   readonly reloadIntervalMs: number;
-  /** More waiting applies than this are refused: there is one leader, and it sends one at a time. */
+  /** Maximum number of queued applies. It can be small: there is one leader, and it sends one apply at a time. */
   readonly maxWaiting: number;
-  /** Tries of a reload, 20 ms apart, before HAProxy counts as lost. */
+  /** Maximum number of reload attempts, 20 ms apart, before HAProxy counts as unreachable. */
   readonly reloadAttempts: number;
 }
 
 interface AgentContext extends AgentInput {
-  /** Waiting requests, oldest first. */
+  /** Ids of the queued requests, oldest first. */
   readonly applies: readonly number[];
   readonly starts: readonly number[];
   readonly current: number | undefined;
-  /** What old workers add to the interval, until they are looked at again, in milliseconds. */
+  /** Extra delay before the next reload because old workers still run, in milliseconds. */
   readonly restMs: number;
 }
 
@@ -62,18 +65,24 @@ export const agentMachine = setup({
   actors: {
     recover: missing<void, undefined>(),
     attach: missing<void, undefined>(),
-    /** Redoes what the worker may lack; true when only a reload makes it what the files say. */
+    /**
+     * Repeats the runtime operations that the worker may have missed. Resolves to true if only a reload can bring it in
+     * line with the files.
+     */
     reconcile: missing<boolean, undefined>(),
     apply: agentApplyMachine,
-    /** Takes the set without loading it; in-place operations run. Answers the request. */
+    /** Accepts the new files but postpones their reload. Runs the operations that work without it, and responds. */
     schedule: missing<void, ById>(),
     reload: agentReloadMachine,
-    /** Reads back what operations have changed, then makes the files whole. */
+    /** Verifies the effect of runtime operations on the worker, then writes the journaled changes to the files. */
     fold: missing<FoldEnd, undefined>(),
-    /** Folds, falls back to last good if asked, answers the wrapper. */
+    /** Writes the journaled changes, restores the last good files if requested, and responds to the start wrapper. */
     prepareStart: missing<void, ById>(),
     removals: agentRemovalsMachine,
-    /** Looks at the workers that former reloads left; how long the next one has to wait for them still, in milliseconds. */
+    /**
+     * Inspects the old workers of earlier reloads. Resolves to the time that the next reload must still wait, in
+     * milliseconds.
+     */
     weigh: missing<number, undefined>(),
   },
   actions: {
@@ -91,17 +100,17 @@ export const agentMachine = setup({
     clearCurrentRequest: assign({ current: undefined }),
     storeExtraReloadDelay: assign({ restMs: (_args, params: { readonly restMs: number }) => params.restMs }),
     clearApplyQueue: assign({ applies: [], current: undefined }),
-    /** 503 to the sender of the event. */
+    /** Responds with 503 to the request that just arrived. */
     rejectAsBusy: (_args, _params: ById) => {},
-    /** 503 to all who wait for an apply: HAProxy is not there. */
+    /** Responds with 503 to the given applies, because HAProxy is not running. */
     rejectAsUnavailable: (_args, _params: { readonly ids: readonly number[] }) => {},
-    /** 500 to one. */
+    /** Responds with 500 to one request. */
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
-    /** The old worker's connection ended while the new one is looked for. */
+    /** Records that the old worker's connection closed during a reload. */
     recordWorkerHandover: () => {},
-    /** From the first time on the agent accepts applies. */
+    /** The agent accepts applies once this has run for the first time. */
     markReady: () => {},
-    /** Lets go of what the last applies left in memory, while nobody waits: the next one finds room. */
+    /** Frees the memory of recent applies while no request is waiting, to make room for the next one. */
     releaseMemory: () => {},
     logFailure: (_args, _params: { readonly what: string; readonly error: unknown }) => {},
   },
@@ -122,7 +131,7 @@ export const agentMachine = setup({
   },
   delays: {
     reloadInterval: ({ context }) => context.reloadIntervalMs,
-    // Looked at again meanwhile: an old worker may have ended.
+    // Check again after at most 5 s, because an old worker may have exited.
     oldWorkerRecheck: ({ context }) => Math.min(context.restMs, 5_000),
     attachRetry: 100,
     recoverRetry: 1_000,
@@ -234,7 +243,8 @@ export const agentMachine = setup({
           states: {
             idle: {
               entry: "clearCurrentRequest",
-              // Nobody is at it: the files could not be made ready for it at that moment. Else its end says so again.
+              // A reload is pending but none is running, because its files could not be prepared earlier. Other states
+              // can ignore the event: they end with a checkpoint, which raises it again.
               on: { "RELOAD.OWED": { actions: raise({ type: "RELOAD.WANTED" }) } },
               always: [
                 { guard: "hasQueuedStart", target: "starting" },

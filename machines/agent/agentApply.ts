@@ -2,16 +2,16 @@
  * Runs one apply in the agent: validates the request, writes a journal entry, runs the runtime operations, commits and
  * responds.
  *
- * Reads: nothing but the answers of its actors. Emits: nothing; its output tells the agent whether a reload must follow
- * (the requester is answered by then, unless a reload follows).
+ * Reads and emits no events. Its output tells the agent whether a reload must follow. If none does, the response has
+ * already been sent.
  */
 import { assign, fromPromise, setup } from "xstate";
 
-/** `answered`: conflict, missing, noop, or failed. */
+/** `answered` means that the response (conflict, missing, noop or failed) has already been sent. */
 export type StageDecision = "answered" | "operate" | "reload";
 
 export interface ApplyInput {
-  /** Number of the request; the request itself stays outside. */
+  /** The request's id. The request itself is kept outside the machine. */
   readonly id: number;
 }
 
@@ -40,21 +40,24 @@ export const agentApplyMachine = setup({
     output: {} as ApplyOutput,
   },
   actors: {
-    /** Promote, fence, verify. Answers the request itself when nothing is to be done. */
+    /**
+     * Handles a promotion, checks the leader's epoch and validates the request. Responds itself if there is nothing to
+     * apply.
+     */
     stage: missing<StageDecision>(),
-    /** Journal entry; a large set goes to the files. */
+    /** Writes the journal entry. A large change is written directly to the files. */
     write: missing<void>(),
-    /** Runtime operations; true when HAProxy took all. */
+    /** Runs the runtime operations. Resolves to true if HAProxy accepted all of them. */
     operate: missing<boolean>(),
-    /** `done` record, tail, answer. */
+    /** Writes the journal's `done` record, makes the new files the current set, and responds. */
     commit: missing<void>(),
-    /** The set becomes the tail although the worker refused an operation; a reload is owed. */
+    /** Makes the new files the current set although an operation failed, and marks a reload as pending. */
     owe: missing<void>(),
   },
   actions: {
-    /** Answers the request with what went wrong; the old set stays. */
+    /** Responds with the error. The previous files stay in place. */
     respondWithError: (_args, _params: Failure) => {},
-    /** Says in the log and in the answer why a reload is owed. */
+    /** Reports why a reload is needed, in the log and in the response. */
     reportReloadCause: (_args, _params: Failure) => {},
     requestReload: assign({ next: "reload" }),
   },

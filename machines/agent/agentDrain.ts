@@ -4,12 +4,12 @@
  * time limit, the caller gets a response and may stop HAProxy. The agent disconnects once HAProxy stops listening,
  * because its connection would keep HAProxy alive.
  *
- * Lives from the wish to drain until HAProxy has been let go, or was not stopped after all.
- * Reads: nothing. Emits: nothing; `answer` tells how the drain ended.
+ * Runs from the drain request until the agent disconnects, or until `stopTimeout` if HAProxy is never stopped.
+ * Reads and emits no events. `reportDrainResult` reports how the drain ended.
  */
 import { assign, fromPromise, setup } from "xstate";
 
-/** What was accepted so far by the frontends that count; `worker` is another one after a reload. */
+/** The number of connections that the monitored frontends have accepted. `worker` changes after a reload. */
 export interface DrainReading {
   readonly worker: string;
   readonly accepted: number;
@@ -26,14 +26,14 @@ export interface DrainInput {
 
 interface DrainContext extends DrainInput {
   readonly last: DrainReading | undefined;
-  /** Connections that came while it drained. */
+  /** Number of connections accepted during the drain. */
   readonly came: number;
 }
 
 export const agentDrainMachine = setup({
   types: { context: {} as DrainContext, input: {} as DrainInput },
   actors: {
-    /** Says "not ready" to whoever asks HAProxy, and reads what it has accepted. */
+    /** Makes HAProxy report "not ready", and reads its count of accepted connections. */
     look: fromPromise<DrainReading>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
     /** Makes every response close its connection, and counts the idle ones. */
     countIdle: fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
@@ -43,9 +43,8 @@ export const agentDrainMachine = setup({
       last: params.reading,
       came: context.came + cameSince(context.last, params.reading),
     })),
-    /** To who asked. */
+    /** Reports the result to the caller that requested the drain. */
     reportDrainResult: (_args, _params: { readonly end: DrainEnd; readonly came: number }) => {},
-    /** The agent's connection to the worker ends. */
     disconnectFromWorker: () => {},
   },
   guards: {
@@ -103,7 +102,7 @@ export const agentDrainMachine = setup({
                     actions: { type: "countNewConnections", params: ({ event }) => ({ reading: event.output }) },
                   },
                 ],
-                // An HAProxy that is not there takes no connections.
+                // An unreachable HAProxy counts as having no new connections.
                 onError: "pausing",
               },
             },
@@ -160,7 +159,7 @@ export const agentDrainMachine = setup({
   },
 });
 
-/** The first reading is the measure; a new worker counts from zero. */
+/** Counts the new connections. The first reading is only the baseline, and a new worker counts from zero. */
 function cameSince(last: DrainReading | undefined, reading: DrainReading): number {
   if (last === undefined) return 0;
   return last.worker === reading.worker ? Math.max(0, reading.accepted - last.accepted) : reading.accepted;

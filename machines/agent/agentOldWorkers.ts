@@ -15,7 +15,7 @@ export interface OldWorkerReading {
 }
 
 interface Context {
-  /** At the previous inspection. */
+  /** The workers that were idle at the previous inspection. */
   readonly idle: readonly number[];
   /** A reload happened after the last inspection began. */
   readonly isOutdated: boolean;

@@ -3,17 +3,17 @@
  * HAProxy rejects the files, it restores the previous ones, and reloads those if the worker had already run operations
  * of the rejected apply.
  *
- * Reads: nothing but the answers of its actors. Emits: nothing; its output says how it ended.
+ * Reads and emits no events. Its output is the result of the reload.
  */
 import { assign, fromPromise, setup } from "xstate";
 
-/** `lost`: HAProxy gave no verdict; the reload stays owed and is judged when a worker is found again. */
+/** `lost` means that HAProxy did not respond. The reload stays pending until the agent reconnects to a worker. */
 export type ReloadEnd = "loaded" | "refused" | "lost";
 
 export interface ReloadInput {
-  /** The request that wants it; undefined = a scheduled one. */
+  /** The request that needs the reload; undefined for a scheduled reload. */
   readonly id: number | undefined;
-  /** Tries before HAProxy counts as lost. */
+  /** Maximum number of attempts before HAProxy counts as unreachable. */
   readonly attempts: number;
 }
 
@@ -42,15 +42,18 @@ export const agentReloadMachine = setup({
     output: {} as ReloadOutput,
   },
   actors: {
-    /** The files hold the wanted set afterwards, the former one is kept; false when no reload is owed any more. */
+    /**
+     * Writes the new files and keeps the previous ones for a rollback. Resolves to false if no reload is pending any
+     * more.
+     */
     take: missing<boolean>(),
-    /** Master `reload`; true when HAProxy took the set. */
+    /** Sends `reload` to the master. Resolves to true if HAProxy accepted the files. */
     load: missing<boolean>(),
-    /** Attaches to the new worker; rejects while the old one still answers. */
+    /** Connects to the new worker. Rejects while the old one still responds. */
     adopt: missing<void>(),
-    /** Former set back into the files; true when it must be loaded again. */
+    /** Restores the previous files. Resolves to true if they must be reloaded. */
     restore: missing<boolean>(),
-    /** Tells the requester how it ended. */
+    /** Sends the result to the requester. */
     answer: fromPromise<void, ReloadOutput>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
@@ -61,7 +64,7 @@ export const agentReloadMachine = setup({
     }),
     setResultRejected: assign({ end: "refused" }),
     markRolledBack: assign({ restored: true, end: "refused" as const }),
-    /** Nothing has changed yet. */
+    /** Responds with the error, when the files could not be prepared or the result could not be sent. */
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
   },
   guards: {

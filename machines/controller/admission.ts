@@ -1,13 +1,13 @@
 /**
  * Queues admission requests and reviews them in batches: whatever arrives during one review forms the next.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads nothing from the bus and emits nothing: the webhook server reports requests by id.
  *
- * A request that finds the queue full is turned away at once. One that is closed while it waits frees its place.
+ * A request is rejected at once if the queue is full. A request that is closed while it waits leaves the queue.
  *
- * A review that finds stored objects at fault asks for their isolation. It waits only briefly, since all other requests wait with it;
- * a longer search continues in the background.
+ * If a review fails because of objects that are already stored, it requests their isolation. It waits only briefly,
+ * since all other requests wait with it; a longer search continues in the background.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 

@@ -1,7 +1,7 @@
 /**
  * Reloads the configuration when the served versions or schemas of its watched resources change.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads: CRD.CHANGED, from its own stream actor only. Emits: nothing.
  *
  * Discovery and OpenAPI lag behind a CRD event, so checks repeat at doubling intervals. They settle into a slow poll, which also

@@ -1,12 +1,13 @@
 /**
  * Watches the HAProxyTemplateConfig and the libraries that it references, and assembles them into one configuration.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads: SOURCE.CHANGED, SOURCE.GONE, from its own stream actor only.
  * Emits: CONFIG.LOADED, CONFIG.HELD, CONFIG.INVALID, CONFIG.MISSING.
  *
- * A library whose revision is not the referenced one means that an update is under way: hold, the last good configuration serves on.
- * An invalid configuration changes nothing either. Only changes of a spec are told (own status writes come back as events).
+ * If a library does not have the referenced revision, an update is in progress: the loader waits (`holding`), and the
+ * last good configuration stays active. It also stays active if the new one is invalid. Only spec changes are reported,
+ * because the controller's own status writes also arrive as watch events.
  */
 import { emit, fromCallback, fromPromise, setup } from "xstate";
 import type { ConfigLoaderEmitted } from "./events.ts";

@@ -2,16 +2,19 @@
  * The controller's root machine. It starts, restarts and stops all components, and tests each new configuration before
  * activating it. An accepted configuration is called an iteration.
  *
- * process: configLoader, discovery, leaderElection (and the watchers, shared by reference count).
- * iteration (one accepted configuration): reconciler.
- * term (this replica leads): coordinator, scheduler, deployer, renderGate, driftMonitor, and the term components of features.
- * between terms (it follows): warmer, which renders for the graph's sake only.
+ * Components by lifetime:
+ * - the process: configLoader, discovery, leaderElection, and the reference-counted watchers;
+ * - an iteration: reconciler;
+ * - a leadership term: coordinator, scheduler, deployer, renderGate, driftMonitor, and the features' term components;
+ * - standby, between terms: warmer, which renders only to keep the render cache warm.
  *
- * Reads: CONFIG.LOADED, RESOURCES.CHANGED, HTTP.OFFERED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED, CONTROLLER.STOPPING.
+ * Reads: CONFIG.LOADED, RESOURCES.CHANGED, HTTP.OFFERED, PODS.CHANGED, PODS.SETTLED, TERM.BEGAN, TERM.ENDED,
+ * CONTROLLER.STOPPING.
  * Emits: ITERATION.ACCEPTED, ITERATION.REFUSED, CONTROLLER.STOPPED.
  *
- * A new configuration is tried beside the serving one (compile, sync its watches, render, `haproxy -c`) and takes over only when it
- * passed. A refusal that depends on watched objects (a template that fails on one) is tried again after they changed.
+ * A new configuration is tested while the active one keeps serving (compile, sync its watches, render, `haproxy -c`),
+ * and replaces it only if it passes. If the rejection depends on watched objects, such as a template that fails on one,
+ * the test is repeated after they change.
  */
 import { assign, emit, fromCallback, fromPromise, raise, setup } from "xstate";
 import type {
@@ -49,7 +52,7 @@ export type TrialReply =
       readonly kind: "refused";
       readonly reason: RefusalReason;
       readonly message: string;
-      /** Other objects might turn the verdict. */
+      /** The configuration might pass once the watched objects change. */
       readonly dependsOnInputs: boolean;
     };
 
@@ -93,7 +96,7 @@ interface ControllerContext extends ControllerInput {
   readonly podsSettled: boolean;
 }
 
-/** A component ends only by a defect; it is reported and begun anew. */
+/** Builds the parameters of `reportCrash`. A component only crashes because of a bug, and is then restarted. */
 const failure =
   (component: string) =>
   ({ event }: { event: { error: unknown } }) => ({ component, message: String(event.error) });
@@ -129,7 +132,7 @@ export const controllerMachine = setup({
     storeConfigVersion: assign((_, params: { version: string; generation: number }) => params),
     storePods: assign((_, params: { pods: readonly PodRef[] }) => ({ pods: params.pods })),
     markPodsSettled: assign({ podsSettled: true }),
-    /** Makes the tried iteration the serving one, and lets the former go. */
+    /** Activates the tested configuration and releases the previous one. */
     activateIteration: () => {},
     storeIteration: assign(({ context }, params: { watches: readonly string[]; driftIntervalMs: number }) => ({
       iteration: context.iteration + 1,
@@ -307,7 +310,7 @@ export const controllerMachine = setup({
       states: {
         nothing: { on: { "ITERATION.INSTALLED": "iteration" } },
         iteration: {
-          // On this state, not on the region: a region that re-enters itself takes all regions beside it along.
+          // Declared on this state, not on its region: re-entering a region would restart all parallel regions too.
           on: { "ITERATION.INSTALLED": { target: "iteration", reenter: true } },
           invoke: {
             id: "reconciler",

@@ -1,11 +1,11 @@
 /**
  * Finds the HAProxy pods that can be deployed to.
  *
- * Lives with the process.
- * Reads: PODS.LISTED (the candidates among HAProxy's pods, whenever that watch's content changed); from its children POD.ADMITTED,
- * POD.REJECTED.
- * Emits: PODS.CHANGED (set, address or version of an admitted pod), PODS.SETTLED (once: every candidate of the first listing
- * was admitted or has failed to answer once), POD.UNREACHABLE.
+ * Runs as long as the process.
+ * Reads: PODS.LISTED (the candidate pods, after each change of the pod watch); POD.ADMITTED and POD.REJECTED from its
+ * children.
+ * Emits: PODS.CHANGED (the admitted pods, their addresses or versions changed), POD.UNREACHABLE, and PODS.SETTLED
+ * (once, when every initial candidate has been probed or `settleLimit` has passed).
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
 import type { DiscoveryEmitted, PodCandidate, PodRef, PodsListed } from "./events.ts";
@@ -24,15 +24,15 @@ interface ChildFailed {
 export const discoveryReads = ["PODS.LISTED"] as const;
 
 export interface DiscoveryInput {
-  /** Jittered backoff in ms before probe number `attempt` (1 = the first repeat). */
+  /** Returns the jittered backoff in ms before a probe is retried. The first retry is attempt 1. */
   readonly backoffMs: (attempt: number) => number;
 }
 
 interface DiscoveryContext extends DiscoveryInput {
   readonly candidates: readonly PodCandidate[];
-  /** Versions by pod id: the admitted ones. */
+  /** The HAProxy version of each admitted pod, by pod id. */
   readonly admitted: Readonly<Record<string, string>>;
-  /** Candidates that have answered or failed to at least once. */
+  /** Candidates with at least one finished probe, successful or not. */
   readonly heard: readonly string[];
 }
 

@@ -25,12 +25,12 @@ export type ControllerEmitted =
       readonly reason: RefusalReason;
       readonly message: string;
     }
-  /** The term is over and the Lease given back: the process may end. */
+  /** Leadership has ended and the Lease is released, so the process may exit. */
   | { readonly type: "CONTROLLER.STOPPED" };
 
-/** A pod that may carry an agent: it has an address, is not going, and its agent's container runs. */
+/** A pod that can be probed: it has an address, is not terminating, and its agent container is running. */
 export interface PodCandidate {
-  /** Another one when the pod's uid or its agent's container changes. */
+  /** Changes when the pod's UID or its agent container changes. */
   readonly id: string;
   readonly namespace: string;
   readonly name: string;
@@ -38,7 +38,7 @@ export interface PodCandidate {
 }
 
 export interface PodRef extends PodCandidate {
-  /** HAProxy's version as the agent tells it, e.g. `3.4.7`; "" = HAProxy is not up. */
+  /** The HAProxy version that the agent reports, such as `3.4.7`; "" if HAProxy is not running. */
   readonly version: string;
 }
 
@@ -126,7 +126,7 @@ export type RenderGateEmitted =
 export interface Deployment {
   readonly planId: string;
   readonly seq: number;
-  /** Compare each pod's files with what it says it holds (drift check). */
+  /** Requests a drift check: each agent compares its files with the plan that it has recorded. */
   readonly verify: boolean;
 }
 
@@ -152,14 +152,14 @@ export type LeaderElectionEmitted =
   | { readonly type: "LEASE.REACHED" }
   | { readonly type: "TERM.BEGAN"; readonly epoch: number }
   | { readonly type: "TERM.ENDED"; readonly epoch: number; readonly reason: EndReason }
-  /** Agents refuse this leader's work once more: somebody else works on the same pods. */
+  /** Agents rejected this leader's epoch repeatedly, so another controller manages the same pods. */
   | { readonly type: "TERM.CONTESTED"; readonly epoch: number; readonly times: number }
   | { readonly type: "TERM.UNDISPUTED" };
 
 export interface ElectionConfigured {
   readonly type: "ELECTION.CONFIGURED";
   readonly settings: ElectionSettings;
-  /** The configuration has its verdict already: there is nothing to get warm for. */
+  /** The configuration has already been accepted or rejected, so the election need not wait for a warm-up. */
   readonly judged: boolean;
 }
 
@@ -203,7 +203,7 @@ export type WatcherEmitted =
       readonly watch: string;
       readonly alias: string;
       readonly message: string;
-      /** The API server says no, and will until somebody grants or mends something. */
+      /** The API server rejects the watch, and will do so until permissions or the configuration are fixed. */
       readonly refused: boolean;
     }
   | { readonly type: "WATCH.RECOVERED"; readonly watch: string; readonly alias: string };
@@ -215,7 +215,7 @@ export interface PodsListed {
 
 export type IsolatorEmitted =
   | { readonly type: "QUARANTINE.CHANGED" }
-  /** The inputs fail, and no object is to blame. */
+  /** The render or its validation fails, but no object could be identified as the cause. */
   | { readonly type: "ISOLATION.FAILED" }
   /** No valid plan replaces this rejected one soon, so pods that run it revert. */
   | { readonly type: "PLAN.ABANDONED"; readonly planId: string };

@@ -1,7 +1,7 @@
 /**
  * Fetches the sources of `http.Fetch` and validates new content, without blocking reconciliation.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.
  * Emits: nothing. Its actors publish HTTP.FETCHED, HTTP.OFFERED, HTTP.VALIDATED and HTTP.CHANGED.
  *

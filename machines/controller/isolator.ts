@@ -1,7 +1,7 @@
 /**
  * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after changes.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, HTTP.CHANGED, ITERATION.ACCEPTED.
  * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one), ISOLATION.FAILED (no object is to blame).
  * Its actors publish QUARANTINE.CHANGED.
@@ -25,7 +25,7 @@ export const isolatorReads = [
 ] as const;
 
 export interface IsolationReport {
-  /** False: the inputs fail and no object is to blame. */
+  /** False if the render or its validation still fails and no object could be identified as the cause. */
   readonly isValid: boolean;
   readonly tookMs: number;
 }

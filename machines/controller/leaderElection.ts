@@ -2,14 +2,17 @@
  * Elects the leader: the one replica that holds the Lease and deploys to the pods. With `enabled: false`, this replica
  * leads regardless of the Lease's holder, and picks the epoch of its term by the same rule.
  *
- * Lives with the process, beside what lives with the term: a renewal re-enters `held`, and nobody else hears of it.
- * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REFUSED, TERM.DEPOSED, CONTROLLER.STOPPING; from its own watch LEASE.SEEN.
+ * Runs as long as the process. A renewal re-enters `held` and does not affect the term's components.
+ * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REFUSED, TERM.DEPOSED, CONTROLLER.STOPPING; LEASE.SEEN from
+ * its own watch.
  * Emits: LEASE.OBSERVED, LEASE.UNREACHABLE, LEASE.REACHED, TERM.BEGAN, TERM.ENDED, TERM.CONTESTED, TERM.UNDISPUTED.
  *
- * A Lease is judged by how long this replica saw it unchanged, never by the times written in it. The leader gives up `renewDeadline` after
- * it sent the last renewal that succeeded; the others wait `leaseDuration`, which is longer. Whoever has no configuration that serves stands
- * back for one `leaseDuration`: a replica with a warm graph shall lead. If it leads all the same, to report the error and configure new
- * pods, it marks the Lease as yielding, and a replica that serves takes it at once.
+ * A Lease expires when this replica has seen it unchanged for long enough; its timestamps are ignored. The leader steps
+ * down `renewDeadline` after it sent the last successful renewal. The others wait for `leaseDuration`, which is longer.
+ *
+ * A replica that is still loading its configuration waits for up to one `leaseDuration`, so that one with a warm render
+ * cache leads. A replica without an active configuration may still lead, to report the error and configure new pods. It
+ * then marks the Lease as yielding, and a replica with an active configuration takes over at once.
  */
 import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "xstate";
 import type {
@@ -22,13 +25,13 @@ import type {
   LeaderElectionEmitted,
 } from "./events.ts";
 
-/** A Lease as it was seen. */
+/** The Lease as this replica last observed it. */
 export interface LeaseView {
-  /** Another text = it was written meanwhile. */
+  /** Changes with every write of the Lease. */
   readonly version: string;
-  /** "" = nobody. */
+  /** The holder's identity; "" if the Lease is free. */
   readonly holder: string;
-  /** This very process holds it. */
+  /** This process holds the Lease. */
   readonly mine: boolean;
   /** Its holder has no configuration to serve. */
   readonly isYielding: boolean;
@@ -38,18 +41,18 @@ export interface LeaseView {
 
 export interface ClaimRequest {
   readonly settings: ElectionSettings;
-  /** Take the Lease if it is still at this version; "" = it may be created. undefined = only if nobody holds it. */
+  /** Take the Lease if it still has this version. "" allows creating it. With undefined, take it only if it is free. */
   readonly version: string | undefined;
-  /** The first look of this process: a Lease of its name is from its former life. */
+  /** This is the process's first attempt, so a Lease with its identity was left by a previous run. */
   readonly first: boolean;
-  /** Highest epoch that any agent told. */
+  /** The highest epoch that any agent has reported. The new term's epoch must exceed it. */
   readonly above: number;
 }
 
 export interface ClaimReply {
-  /** missing = not there, though its holder may live and create it again. */
+  /** `missing` means that the Lease does not exist. Its holder may still be running and recreate it. */
   readonly kind: "taken" | "held" | "missing";
-  /** undefined where it is missing. */
+  /** Undefined if the Lease is missing. */
   readonly lease: LeaseView | undefined;
   readonly tookMs: number;
 }
@@ -65,7 +68,7 @@ export type LeaderElectionEvent =
   | ControllerStopping
   | Extract<ControllerEmitted, { type: "ITERATION.ACCEPTED" | "ITERATION.REFUSED" }>
   | Extract<DeployerEmitted, { type: "TERM.DEPOSED" }>
-  /** undefined = the Lease is not there. */
+  /** `lease` is undefined if the Lease does not exist. */
   | { readonly type: "LEASE.SEEN"; readonly lease: LeaseView | undefined };
 
 export const leaderElectionReads = [
@@ -77,11 +80,11 @@ export const leaderElectionReads = [
 ] as const;
 
 export interface LeaderElectionInput {
-  /** Somewhat more than so many milliseconds, so that replicas do not ask in step. */
+  /** Adds a random amount to `ms`, so that replicas do not poll at the same moment. */
   readonly jitter: (ms: number) => number;
-  /** Jittered backoff in ms before attempt `attempt` (1 = the first repeat) to reach the API server. */
+  /** Returns the jittered backoff in ms before an API request is retried. The first retry is attempt 1. */
   readonly backoffMs: (attempt: number) => number;
-  /** Jittered pause in ms after agents refused this leader for the `times`th time in a row. */
+  /** Returns the jittered pause in ms after agents have rejected this leader `times` times in a row. */
   readonly contestMs: (times: number) => number;
 }
 
@@ -92,10 +95,10 @@ interface ElectionContext extends LeaderElectionInput {
   readonly stopping: boolean;
   readonly looked: boolean;
   readonly lease: LeaseView | undefined;
-  /** `lease` did not change for as long as it lasts. */
+  /** `lease` has not changed for a whole lease duration. */
   readonly expired: boolean;
   readonly epoch: number;
-  /** How long the write took that this term rests on. */
+  /** How long the last successful acquisition or renewal took. It counts against the renew deadline. */
   readonly tookMs: number;
   readonly highest: number;
   /** Failed requests in a row. */
@@ -110,7 +113,7 @@ const UNSET: ElectionSettings = {
   renewDeadlineMs: 20_000,
   retryPeriodMs: 5_000,
 };
-/** A holder may promise to renew more seldom than we would; no more than this is believed. */
+/** Another holder may use a longer lease duration than ours. It is honoured up to this limit. */
 const LONGEST_LEASE_MS = 300_000;
 
 const isFree = (lease: LeaseView | undefined, isServing: boolean): boolean =>
@@ -138,14 +141,14 @@ export const leaderElectionMachine = setup({
       Promise.reject(new Error("the claim actor is provided by the wiring")),
     ),
     renew: fromPromise<RenewReply>(() => Promise.reject(new Error("the renew actor is provided by the wiring"))),
-    /** Gives the Lease back, if this process holds it. */
+    /** Releases the Lease if this process holds it. */
     release: fromPromise<void>(() => Promise.reject(new Error("the release actor is provided by the wiring"))),
   },
   actions: {
     storeSettings: assign(({ context }, { settings, judged }: Pick<ElectionConfigured, "settings" | "judged">) => ({
       settings,
       judged: context.judged || judged,
-      // What is known is known of another Lease.
+      // The Lease name changed, so discard the cached Lease.
       ...(context.settings.leaseName !== settings.leaseName && { lease: undefined, expired: false, looked: false }),
     })),
     markConfigChecked: assign({ judged: true }),
@@ -180,7 +183,7 @@ export const leaderElectionMachine = setup({
       enqueue.assign({ deposals: 0 });
     }),
     announceIfContested: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
-      // Once is what becomes of a leader whom another followed unseen.
+      // Being deposed once is normal: another replica took over before this one noticed.
       if (deposals > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: deposals });
     }),
     announceWatchFailed: emit((_, params: { message: string }) => ({ type: "LEASE.UNREACHABLE", ...params })),
@@ -193,7 +196,7 @@ export const leaderElectionMachine = setup({
   },
   guards: {
     isElectionEnabled: ({ context }) => context.settings.enabled,
-    /** Waits for no verdict: it has one, or needs none. */
+    /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
     isReadyForElection: ({ context }) =>
       context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
     isFirstAttempt: ({ context }) => !context.looked && context.attempt === 0,
@@ -220,7 +223,7 @@ export const leaderElectionMachine = setup({
       Math.max(settings.leaseDurationMs, Math.min(lease?.durationMs ?? 0, LONGEST_LEASE_MS)),
     renewDeadline: ({ context }) => Math.max(0, context.settings.renewDeadlineMs - context.tookMs),
     contestBackoff: ({ context }) => context.contestMs(context.deposals),
-    /** Whoever fights for the pods, standing back as long as we do, would be back by then. */
+    /** A competing controller with the same backoff would have deposed this one again within this time. */
     uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.deposals + 1),
     releaseLimit: 2_000,
   },
@@ -265,7 +268,7 @@ export const leaderElectionMachine = setup({
         id: "watchLease",
         src: "watchLease",
         input: ({ context }) => context.settings,
-        // Without it a release is seen some seconds later.
+        // Polling continues without the watch, so a released Lease is only noticed a few seconds later.
         onError: { actions: { type: "announceWatchFailed", params: failure } },
       },
       on: {
@@ -300,7 +303,7 @@ export const leaderElectionMachine = setup({
                 ],
               },
             },
-            /** Looks, and takes the Lease if that is allowed. */
+            /** Reads the Lease, and acquires it if it is available. */
             claiming: {
               invoke: {
                 id: "claim",
@@ -365,7 +368,7 @@ export const leaderElectionMachine = setup({
           },
           initial: "held",
           states: {
-            /** Entered anew by each renewal. */
+            /** Re-entered after each renewal, which restarts the renew deadline. */
             held: {
               after: {
                 renewDeadline: {
@@ -380,7 +383,7 @@ export const leaderElectionMachine = setup({
                   after: { retry: { guard: "isElectionEnabled", target: "renewing" } },
                   on: {
                     "LEASE.SEEN": { guard: { type: "isLeaseLost", params: ({ event }) => event }, target: "renewing" },
-                    // Withdraws the offer.
+                    // This replica now has a configuration, so renew at once to clear the Lease's yielding mark.
                     "ITERATION.ACCEPTED": {
                       guard: "isLeaseOfferedToOthers",
                       target: "renewing",

@@ -1,8 +1,8 @@
 /**
  * Requests the HAProxy version from one candidate pod's agent, and retries until it responds.
  *
- * Child of `discovery`, one a candidate; ends when the candidate is gone.
- * Reports (to its parent): POD.ADMITTED, POD.REJECTED.
+ * Child of `discovery`, one for each candidate pod. It is stopped when the candidate is gone.
+ * Reports to its parent: POD.ADMITTED, POD.REJECTED.
  */
 import { assign, fromPromise, sendParent, setup } from "xstate";
 

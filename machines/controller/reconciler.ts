@@ -1,12 +1,13 @@
 /**
  * Turns events, such as resource and pod changes, into render triggers.
  *
- * Lives with one iteration (an accepted configuration).
- * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED, VALIDATORS.RECOVERED, DRIFT.FIRED.
+ * Runs as long as one iteration (an accepted configuration).
+ * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,
+ * VALIDATORS.RECOVERED, DRIFT.FIRED.
  * Emits: RECONCILE.TRIGGERED.
  *
- * It fires at once: the only debounce is the watcher's. Changes of aliases that this iteration does not watch are not
- * its business, nor are those of HAProxy's own pods (discovery tells what matters of them).
+ * It triggers at once, because the watchers already debounce. It ignores resources that this iteration does not watch,
+ * and the watch of the HAProxy pods, whose relevant changes arrive as PODS.CHANGED.
  */
 import { emit, setup } from "xstate";
 import type {

@@ -1,7 +1,7 @@
 /**
  * Probes the validator sidecars, and asks for a render to be repeated once an outage that stopped it is over.
  *
- * Lives with the process.
+ * Runs as long as the process.
  * Reads: ITERATION.ACCEPTED, RENDER.FAILED, PLAN.RENDERED.
  * Emits: VALIDATORS.RECOVERED.
  *

@@ -2,18 +2,18 @@
  * Runs the same renders on a standby replica as the leader does, without deploying them, so that its render cache is
  * warm at a failover.
  *
- * Lives with the time between two terms of this replica.
+ * Runs while this replica is not the leader.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED.
  * Emits: GRAPH.WARMED, GRAPH.FAILED.
  *
- * It renders as often as the leader does: the plans that both have rendered are known to this replica too, so that a leader may go at
- * any moment, also before it has told the pods what they run.
+ * It renders as often as the leader does, so it has the same plans. It can therefore take over at any moment, even
+ * before the leader has uploaded the serialized plan to the pods.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { ControllerEmitted, ReconcilerEmitted, WarmerEmitted } from "./events.ts";
 
 export interface WarmReply {
-  /** "" = the templates failed on something. */
+  /** "" if the render failed. */
   readonly planId: string;
   readonly message: string;
 }
@@ -43,12 +43,12 @@ export const warmerMachine = setup({
   },
 }).createMachine({
   id: "warmer",
-  // The graph has the state of the last render, whenever that was.
+  // The render cache starts with the result of the last render.
   context: { stale: false },
   initial: "idle",
   on: {
     "RECONCILE.TRIGGERED": { actions: "markGraphStale" },
-    // The trial has just rendered it.
+    // Testing the new configuration has just rendered it.
     "ITERATION.ACCEPTED": { actions: "markGraphCurrent" },
   },
   states: {

@@ -2,18 +2,18 @@
  * Runs the list and watch stream of one resource, and debounces its changes. The stream updates the stores outside
  * XState.
  *
- * Lives with the process (shared by reference count between configurations that watch the same thing).
+ * Runs while any configuration watches the resource; configurations share it by reference count.
  * Reads: STREAM.SYNCED, STREAM.DIRTY, STREAM.FAULTED, STREAM.RECOVERED, from its own stream actor only.
  * Emits: WATCH.SYNCED, RESOURCES.CHANGED, WATCH.FAULTED, WATCH.RECOVERED.
  *
- * Debounce is the leading edge plus a refractory window: the first change is told at once, those of the window that
- * follows are told together at its end, and the window restarts. The stream says STREAM.DIRTY once, then keeps quiet
- * until its tally was taken, so a storm of objects costs one XState event a window, not one an object.
+ * The first change is reported at once and opens a debounce window (`refractory`). Changes during the window are
+ * reported together at its end, which opens the next window. The stream sends STREAM.DIRTY only once until `take` is
+ * called, so a burst costs one XState event per window, not one per object.
  */
 import { assign, emit, fromCallback, setup, stateIn } from "xstate";
 import type { WatcherEmitted } from "./events.ts";
 
-/** What the stream counted since it was last asked. Asking resets the count and lets it say STREAM.DIRTY again. */
+/** The changes since the last `take`. Taking them resets the count and allows the next STREAM.DIRTY. */
 export interface Tally {
   readonly count: number;
   readonly revision: number;
@@ -24,7 +24,7 @@ export interface WatcherInput {
   /** Identity of the shared watch. */
   readonly watch: string;
   readonly alias: string;
-  /** Refractory window in ms; 0 = none: a change then waits only for work in flight. */
+  /** The debounce window in ms. With 0, every change is reported at once. */
   readonly windowMs: number;
   readonly take: () => Tally;
 }

@@ -1,11 +1,12 @@
 /**
  * Starts and stops the parts of the local `haptic dev` cluster in order.
  *
- * Root of its process.
+ * The root machine of its process.
  * Reads: CLUSTER.STOP, POD.CHANGED (from its pods), CONTAINER.CHANGED (from the controllers' containers).
  * Emits: STEP.REACHED, CLUSTER.LIVE, CLUSTER.FAILED, CONTROLLER.ENDED.
  *
- * Everything that runs is a child of `running`; `stopping` is inside it, so that the children end in order before the API does.
+ * Pods and controllers are started in `running`. `stopping` is nested in it, so that they stop in order before the API
+ * server does.
  */
 import { assign, emit, enqueueActions, fromCallback, fromPromise, setup } from "xstate";
 import { type ContainerChanged, devContainerMachine, type DevContainerInput } from "./devContainer.ts";
@@ -17,7 +18,7 @@ export type DevClusterEmitted =
   | { readonly type: "STEP.REACHED"; readonly step: DevStep }
   | { readonly type: "CLUSTER.LIVE" }
   | { readonly type: "CLUSTER.FAILED"; readonly message: string; readonly error?: unknown }
-  /** By itself; it is started again after a while. */
+  /** A controller process exited unexpectedly. It is restarted after a backoff. */
   | { readonly type: "CONTROLLER.ENDED"; readonly controller: string; readonly how: string };
 
 export type DevClusterEvent = { readonly type: "CLUSTER.STOP" } | PodChanged | ContainerChanged;
@@ -25,15 +26,15 @@ export type DevClusterEvent = { readonly type: "CLUSTER.STOP" } | PodChanged | C
 export interface DevClusterInput extends Omit<DevContainerInput, "container" | "pod"> {
   readonly pods: readonly string[];
   readonly controllers: readonly string[];
-  /** Of a controller, as `backoffMs` of other containers. */
+  /** The restart backoff for controllers. Other containers use `backoffMs`. */
   readonly controllerBackoffMs: (recent: number) => number;
-  /** Milliseconds from the first process to live traffic, before that counts as failed. */
+  /** Startup fails if the pods and controllers are not ready within this many milliseconds. */
   readonly patienceMs: number;
 }
 
 interface DevClusterContext extends DevClusterInput {
   readonly states: Readonly<Record<string, PodChanged>>;
-  /** By controller. */
+  /** The container phase of each controller, by name. */
   readonly phases: Readonly<Record<string, ContainerChanged["phase"]>>;
 }
 
@@ -56,18 +57,18 @@ export const devClusterMachine = setup({
     emitted: {} as DevClusterEmitted,
   },
   actors: {
-    /** Finds HAProxy and addresses, makes folders and certificates. */
+    /** Finds HAProxy and free addresses, and creates folders and certificates. */
     prepare: fromPromise<void>(notProvided),
     /** Starts the embedded Kubernetes API; resolves when it serves. */
     startApi: fromPromise<void>(notProvided),
-    /** Stands for the API's life: closes it when it is stopped. */
+    /** Closes the embedded API server when this actor is stopped. */
     api: fromCallback<DevClusterEvent>(notProvided),
-    /** Creates the CRDs, the manifests' objects (and follows their files from then on) and the Pod objects. */
+    /** Creates the CRDs, the Pods and the manifests' objects, and starts watching the manifest files. */
     createObjects: fromPromise<void>(notProvided),
     workloads: devWorkloadsMachine,
     pod: devPodMachine,
     controller: devContainerMachine,
-    /** Ends what is left and removes the folders. */
+    /** Stops the remaining processes and removes the folders. */
     clear: fromPromise<void>(notProvided),
   },
   actions: {
@@ -106,7 +107,7 @@ export const devClusterMachine = setup({
     }),
     stopControllers: enqueueActions(({ context, enqueue }) => {
       for (const name of context.controllers) {
-        // One that ended by a defect is there no more.
+        // A crashed child actor no longer exists, so it cannot receive events.
         if (context.phases[name] !== "stopped") enqueue.sendTo(name, { type: "CONTAINER.STOP" });
       }
     }),
@@ -217,7 +218,7 @@ export const devClusterMachine = setup({
             },
             live: { on: { "CLUSTER.STOP": "stopping" } },
             stopping: {
-              // The controllers go first, or they would see their pods go and act on it.
+              // Stop the controllers first, or they would react to their pods disappearing.
               entry: "stopControllers",
               after: { grace: "#devCluster.clearing" },
               initial: "controllers",

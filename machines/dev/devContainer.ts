@@ -14,22 +14,21 @@ export interface ContainerChanged {
   readonly type: "CONTAINER.CHANGED";
   readonly container: string;
   readonly phase: ContainerPhase;
-  /** How often it was started again. */
   readonly restarts: number;
-  /** How it ended the last time, e.g. `exit code 1`; "" = never. */
+  /** The last exit reason, such as `exit code 1`; "" if the process has never exited. */
   readonly lastExit: string;
 }
 
-/** Names a process: the container of a pod; `pod` is "" for what is in no HAProxy pod. */
+/** Identifies a container. `pod` is "" for a process outside the HAProxy pods, such as a controller. */
 export interface ContainerRef {
   readonly pod: string;
   readonly container: string;
 }
 
 export interface DevContainerInput extends ContainerRef {
-  /** Milliseconds to wait before start number `restarts` + 1; 0 for the first restart. */
+  /** Returns the delay in ms before a restart, given the number of recent restarts. */
   readonly backoffMs: (recent: number) => number;
-  /** After so long a life earlier ends count no more for the backoff. */
+  /** The backoff is reset once the process has run for this long. */
   readonly settledMs: number;
 }
 
@@ -40,7 +39,7 @@ export type DevContainerEvent =
 
 interface DevContainerContext extends DevContainerInput {
   readonly restarts: number;
-  /** Ends since the last long life. */
+  /** Number of restarts since the backoff was last reset. */
   readonly recent: number;
   readonly lastExit: string;
 }
@@ -56,11 +55,11 @@ export const devContainerMachine = setup({
     events: {} as DevContainerEvent,
   },
   actors: {
-    /** Runs the process; resolves with how it ended. */
+    /** Runs the process, and resolves to its exit reason. */
     process: fromPromise<string, ContainerRef>(notProvided),
-    /** Sends PROBE.PASSED and PROBE.FAILED when its verdict changes. */
+    /** Sends PROBE.PASSED or PROBE.FAILED when the probe's result changes. */
     probe: fromCallback<DevContainerEvent, ContainerRef>(notProvided),
-    /** Asks the process to end, insists after a while; resolves when it is gone. */
+    /** Stops the process, by force after a grace period. Resolves when it has exited. */
     terminate: fromPromise<void, ContainerRef>(notProvided),
   },
   actions: {

@@ -3,9 +3,9 @@
  *
  * Child of `devCluster`.
  * Reads: POD.STOP (from its parent), CONTAINER.CHANGED (from its containers).
- * Reports (to its parent): POD.CHANGED.
+ * Reports to its parent: POD.CHANGED.
  *
- * The object is written after each change; while a write is under way changes wait, and one more write tells them all.
+ * Each container change starts a new status write with the current state of all containers.
  */
 import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
 import { type ContainerChanged, devContainerMachine, type DevContainerInput } from "./devContainer.ts";
@@ -47,7 +47,7 @@ export const devPodMachine = setup({
       const { type: _, ...state } = params;
       return { containers: { ...context.containers, [params.container]: state } };
     }),
-    /** The container's chart itself ended by a defect: nothing starts it again. */
+    /** Marks a container as stopped after its state machine crashed. It is not restarted. */
     markContainerStopped: assign(({ context }, params: { container: string; message: string }) => ({
       containers: {
         ...context.containers,
@@ -67,7 +67,7 @@ export const devPodMachine = setup({
     })),
     stopContainers: enqueueActions(({ context, enqueue }) => {
       for (const name of ["haproxy", "agent"]) {
-        // One that ended by a defect is there no more.
+        // A crashed child actor no longer exists, so it cannot receive events.
         if (context.containers[name]?.phase !== "stopped") enqueue.sendTo(name, { type: "CONTAINER.STOP" });
       }
     }),

@@ -2,8 +2,8 @@
  * Stands in for Kubernetes' workload controllers in `haptic dev`: keeps sample backends, Pods and EndpointSlices in
  * line with the Deployments and Services.
  *
- * Lives with `devCluster`'s `running`.
- * Reads: WORKLOADS.CHANGED (from its watches and from pods that came or went).
+ * Runs while `devCluster` is in `running`.
+ * Reads: WORKLOADS.CHANGED (from its watches, and when pods start or stop).
  */
 import { fromCallback, fromPromise, setup, stateIn } from "xstate";
 
@@ -18,7 +18,7 @@ export const devWorkloadsMachine = setup({
   actors: {
     /** Watches Deployments and Services; sends WORKLOADS.CHANGED. Ends the sample backends when it is stopped. */
     watches: fromCallback<DevWorkloadsEvent>(notProvided),
-    /** One look at the world, and what follows from it. */
+    /** Brings the sample backends, Pods and EndpointSlices up to date once. */
     reconcile: fromPromise<void>(notProvided),
   },
   guards: { changedDuringReconcile: stateIn({ looking: "dirty" }) },
@@ -38,7 +38,7 @@ export const devWorkloadsMachine = setup({
       },
       on: { "WORKLOADS.CHANGED": ".dirty" },
       initial: "clean",
-      // What changes during a look may have been missed by it.
+      // A running reconciliation may miss a change, so `dirty` makes it run again.
       states: { clean: {}, dirty: {} },
     },
     refused: { after: { retry: "looking" } },

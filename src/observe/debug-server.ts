@@ -1,6 +1,6 @@
 /**
- * `/debug`, the live page and the health paths. `/debug` and `/live` answer loopback callers only, under a loopback name only (a page of
- * another origin whose name was made to lead here gets nothing). Values are computed when asked for, and hold no secrets.
+ * Serves `/debug`, the live page and the health endpoints. `/debug` and `/live` accept only loopback connections whose
+ * Host is localhost or an IP address, which blocks DNS rebinding. Values are computed on request and hold no secrets.
  */
 import { createServer } from "node:http";
 import type { IncomingMessage, ServerResponse } from "node:http";
@@ -19,15 +19,15 @@ export interface DebugServerOptions {
   readonly port: number;
   /** By name; `/debug/vars/<name>` gives the value as JSON. */
   readonly variables: Readonly<Record<string, () => unknown>>;
-  /** What `/readyz` and `/healthz` say: a component's name → "" when well, else what is wrong. */
+  /** Returns each component's problem for `/healthz`, by name; "" if it is healthy. */
   readonly health: () => Readonly<Record<string, string>>;
   readonly ready: () => boolean;
-  /** `/debug/events`: the last ones, newest first; of one correlation id, or of all. */
+  /** Serves `/debug/events`: the newest events first, optionally filtered by correlation id. */
   readonly events?: (limit: number, correlationId: string | undefined) => readonly PastEvent[];
   /** `/debug/log-level`, GET and PUT. */
   readonly logLevel?: LogLevel;
   readonly live?: LiveServer;
-  /** `/live/api/`. */
+  /** Serves the paths below `/live/api/`. */
   readonly routes?: RouteSource | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** What is wrong now, and with which object: named while it lasts, gone when it is mended. */
+/** Tracks the current faults and the objects that they concern. A fault is listed until it is resolved. */
 
 export interface Fault {
   /** `Kind namespace/name`, or the component's name. */
@@ -9,11 +9,13 @@ export interface Fault {
 }
 
 export interface ActiveFault extends Fault {
-  /** RFC 3339; of the first time that this object had a fault of this reason, without a pause. */
+  /** When this object's uninterrupted fault with this reason began, in RFC 3339. */
   readonly since: string;
 }
 
-/** Each source (the renders, a watch, a pod …) states all its faults at once; what it does not name again is mended. */
+/**
+ * Each source, such as a watch or a pod, reports all its faults at once. A fault that it no longer reports is resolved.
+ */
 export class FaultRegistry {
   readonly #now: () => Date;
   readonly #bySource = new Map<string, readonly ActiveFault[]>();
@@ -40,7 +42,7 @@ export class FaultRegistry {
     for (const old of before) if (!stands.has(keyOf(old))) this.#onChange(old, "ended");
   }
 
-  /** Faults that stand of one source. */
+  /** The number of active faults of one source. */
   count(source: string): number {
     return this.#bySource.get(source)?.length ?? 0;
   }

@@ -1,4 +1,7 @@
-/** What is seen of the controller: faults, events and what belongs together, metrics, log lines, the live page, the debug server. */
+/**
+ * The controller's observability: faults, event history and correlation, metrics, logs, the live page and the debug
+ * server.
+ */
 export { ActorStates, type ActorSource, type ActorView } from "./live/actor-states.ts";
 export { Commentator } from "./logging/commentator.ts";
 export { Correlator } from "./tracing/correlation.ts";

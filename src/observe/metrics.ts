@@ -1,6 +1,6 @@
 /**
- * The controller's Prometheus metrics. Counts come from the bus and from what is measured beside it; gauges are read when somebody asks.
- * Label values are names of pods, aliases, kinds of events and our own words: their number is bounded by the cluster's.
+ * The controller's Prometheus metrics. Counters are updated from bus events and direct calls; most gauges are read at
+ * scrape time. Label values are pod names, aliases, event types or constants, so their cardinality is bounded.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { BusEvent } from "../../machines/controller/events.ts";
@@ -13,7 +13,7 @@ const VALIDATOR_LABELS = {
   LoadGateFailed: "validationtests",
 } as const;
 
-/** What is read when the metrics are asked for. */
+/** The values that are read at scrape time. */
 export interface MetricSources {
   readonly bus: () => {
     readonly published: number;
@@ -21,18 +21,18 @@ export interface MetricSources {
     readonly maxAgeMs: number;
     readonly subscribers: number;
   };
-  /** Objects by alias of the serving configuration. */
+  /** The number of watched objects, by alias of the active configuration. */
   readonly resources: () => Readonly<Record<string, number>>;
-  /** Objects that the templates could not take, or said something of. */
+  /** The number of quarantined objects and template warnings. */
   readonly rejectedInputs: () => number;
-  /** A newer configuration was refused: the former serves on. */
+  /** Whether a newer configuration was rejected, so that the previous one is still active. */
   readonly retained: () => boolean;
   /** Condition `Validated` of the configuration: its status and reason. */
   readonly validated: () => { readonly status: string; readonly reason: string } | undefined;
   readonly gatePinned: () => boolean;
-  /** What is published: objects, and how long the accepted plan has waited to be. */
+  /** The number of published objects, and how long the accepted plan has waited to be published. */
   readonly published: () => { readonly objects: number; readonly lagMs: number };
-  /** Pages attached to the live page, and events that they were told in sums only. */
+  /** The number of connected live pages, and of events that were sent to them only as counts. */
   readonly live: () => { readonly pages: number; readonly summarized: number };
   readonly version: string;
   readonly haproxyVersion: string;
@@ -40,13 +40,13 @@ export interface MetricSources {
   readonly wallClock: () => number;
 }
 
-/** From a runtime operation's millisecond to a cold render of a large cluster. */
+/** Histogram buckets, from a runtime operation (a millisecond) to a cold render of a large cluster. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 export class ControllerMetrics {
   readonly registry = new Registry();
   readonly #podNames = new Map<string, string>();
-  /** Bound once: every event of the bus comes by. */
+  /** Caches the labelled counter of each event type, because every bus event increments one. */
   readonly #eventsByType = new Map<string, Counter.Internal>();
   #counters;
 
@@ -131,7 +131,7 @@ export class ControllerMetrics {
       iterations: counter("haptic_controller_reinitializations_total", "Accepted configuration changes"),
     };
 
-    /** A count that is kept elsewhere. */
+    /** Registers a counter whose value is read from elsewhere at scrape time. */
     const kept = (name: string, help: string, read: () => number): Counter =>
       new Counter({
         name,
@@ -222,15 +222,15 @@ export class ControllerMetrics {
   #leadingSince: number | undefined;
   #ledMs = 0;
   #accepted = 0;
-  /** Pods that are known, whether this replica leads or not. */
+  /** The number of admitted pods, tracked on standby replicas too. */
   #fleet = 0;
 
-  /** Adds what is known of this process: memory, CPU, event loop. Once a process. */
+  /** Adds Node's process metrics: memory, CPU and event loop. Call at most once per process. */
   addProcess(): void {
     collectDefaultMetrics({ register: this.registry });
   }
 
-  /** Hears the bus. */
+  /** Updates the metrics from a bus event. */
   note(event: BusEvent): void {
     const counters = this.#counters;
     let ofType = this.#eventsByType.get(event.type);
@@ -248,7 +248,7 @@ export class ControllerMetrics {
         counters.transitions.inc();
         this.#ledMs += this.#presentTermMs(this.#wallClock());
         this.#leadingSince = undefined;
-        // What the fleet does is the next leader's to say.
+        // Only the leader reports fleet metrics.
         counters.fleet.set(0);
         counters.converged.set(0);
         return counters.consecutiveFailures.set(0);
@@ -337,7 +337,7 @@ export class ControllerMetrics {
     this.#counters.checkSeconds.observe(tookMs / 1_000);
   }
 
-  /** A render's life is over. */
+  /** Records the durations of a finished render trace. */
   ended(trace: RenderTrace): void {
     const counters = this.#counters;
     counters.reconciliations.inc();
@@ -348,7 +348,7 @@ export class ControllerMetrics {
       counters.deploymentSeconds.observe((trace.completedMs - trace.scheduledMs) / 1_000);
   }
 
-  /** A pod that is gone leaves no series behind. */
+  /** Removes the series of a deleted pod. */
   #forget(pod: string): void {
     const { applies, appliesRejected, ownReloads } = this.#counters;
     appliesRejected.remove({ pod });
@@ -361,5 +361,5 @@ export class ControllerMetrics {
   }
 }
 
-/** Modes that an agent may answer with. */
+/** The apply modes that an agent can report. */
 const MODES = ["noop", "runtime", "file_only", "reload", "scheduled", "rejected"];

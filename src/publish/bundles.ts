@@ -16,7 +16,7 @@ export interface Bundle {
   readonly members: readonly PublishedFile[];
 }
 
-/** Files of one kind that get an object each. Together they stay below the 4,096 entries of a status list. */
+/** With more files of one kind than this, they are bundled. The limits keep a status list below its 4,096 entries. */
 const MAX_SINGLE = { secrets: 100, others: 3_000 } as const;
 const MAX_MEMBERS = 256;
 /** Leaves room for the index below a Secret's 1 MiB. */

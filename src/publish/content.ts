@@ -1,4 +1,4 @@
-/** A file's content as an object stores it: its checksum, and the text or its compressed form. Long work goes in slices. */
+/** Hashes and compresses file content for publishing. Hashing yields to the event loop regularly. */
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
 import { promisify } from "node:util";
@@ -12,13 +12,13 @@ const ZSTD = { params: { [constants.ZSTD_c_compressionLevel]: 3, [constants.ZSTD
 
 /** Bytes hashed between two pauses: about a millisecond. */
 const SLICE = 512 * 1024;
-/** No reader has to expect more (CRD reference, configPublishing). */
+/** The largest uncompressed file that is published. The CRD reference documents this limit under `configPublishing`. */
 export const MAX_FILE_BYTES = 64 * 1024 * 1024;
-/** Below etcd's 1.5 MiB a request, with room for metadata and status. */
+/** Stays below etcd's request limit of 1.5 MiB, with room for metadata and status. */
 export const MAX_STORED_BYTES = 1_250_000;
 /** A Secret's data, in bytes: the API server refuses more than 1 MiB. */
 export const MAX_SECRET_BYTES = 1_000_000;
-/** From here on a text's JSON form is measured, as its escapes may make it too long. */
+/** Above this size, the JSON-encoded length is measured too, because escapes could push it over the limit. */
 const NEAR_LIMIT = MAX_STORED_BYTES / 2;
 
 export interface StoredContent {
@@ -31,7 +31,7 @@ export interface StoredBytes {
   readonly compressed: boolean;
 }
 
-/** `sha256:` and the SHA-256 of the whole content. Throws PublishError where a plan does not hold it. */
+/** Returns `sha256:` and the hash of the file's content. Throws PublishError if the content is not in memory. */
 export async function checksumOf(file: PlanFile, pause: Pause): Promise<string> {
   const hash = createHash("sha256");
   let since = 0;
@@ -57,7 +57,7 @@ function tooLarge(file: PlanFile, stored: number, limit: number): PublishError {
   );
 }
 
-/** Throws PublishError for a file that no reader would take. */
+/** Throws PublishError if the file exceeds `MAX_FILE_BYTES`. */
 export function assertReadable(file: PlanFile): void {
   if (file.size <= MAX_FILE_BYTES) return;
   throw new PublishError(
@@ -67,7 +67,10 @@ export function assertReadable(file: PlanFile): void {
   );
 }
 
-/** As text, or above `threshold` (in bytes) compressed and in base64 where that is shorter. Throws PublishError. */
+/**
+ * Returns the content as text. Above `threshold` bytes, returns base64 of its zstd form if that is shorter. Throws
+ * PublishError if it is too large.
+ */
 export async function storedContent(file: PlanFile, threshold: number): Promise<StoredContent> {
   assertReadable(file);
   const bytes = joinBlocks(file.blocks);
@@ -87,7 +90,7 @@ export async function storedContent(file: PlanFile, threshold: number): Promise<
   return { content, compressed: true };
 }
 
-/** As a Secret's data has it: above `threshold` the bytes are compressed, without base64 of their own. Throws PublishError. */
+/** Returns the bytes for a Secret, compressed if they exceed `threshold`. Throws PublishError if they are too large. */
 export async function storedBytes(file: PlanFile, threshold: number): Promise<StoredBytes> {
   assertReadable(file);
   const bytes = joinBlocks(file.blocks);

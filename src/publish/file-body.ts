@@ -1,10 +1,10 @@
-/** What a published file's object holds. */
+/** Builds the body of a published file's object. */
 import { type Bundle, bundleData } from "./bundles.ts";
 import { storedBytes, storedContent } from "./content.ts";
 import { CHECKSUM_ANNOTATION, COMPRESSED_ANNOTATION, type FileList } from "./names.ts";
 import type { FileObject } from "./published-set.ts";
 
-/** Value of a Secret's label that says what it holds. */
+/** The value of a published Secret's type label, for each list of files. */
 export const SECRET_TYPES: Readonly<Record<FileList, string>> = {
   sslCertificates: "ssl-certificate",
   sslCaFiles: "ssl-ca",

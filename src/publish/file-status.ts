@@ -1,11 +1,11 @@
-/** The status of a published file: which pods have it, and whether all of them run it. Pure. */
+/** Builds the status of a published file: which pods have it, and whether all of them run it. It does no I/O. */
 import type { Condition, DeployedToPod, FileOnPod, HAProxyMapFileStatus } from "../config/index.ts";
 import type { PlanFile, RenderPlan } from "../plan/index.ts";
 
-/** Maps, general files and lists of certificates have the same one. */
+/** Maps, general files and crt-lists share one status schema. */
 export type FileStatus = HAProxyMapFileStatus;
 
-/** A file that is published, and what its object says of pods. */
+/** A published file and its current status. */
 export interface ReportedFile {
   readonly path: string;
   readonly checksum: string;
@@ -13,22 +13,22 @@ export interface ReportedFile {
 }
 
 export interface FileUpdate {
-  /** As the HAProxyCfg tells them, by name. */
+  /** The HAProxyCfg's pod entries, sorted by name. */
   readonly pods: readonly DeployedToPod[];
   /** The plan that is published. */
   readonly planId: string;
-  /** Plans that are held. */
+  /** Looks up a plan in the cache. */
   readonly plan: (planId: string) => RenderPlan | undefined;
   /** Checksum of a file's content where it is known. */
   readonly checksum: (file: PlanFile) => string | undefined;
 }
 
-/** A published file never changes. */
+/** The generation of every published file, since its spec never changes. */
 const GENERATION = 1;
-/** Bytes that the entries may have together beside a large content. */
+/** Size limit for all pod entries together, so that they fit in one object with a large file. */
 const MAX_ENTRIES_BYTES = 120_000;
 const SHORT = 64;
-/** Stands for the file's own checksum, so that files of which the same is to be told are told alike. */
+/** A placeholder for the file's own checksum, so that different files can share one computed status. */
 const OWN = "=";
 
 const cut = (text: string): string => (text.length <= SHORT ? text : `${text.slice(0, SHORT - 1)}…`);
@@ -37,7 +37,7 @@ type Ready = Pick<Condition, "status" | "reason" | "message">;
 interface Reported {
   readonly pods: readonly FileOnPod[];
   readonly ready: Ready;
-  /** The same for equal ones. */
+  /** Equal statuses have equal keys. */
   readonly key: string;
 }
 
@@ -52,7 +52,7 @@ const keyOf = (pods: readonly FileOnPod[], ready: Ready | undefined): string =>
     [ready?.status, ready?.reason, ready?.message],
   ]);
 
-/** What an object says already, in the words in which it would be told. */
+/** Returns the comparison key of a file's published status. */
 export function toldBy({ checksum, status }: ReportedFile): string {
   if (status?.observedGeneration !== GENERATION) return "";
   const pods = (status.deployedToPods ?? [])
@@ -73,13 +73,13 @@ function readyOf(having: number, running: number, pods: number): Ready {
     : { status: "False", reason: "NotOnEveryPod", message };
 }
 
-/** Compares files of the published set with what pods have; made anew for each look. */
+/** Compares the published files with the pods' plans. Each comparison uses a new instance. */
 class FilesOnPods {
   readonly #news: FileUpdate;
   readonly #published: RenderPlan | undefined;
-  /** Of each plan that a pod has or runs. */
+  /** Every plan that a pod has applied or runs, by id. */
   readonly #others: ReadonlyMap<string, RenderPlan | undefined>;
-  /** What is told of files that the same plans have. */
+  /** Caches the status that files share when they are present in the same plans. */
   readonly #alike = new Map<string, Reported>();
 
   constructor(news: FileUpdate) {
@@ -91,10 +91,10 @@ class FilesOnPods {
     this.#others = new Map([...ids].map((id) => [id, id === news.planId ? this.#published : news.plan(id)] as const));
   }
 
-  /** The status that the file's object lacks; undefined = it says all of it. */
+  /** Returns the status to write, or undefined if the published one is up to date. */
   lacking(file: ReportedFile, reported: string, now: string): FileStatus | undefined {
     if (this.#published !== undefined) {
-      // Another content of this path: it is about to be deleted.
+      // Skip an object with outdated content for this path. It is about to be deleted.
       const own = this.#published.files.get(file.path);
       const checksum = own === undefined ? "" : this.#news.checksum(own);
       if (checksum !== undefined && checksum !== file.checksum) return undefined;
@@ -121,7 +121,7 @@ class FilesOnPods {
     const had = new Map<string, string>();
     for (const [id, plan] of this.#others) had.set(id, this.#inPlan(id, plan, own, file.path));
     const pattern = [...had.values()].join("\n");
-    // Where nothing is known of a plan each file's own former words count.
+    // If a plan is unknown, the result depends on the file's previous status and cannot be shared.
     const isAlike = !pattern.split("\n").includes("?");
     const known = isAlike ? this.#alike.get(pattern) : undefined;
     if (known !== undefined) return known;
@@ -130,7 +130,10 @@ class FilesOnPods {
     return made;
   }
 
-  /** `=` the plan has this very file, `?` nothing is known of it, else the checksum of what it has there (`""`: none that is known). */
+  /**
+   * Returns `=` if the plan has this exact file, and `?` if the plan is unknown. Otherwise returns the checksum of the
+   * plan's file at this path, or "" if there is no known one.
+   */
   #inPlan(id: string, plan: RenderPlan | undefined, own: PlanFile | undefined, path: string): string {
     if (id === this.#news.planId) return OWN;
     if (id === "") return "";
@@ -153,7 +156,7 @@ class FilesOnPods {
       const hasIt = checksum === OWN;
       if (hasIt) having += 1;
       if (hasIt && resolve(had.get(runningPlanID) ?? "") === OWN) running += 1;
-      // Who has the file is not told of what went wrong with others.
+      // If the pod has this file, its errors concern other files and are left out.
       return {
         podName,
         ...(checksum !== "" && { checksum }),
@@ -171,7 +174,7 @@ class FilesOnPods {
   }
 }
 
-/** Statuses of files whose objects say something else, by the object's key. `key` of a file is what `toldBy` gives of it. */
+/** Returns the new status of each file whose published status is out of date, by object key. */
 export function lackingStatuses(
   files: Iterable<readonly [string, { readonly reported: (ReportedFile & { readonly key: string }) | undefined }]>,
   news: FileUpdate,

@@ -1,4 +1,4 @@
-/** Publishing: what is in force, as objects that people and tools can read. */
+/** Publishes the deployed configuration as Kubernetes objects for users and tools to read. */
 export { Publisher, type PublisherOptions, type PublishUpdate } from "./publisher.ts";
 export { CFG_LABEL, CONFIG_LABEL, PLAN_ANNOTATION } from "./names.ts";
 export { troubleOf } from "./publish-error.ts";

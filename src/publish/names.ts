@@ -1,31 +1,30 @@
-/** Names, labels and annotations of published objects (CRD reference: published kinds). Pure. */
+/** Names, labels and annotations of published objects. The CRD reference describes these kinds. */
 import { sha256 } from "../plan/index.ts";
 import type { FileKind } from "../plan/types.ts";
 
 export const API_VERSION = "haproxy-haptic.org/v1alpha1";
 
 const PREFIX = "haproxy-haptic.org";
-/** On a HAProxyCfg: the configuration that it was rendered from. */
+/** Label on a HAProxyCfg that names the HAProxyTemplateConfig it was rendered from. */
 export const CONFIG_LABEL = `${PREFIX}/template-config`;
-/** On each other published object: the HAProxyCfg that it belongs to. */
+/** Label on each published file that names its HAProxyCfg. */
 export const CFG_LABEL = `${PREFIX}/runtime-config`;
 export const TYPE_LABEL = `${PREFIX}/type`;
-/** On a HAProxyCfg, written with its spec: which set of other files it needs. */
+/** Annotation on a HAProxyCfg that identifies its set of auxiliary files. It is written together with the spec. */
 export const SET_ANNOTATION = `${PREFIX}/auxiliary-set-id`;
 export const PLAN_ANNOTATION = `${PREFIX}/plan-id`;
 export const CHECKSUM_ANNOTATION = `${PREFIX}/checksum`;
 export const COMPRESSED_ANNOTATION = `${PREFIX}/compressed`;
 
-/** Where a list of references is in `status.auxiliaryFiles`. */
+/** The names of the lists in `status.auxiliaryFiles`. */
 export type FileList = "mapFiles" | "generalFiles" | "crtListFiles" | "sslCertificates" | "sslCaFiles";
 
-/** How a kind of file is published. */
+/** The Kubernetes kind, status list and name prefix with which one kind of file is published. */
 export interface Carrier {
   readonly apiVersion: string;
   readonly kind: string;
   readonly resource: string;
   readonly list: FileList;
-  /** Begin of the objects' names. */
   readonly prefix: string;
 }
 
@@ -52,7 +51,7 @@ const CARRIERS: Readonly<Record<Exclude<FileKind, "config">, Carrier>> = {
   ca: secretCarrier("sslCaFiles", "haproxy-ca"),
 };
 
-/** What carries a file. Whatever holds key material goes into a Secret, whichever kind it is. */
+/** Chooses the Kubernetes kind for a file. A file with key material always becomes a Secret. */
 export function carrierOf(kind: Exclude<FileKind, "config">, isSecret: boolean): Carrier {
   const carrier = CARRIERS[kind];
   return isSecret && carrier.kind !== "Secret" ? secretCarrier(carrier.list, carrier.prefix) : carrier;
@@ -73,13 +72,13 @@ const NAME_DIGITS = 20;
 /** Name of the HAProxyCfg of a configuration. */
 export const cfgName = (configName: string): string => `${configName.slice(0, 240)}-haproxycfg`;
 
-/** A name as a label's value, which may be shorter than a name: a long one is cut and told apart by its digest. */
+/** Fits an object name into a label value. A long name is truncated and gets a hash suffix to stay unique. */
 export const labelValue = (name: string): string =>
   name.length <= MAX_LABEL ? name : `${name.slice(0, 44).replace(/[^A-Za-z0-9]+$/, "")}-${sha256(name).slice(0, 16)}`;
 
 /**
- * Name of a file's object: readable, and another one for another content, path, use or HAProxyCfg. A file that did not change keeps its
- * object.
+ * Names a file's object: a readable part and a hash of the content, path, kind and owning HAProxyCfg. So an unchanged
+ * file keeps its object.
  */
 export function fileObjectName(
   carrier: Carrier,
@@ -88,7 +87,7 @@ export function fileObjectName(
   parent: { readonly name: string; readonly uid: string },
 ): string {
   const file = path.slice(path.lastIndexOf("/") + 1);
-  // The ending of a map says which one it is (host.map, host.list); others end alike.
+  // Keep the extension for maps, where it distinguishes files such as host.map and host.list.
   const base = carrier.list === "mapFiles" ? file : file.replace(/(?<=.)\.[^.]*$/, "");
   const readable = base
     .toLowerCase()

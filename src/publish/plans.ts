@@ -1,4 +1,7 @@
-/** What HAProxy said of the renders of this term: the newest accepted plan, a refusal, whether it is pinned. No I/O. */
+/**
+ * Tracks this term's validation results: the newest accepted plan, the last rejection, and whether the render gate is
+ * pinned.
+ */
 import type { CoordinatorEmitted, RenderGateEmitted } from "../../machines/controller/events.ts";
 import type { GateUpdate } from "./status.ts";
 
@@ -7,7 +10,7 @@ export type PlanUpdate =
   | Extract<RenderGateEmitted, { type: `PLAN.${string}` | `GATE.${string}` }>;
 
 interface Accepted {
-  /** "" = none yet. */
+  /** "" until a plan is accepted. */
   readonly planId: string;
   /** RFC 3339. */
   readonly at: string;
@@ -15,10 +18,10 @@ interface Accepted {
   readonly since: number;
 }
 
-/** Entries of a memory. */
+/** Maximum size of a map that `remember` fills. */
 const REMEMBERED = 32;
 
-/** Keeps the newest entries. */
+/** Sets an entry, and evicts the oldest ones beyond the limit. */
 export function remember<V>(map: Map<string, V>, key: string, value: V): void {
   map.delete(key);
   map.set(key, value);
@@ -43,7 +46,7 @@ export class PlanTracker {
     this.#wallTime = wallTime;
   }
 
-  /** A term begins or ends: its gate does not count any more. */
+  /** Clears the validation results when a term begins or ends. */
   begin(): void {
     this.#accepted = { planId: "", at: "", since: 0 };
     this.#judging = "";
@@ -55,7 +58,7 @@ export class PlanTracker {
   note(event: PlanUpdate): void {
     switch (event.type) {
       case "PLAN.RENDERED":
-        // Of a plan that it refused last the gate says nothing again.
+        // The render gate sends no second result for the plan that it rejected last, so do not wait for one.
         this.#judging = event.planId === this.#refused ? "" : event.planId;
         return remember(this.#renderedAt, event.planId, this.#wallTime());
       case "PLAN.PASSED":
@@ -88,7 +91,7 @@ export class PlanTracker {
     return this.#accepted;
   }
 
-  /** HAProxy is being asked about a render. */
+  /** Whether the newest render is waiting for its validation result. */
   get isJudging(): boolean {
     return this.#judging !== "";
   }
@@ -97,7 +100,7 @@ export class PlanTracker {
     return { refusal: this.#refusal, isPinned: this.#isPinned };
   }
 
-  /** RFC 3339; undefined = not remembered. */
+  /** Returns the plan's render time in RFC 3339, if it is still remembered. */
   renderedAt(planId: string): string | undefined {
     return this.#renderedAt.get(planId);
   }

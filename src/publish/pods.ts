@@ -1,4 +1,4 @@
-/** What each HAProxy pod took and runs, as `deployedToPods` says it. Kept from what is heard; no I/O. */
+/** Tracks which plan each HAProxy pod has applied and runs, for `status.deployedToPods`. It does no I/O. */
 import type { DeployerEmitted, DiscoveryEmitted } from "../../machines/controller/events.ts";
 import type { DiscoveryEvent } from "../../machines/controller/discovery.ts";
 import type { DeployedToPod } from "../config/index.ts";
@@ -8,24 +8,24 @@ export type PodUpdate =
   | Extract<DiscoveryEmitted, { type: "PODS.CHANGED" }>
   | Extract<DiscoveryEvent, { type: "PODS.LISTED" }>;
 
-/** An admitted pod. `id` is its uid, and after an `@` its agent's container. */
+/** A pod that passed discovery. `id` is the pod's UID, followed by `@` and the id of its agent container. */
 export interface PodIdentity {
   readonly id: string;
   readonly name: string;
 }
 
-/** An agent's answer to an apply. */
+/** An agent's response to an apply. */
 export interface PodApply {
   readonly pod: string;
   readonly planId: string;
   readonly mode: string;
   readonly ok: boolean;
   readonly reasons: readonly string[];
-  /** No answer to an apply: its agent reloaded by itself. */
+  /** True for a reload that the agent started. */
   readonly isOwn?: boolean;
 }
 
-/** What the pod said of itself last; "" = not known. */
+/** The plan ids that the pod last reported; "" if unknown. */
 export interface PodPlans {
   readonly applied: string;
   readonly running: string;
@@ -40,7 +40,7 @@ interface Outcome {
   lastError: string | undefined;
   lastErrorAt: string | undefined;
   consecutiveErrors: number;
-  /** It took something in this term: what it had before is overwritten. */
+  /** The pod applied a change or reloaded in this term, so its published entry is out of date. */
   took: boolean;
 }
 
@@ -49,20 +49,20 @@ const MAX_PODS = 1024;
 const MAX_REASONS = 8;
 const MAX_REASON = 512;
 const MAX_ERROR = 1024;
-/** Bytes that the entries may have together beside a large configuration. */
+/** Size limit for all pod entries together, so that they fit in one object with a large configuration. */
 const MAX_ENTRIES_BYTES = 120_000;
 
 const MODES: ReadonlySet<string> = new Set(["runtime", "file_only", "reload", "scheduled", "noop", "rejected"]);
 const cut = (text: string, limit: number): string => (text.length <= limit ? text : `${text.slice(0, limit - 1)}…`);
 
-/** At most eight, the last of which says how many were left out. */
+/** Limits the reasons to eight. If there are more, the last entry gives the number omitted. */
 export function fewReasons(reasons: readonly string[]): readonly string[] {
   const short = reasons.map((reason) => cut(reason, MAX_REASON));
   if (short.length <= MAX_REASONS) return short;
   return [...short.slice(0, MAX_REASONS - 1), `and ${short.length - MAX_REASONS + 1} more`];
 }
 
-/** Of a large fleet's reasons, which are mostly the same: the first, and how many more there are. */
+/** Keeps only the first reason and a count of the rest. Used for large fleets, whose reasons are mostly the same. */
 function firstReason(reasons: readonly string[]): readonly string[] {
   return reasons.length < 2 ? reasons : [reasons[0]!, `and ${reasons.length - 1} more`];
 }
@@ -87,15 +87,15 @@ export class PodTracker {
   #admitted: readonly PodIdentity[] = [];
   #candidates: readonly PodIdentity[] = [];
   #outcomes = new Map<string, Outcome>();
-  /** The last answer of each pod that was more than a look. */
+  /** Each pod's last apply response other than a no-op. */
   #answers = new Map<string, PodApply>();
 
-  /** `now` gives RFC 3339. */
+  /** `now` returns an RFC 3339 timestamp. */
   constructor(now: () => string) {
     this.#now = now;
   }
 
-  /** A term begins or ends: what it heard is in the published object, or is old. */
+  /** Clears the results when a term begins or ends. They are either published already or outdated. */
   begin(): void {
     this.#outcomes.clear();
     this.#answers.clear();
@@ -108,7 +108,7 @@ export class PodTracker {
     for (const id of this.#answers.keys()) if (!known.has(id)) this.#answers.delete(id);
   }
 
-  /** Pods that are there, whether or not their agents answer. */
+  /** Sets the pods that exist, including those whose agents do not respond. */
   list(pods: readonly PodIdentity[]): void {
     this.#candidates = pods;
   }
@@ -118,7 +118,7 @@ export class PodTracker {
     if (apply.mode !== "noop") this.#answers.set(apply.pod, apply);
   }
 
-  /** The pod has this plan: it took it, or (mode noop) had it already. */
+  /** Records that the pod has this plan. The mode is `noop` if it already had it. */
   applied(pod: string, planId: string, mode: string): void {
     const outcome = this.#of(pod);
     if (outcome === undefined) return;
@@ -137,7 +137,7 @@ export class PodTracker {
     outcome.consecutiveErrors = 0;
   }
 
-  /** The plan stays, but it was loaded once more, for a reason of the agent's. */
+  /** Records a reload that the agent started. The pod's plan is unchanged. */
   #reloaded({ pod, mode, ok, reasons }: PodApply): void {
     const outcome = ok ? this.#of(pod) : undefined;
     if (outcome === undefined) return;
@@ -162,14 +162,14 @@ export class PodTracker {
     return outcome;
   }
 
-  /** How many admitted pods there are. */
+  /** The number of admitted pods. */
   get size(): number {
     return this.#admitted.length;
   }
 
   /**
-   * The entries, by name. `published` are those that the object has: they stay what they are for a pod of which this term has heard
-   * nothing else. `checksum` gives the checksum of a plan's haproxy.cfg where it is known.
+   * Builds `deployedToPods`, sorted by pod name. A pod without news in this term keeps its entry from `published`.
+   * `checksum` returns the checksum of a plan's haproxy.cfg, if known.
    */
   entries(
     published: readonly DeployedToPod[],
@@ -215,7 +215,7 @@ function entryOf(
     plans.applied !== "" ? plans.applied : reportedPlanId !== "" ? reportedPlanId : (former?.appliedPlanID ?? "");
   const runningPlanID = plans.running !== "" ? plans.running : former?.runningPlanID;
   const isFormer = former?.appliedPlanID === appliedPlanID;
-  // Who looked and found the plan there keeps what is said of how it came there.
+  // If the pod already had the plan, keep the published mode, reasons and time of its original deployment.
   const kept = outcome?.took === true || !isFormer ? undefined : former;
   const sum = checksum(appliedPlanID) ?? (isFormer ? former?.checksum : undefined);
   const mode = kept?.mode ?? (outcome?.mode || (reportedPlanId === "" ? "" : "noop"));

@@ -1,7 +1,7 @@
-/** What the API server refused, in one word. */
+/** Classifies publishing errors. */
 import { KubeError, PublishError, type PublishFailure } from "../common/errors.ts";
 
-/** One word for what the API server said, and its words. */
+/** Returns a one-word reason and the message for an error. */
 export function troubleOf(error: unknown): { readonly reason: PublishFailure; readonly message: string } {
   const message = error instanceof Error ? error.message : String(error);
   if (error instanceof PublishError) return { reason: error.reason, message };

@@ -1,4 +1,4 @@
-/** What a plan looks like when it is published: haproxy.cfg, and an object for each other file. */
+/** Describes the objects that a plan is published as: one for haproxy.cfg, and others for the auxiliary files. */
 import { sha256 } from "../plan/index.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import type { FileReference, HAProxyCfgStatus } from "../config/index.ts";
@@ -14,20 +14,23 @@ export interface FileObject extends PublishedFile {
 export interface PublishedSet {
   readonly planId: string;
   readonly cfg: PlanFile;
-  /** Of haproxy.cfg alone. */
+  /** The checksum of haproxy.cfg. */
   readonly checksum: string;
-  /** Of all other files: their uses, paths and checksums. */
+  /** A hash of the kinds, paths and checksums of all auxiliary files. */
   readonly setId: string;
   readonly files: readonly (FileObject | Bundle)[];
   readonly totalBytes: number;
 }
 
-/** Checksums by what the plan says a file is, so that a file that stayed is not hashed again. Keeps those of the last two sets. */
+/**
+ * Caches file checksums by digest and size, so that unchanged files are not hashed again. Keeps those of the last two
+ * sets.
+ */
 export class Checksums {
   #former = new Map<string, string>();
   #present = new Map<string, string>();
 
-  /** What was asked for before the former call and not since is forgotten. */
+  /** Starts a new set. Drops the checksums that were not used since the previous call. */
   turn(): void {
     this.#former = this.#present;
     this.#present = new Map();
@@ -40,14 +43,14 @@ export class Checksums {
     return found;
   }
 
-  /** One that was asked for lately; undefined = not known. */
+  /** Returns the cached checksum, if there is one. */
   known(file: PlanFile): string | undefined {
     const key = `${file.digest} ${file.size}`;
     return this.#present.get(key) ?? this.#former.get(key);
   }
 }
 
-/** haproxy.cfg of a plan. Throws PublishError where it has none. */
+/** Returns the plan's haproxy.cfg. Throws PublishError if it has none. */
 export function mainFile(plan: RenderPlan): PlanFile {
   for (const [, file] of plan.files.entries()) if (file.kind === "config") return file;
   throw new PublishError("Invalid", `plan ${plan.id.slice(0, 12)} has no haproxy.cfg`);
@@ -67,7 +70,7 @@ export async function describeSet(
   for (const [path, file] of plan.files.entries()) {
     totalBytes += file.size;
     assertReadable(file);
-    // Thousands of small files are long work, too.
+    // Yield regularly, because thousands of small files would block the event loop too.
     if (++sinceHashing % 64 === 0) await pause();
     if (file.kind === "config" && !file.secret) continue;
     const carrier = carrierOf(file.kind === "config" ? "general" : file.kind, file.secret);
@@ -99,7 +102,7 @@ function referencesOf(
   return { setID: set.setId, ...lists };
 }
 
-/** What the status of a HAProxyCfg says of its set; written with it. */
+/** Builds the status fields of a HAProxyCfg that describe its file set. */
 export function factsOf(
   set: PublishedSet,
   namespace: string,

@@ -1,6 +1,6 @@
 /**
- * The publisher's book and its two jobs: read what is published, and bring it to what is in force. Says whether there is anything to do; when
- * it is done is the chart's affair.
+ * Reads the published objects and updates them to the accepted plan. The `publisher` state machine decides when to do
+ * so.
  */
 import type { HAProxyCfgStatus } from "../config/index.ts";
 import type { PublicationReport } from "../../machines/controller/leader/publisher.ts";
@@ -21,12 +21,12 @@ export interface PublisherOptions {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly configName: string;
-  /** The live configuration object: what is published belongs to it. */
+  /** Returns the UID of the HAProxyTemplateConfig, which owns the published objects. */
   readonly configUid: () => string | undefined;
   /** Bytes above which content is compressed. */
   readonly threshold: () => number;
   readonly plan: (planId: string) => RenderPlan | undefined;
-  /** What the pod of this id said of itself last. */
+  /** Returns the plan ids that the pod last reported. */
   readonly podPlans: (pod: string) => PodPlans;
   /** Wall-clock milliseconds. */
   readonly wallClock: () => number;
@@ -41,10 +41,10 @@ export class Publisher {
   readonly #pods: PodTracker;
   readonly #plans: PlanTracker;
   readonly #checksums = new Checksums();
-  /** Of haproxy.cfg, by plan. */
+  /** The checksum of haproxy.cfg, by plan id. */
   readonly #checksumOf = new Map<string, string>();
   #found: Found | undefined;
-  /** The plan whose set is published; "" = none. */
+  /** The id of the published plan; "" if there is none. */
   #published = "";
   /** The plan that cannot be published, and why. */
   #unpublishable = "";
@@ -57,7 +57,7 @@ export class Publisher {
     this.#plans = new PlanTracker(deps.now, () => this.#now());
   }
 
-  /** Hears whatever is on the bus; what is not for it makes no difference. */
+  /** Updates the tracked plans and pods from a bus event. Unrelated events are ignored. */
   note(event: PublishUpdate): void {
     switch (event.type) {
       case "TERM.BEGAN":
@@ -94,13 +94,15 @@ export class Publisher {
     return planId === this.#published || planId === this.#unpublishable ? "" : planId;
   }
 
-  /** How long the accepted plan has not been published, in ms. */
+  /** How long the accepted plan has been waiting to be published, in ms. */
   get lagMs(): number {
     const { planId, since } = this.#plans.accepted;
     return planId === this.#published ? 0 : this.#deps.now() - since;
   }
 
-  /** Whether what is published is not what should be. While HAProxy judges a render, what pods say of it is not told yet. */
+  /**
+   * Whether the published objects are out of date. Pod status changes do not count while a render is being validated.
+   */
   differs(): boolean {
     if (this.#found === undefined) return false;
     if (this.waiting !== "") return true;
@@ -109,7 +111,7 @@ export class Publisher {
     return !sameStatus(cfg.status, this.#status(undefined)) || this.#lacking(this.#found).size > 0;
   }
 
-  /** Looks at what is published: at the begin of a term, after a failure, and now and then. */
+  /** Reads the published objects. Called at the start of a term, after a failure, and periodically. */
   async read(signal: AbortSignal): Promise<void> {
     const before = this.#found;
     this.#found = undefined;
@@ -119,7 +121,7 @@ export class Publisher {
     this.#published = uid === "" ? "" : this.#objects.planOf(found, { name: this.#deps.configName, uid });
   }
 
-  /** Writes what differs. Rejects with what the API server refused, after it was written into the status if that can be. */
+  /** Writes the outdated objects. On an API error, tries to record it in the status and then rejects with it. */
   async publish(signal: AbortSignal): Promise<PublicationReport> {
     const found = this.#found;
     if (found === undefined) throw new PublishError("Outdated", "the published objects have not been read yet");
@@ -186,7 +188,10 @@ export class Publisher {
     return set;
   }
 
-  /** The files come first, so that a HAProxyCfg never names what is not there; but the first one must be there to own them. */
+  /**
+   * Writes the files first, so that the HAProxyCfg never refers to a missing one. Only a new HAProxyCfg comes first,
+   * because the files need it as their owner.
+   */
   async #write(
     found: Found,
     described: PublishedSet,
@@ -209,7 +214,7 @@ export class Publisher {
     return { set, writes: created + (wroteCfg ? 1 : 0), wroteCfg };
   }
 
-  /** Of plans that pods have, so that their entries can say which configuration that is. */
+  /** Computes the haproxy.cfg checksums of the pods' applied plans, for their status entries. */
   async #learnChecksums(): Promise<void> {
     for (const planId of new Set(this.#entries().map(({ appliedPlanID = "" }) => appliedPlanID))) {
       if (planId === "" || this.#checksumOf.has(planId)) continue;
@@ -265,7 +270,7 @@ export class Publisher {
     return new Date(this.#deps.wallClock()).toISOString();
   }
 
-  /** For people: names, ids and counts. */
+  /** A summary for the debug routes, without file content. */
   view(): object {
     const cfg = this.#found?.cfg;
     return {
@@ -283,14 +288,14 @@ export class Publisher {
     };
   }
 
-  /** `nothing`, `waiting`, `published`, or one word for what keeps it from being published. */
+  /** `nothing`, `waiting`, `published`, or the one-word reason why publishing fails. */
   get state(): string {
     if (this.#trouble !== undefined) return this.#trouble.reason;
     if (this.waiting !== "") return "waiting";
     return this.#published === "" ? "nothing" : "published";
   }
 
-  /** Objects that are published. */
+  /** The number of published objects. */
   get objects(): number {
     return this.#found?.cfg === undefined ? 0 : this.#found.files.size + 1;
   }

@@ -64,8 +64,9 @@ function verify({ path, checksum, bytes }: StoredFile, kind: FileKind, secret: b
 }
 
 /**
- * The files published for a configuration; undefined if there is no HAProxyCfg. Block borders and reload flags are not published,
- * so a plan of these files need not have the id `planId`. Rejects if the set is incomplete or a checksum is wrong.
+ * Reads the files published for a configuration; undefined if there is no HAProxyCfg. Block boundaries and reload flags
+ * are not published, so a plan built from these files may have an id other than `planId`. Rejects if the set is
+ * incomplete or a checksum is wrong.
  */
 export async function readPublished(
   kube: KubeClient,

@@ -1,11 +1,11 @@
-/** The status of a HAProxyCfg: conditions and where it runs, and whether what is published says it already. Pure. */
+/** Builds the status of a HAProxyCfg, and compares it with the published one. It does no I/O. */
 import type { Condition, DeployedToPod, HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
 import type { PublishFailure } from "../common/errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 
-/** What HAProxy says of the newest render; a part is undefined while this term has not heard of it. */
+/** The validation result of the newest render. A field is undefined until this term has a result. */
 export interface GateUpdate {
-  /** "" = it accepted. */
+  /** HAProxy's error message; "" if it accepted the render. */
   readonly refusal: string | undefined;
   readonly isPinned: boolean | undefined;
 }
@@ -22,20 +22,22 @@ export interface StatusParts {
   /** The plan that is published. */
   readonly planId: string;
   readonly pods: readonly DeployedToPod[];
-  /** Given where the published set is written with it. */
+  /** The status fields of a newly written file set. If undefined, the published ones are kept. */
   readonly set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
 }
 
 /** CRD limit of a condition's message. */
 const MAX_MESSAGE = 32_768;
-/** So long a message leaves room for the configuration in the same object. */
+/** Messages are truncated to this length, to leave room for the configuration in the same object. */
 const LONGEST = 4_096;
 const MAX_NAMED = 5;
 
 const cut = (text: string): string =>
   text.length <= LONGEST ? text : `${text.slice(0, Math.min(LONGEST, MAX_MESSAGE) - 1)}…`;
 
-/** Their messages hold numbers and addresses that change with each attempt: told in other words they are no news. */
+/**
+ * Transient failures. Their messages change with each attempt, so the first message is kept to avoid needless writes.
+ */
 const PASSING: ReadonlySet<string> = new Set<PublishFailure>(["Conflict", "Outdated", "Unavailable", "Unreachable"]);
 
 type Said = Pick<Condition, "status" | "reason"> & { readonly message: string };
@@ -73,7 +75,10 @@ function ready(planId: string, pods: readonly DeployedToPod[]): Said {
   return no("NotOnEveryPod", `${count}; not ${named}${more}`);
 }
 
-/** The status to apply. Conditions of which nothing is known stay as they are published; times change with what they speak of. */
+/**
+ * Builds the status to apply. A condition with no known value stays as published, and a transition time changes only
+ * with its status.
+ */
 export function statusOf(
   cfg: Pick<HAProxyCfg, "metadata" | "status">,
   parts: StatusParts,
@@ -119,7 +124,7 @@ export function statusOf(
 
 const OURS: ReadonlySet<string> = new Set(["ConfigValidated", "ConfigPinned", "Synced", "Ready"]);
 
-/** Whether the published status says the same; conditions of others do not count. */
+/** Whether the published status equals the wanted one, ignoring conditions that other controllers wrote. */
 export function sameStatus(published: HAProxyCfgStatus | undefined, wanted: HAProxyCfgStatus): boolean {
   const ours = (status: HAProxyCfgStatus): string => {
     const { observedGeneration, auxiliaryFiles, metadata, deployedToPods = [], conditions = [] } = status;

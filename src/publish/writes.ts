@@ -1,4 +1,4 @@
-/** Reads and writes of published objects. Every write of the HAProxyCfg names the version that it changes. */
+/** Reads and writes the published objects. Every update of the HAProxyCfg is conditional on its resourceVersion. */
 import type { HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
 import { KubeError, PublishError } from "../common/errors.ts";
 import type { KubeClient, ResourceTarget } from "../kube/types.ts";
@@ -20,27 +20,27 @@ import {
 import { type FileStatus, toldBy, type ReportedFile } from "./file-status.ts";
 import type { FileObject, PublishedSet } from "./published-set.ts";
 
-/** The object that a published file is in, as its metadata tell it. */
+/** The metadata of one published file's object. */
 export interface Held {
   readonly target: ResourceTarget;
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
-  /** Written as it is and never changed; belongs to this HAProxyCfg. */
+  /** The object is unmodified since its creation, and is owned by the current HAProxyCfg. */
   readonly intact: boolean;
   readonly version: string;
-  /** Of a kind that has a status: what it says. */
+  /** The file's path, checksum and status. Undefined for a Secret, which has no status. */
   reported: Reported | undefined;
 }
 
 export interface Reported extends ReportedFile {
-  /** `toldBy` of it. */
+  /** The comparison key of the status, from `toldBy`. */
   readonly key: string;
 }
 
-/** What is published, as far as it was read or written. */
+/** The published objects, as last read or written. */
 export interface Found {
-  /** Without its content. */
+  /** The HAProxyCfg, with `spec.content` emptied. */
   cfg: HAProxyCfg | undefined;
   /** By `resource/name`. */
   readonly files: Map<string, Held>;
@@ -51,7 +51,7 @@ export interface Owner {
   readonly uid: string;
 }
 
-/** Requests of one publication that run at the same time. */
+/** Maximum number of concurrent API requests during a publication. */
 const ABREAST = 2;
 
 const isStatus = (error: unknown, status: number): boolean => error instanceof KubeError && error.status === status;
@@ -91,7 +91,7 @@ export class PublishedObjects {
     this.name = cfgName(configName);
   }
 
-  /** `before` = what was found or written last: a file that has the same version as then is not read again. */
+  /** Reads the published objects. A file is not fetched again if `before` has it at the same resourceVersion. */
   async find(signal: AbortSignal, before?: Found): Promise<Found> {
     const cfg = await this.#client.get(this.#target, this.name, signal).then(withoutContent, (error: unknown) => {
       if (isStatus(error, 404)) return undefined;
@@ -132,7 +132,7 @@ export class PublishedObjects {
     return { cfg, files };
   }
 
-  /** The plan whose set is published whole, as the objects say of themselves; "" = none, or something was changed by others. */
+  /** Returns the id of the published plan; "" if there is none, or its objects are incomplete or were modified. */
   planOf({ cfg, files }: Found, owner: Owner): string {
     const annotations = cfg?.metadata.annotations ?? {};
     const { auxiliaryFiles: lists, observedGeneration } = cfg?.status ?? {};
@@ -189,7 +189,7 @@ export class PublishedObjects {
     );
   }
 
-  /** Says of files which pods have them. Gives their number. */
+  /** Writes the given file statuses, and returns their number. */
   async writeFileStatuses(
     found: Found,
     lacking: ReadonlyMap<string, FileStatus>,
@@ -209,7 +209,7 @@ export class PublishedObjects {
     return lacking.size;
   }
 
-  /** Creates the objects that are not there, and in place of those that were changed. Gives their number. */
+  /** Creates missing file objects and replaces modified ones. Returns their number. */
   async createFiles(found: Found, set: PublishedSet, threshold: number, signal: AbortSignal): Promise<number> {
     const missing = set.files.filter(
       ({ carrier, name }) => found.files.get(keyOf(carrier.resource, name))?.intact !== true,
@@ -221,7 +221,7 @@ export class PublishedObjects {
     return missing.length;
   }
 
-  /** Deletes the objects that belong to no file of the set. Gives their number. */
+  /** Deletes the objects that are not part of the set, and returns their number. */
   async prune(found: Found, set: PublishedSet, signal: AbortSignal): Promise<number> {
     const wanted = new Set(set.files.map(({ carrier, name }) => keyOf(carrier.resource, name)));
     const orphans = [...found.files].filter(([key]) => !wanted.has(key));
@@ -273,7 +273,7 @@ export class PublishedObjects {
 
   async #remove({ target, name, uid }: Held, signal: AbortSignal): Promise<void> {
     await this.#client.delete(target, name, { ...(uid !== "" && { uid }), signal }).catch((error: unknown) => {
-      // Gone already, or another one of this name by now.
+      // The object is already deleted (404), or was replaced by one with another UID (409).
       if (!isStatus(error, 404) && !isStatus(error, 409)) throw error;
     });
   }
@@ -288,7 +288,10 @@ export class PublishedObjects {
   }
 }
 
-/** Runs `work` for each item, a few at a time; rejects with the first error after what runs has ended. */
+/**
+ * Runs `work` for each item with limited concurrency. After a failure, waits for running calls and rejects with the
+ * first error.
+ */
 async function abreast<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
   const queue = items.values();
   const failures: unknown[] = [];

@@ -1,9 +1,9 @@
 /**
- * Draws every chart of `machines/`: `machines/diagrams/NAME.md` (Mermaid, for review) and `NAME.svg` (for review and the live page).
+ * Generates `machines/diagrams/NAME.md` (Mermaid) and `NAME.svg` (also shown on the live page) for every state machine.
  *
- * node tools/machines/diagrams.ts           writes them, and removes those of charts that are gone
- * node tools/machines/diagrams.ts --check   writes nothing; exit 1 when a committed one is not what its chart gives
- * node tools/machines/diagrams.ts --diff REF   draws nothing; says in words what the charts do otherwise than at a git revision
+ * Without arguments, it writes the diagrams and removes those of deleted machines.
+ * `--check` writes nothing, and exits with 1 if a committed diagram is out of date.
+ * `--diff REF` writes nothing, and describes how the machines changed since a git revision.
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { chartOf, toMermaid } from "./model.ts";

@@ -14,7 +14,7 @@ import { loadMachines } from "./load.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
-/** What is compared of a machine. */
+/** The parts of a machine that are compared. */
 interface Behaviour {
   readonly chart: ChartNode;
   /** Source text of each named guard, delay and action: `guard ready` → text. */
@@ -24,7 +24,7 @@ interface Behaviour {
 const textOf = (implementation: unknown): string => {
   if (typeof implementation === "number") return String(implementation);
   if (typeof implementation !== "function") return JSON.stringify(implementation) ?? "";
-  // What `assign`, `emit`, `enqueueActions` were given is kept beside the function that they make.
+  // `assign`, `emit` and `enqueueActions` store their arguments as properties of the function that they return.
   const inner = implementation as unknown as Readonly<Record<string, unknown>>;
   const given = ["assignment", "event", "collect", "check", "guards", "delay", "target"].flatMap((key) => {
     const value = inner[key];
@@ -133,7 +133,7 @@ function compareStates(before: ChartNode, after: ChartNode): string[] {
   return [...lines, ...compareTransitions(before, after)];
 }
 
-/** Lines in words; none = the same behaviour as far as a chart tells it. */
+/** Returns one line for each difference between two versions of a machine. */
 export function compareMachines(before: AnyStateMachine, after: AnyStateMachine): string[] {
   const [then, now] = [behaviourOf(before), behaviourOf(after)];
   const old = new Map(flatten(then.chart).map((node) => [node.id, node]));
@@ -164,13 +164,13 @@ export function compareMachines(before: AnyStateMachine, after: AnyStateMachine)
   return lines;
 }
 
-/** Machines of a revision, loaded from a tree of its own that is gone afterwards. */
+/** Loads the machines of a git revision from a temporary directory. */
 async function machinesOf(revision: string): Promise<Awaited<ReturnType<typeof loadMachines>>> {
   const folder = mkdtempSync(join(tmpdir(), "haptic-charts-"));
   try {
     const git = (...args: readonly string[]): Buffer =>
       execFileSync("git", args, { cwd: root, maxBuffer: 1 << 28, stdio: ["ignore", "pipe", "pipe"] });
-    // Charts name types of the sources; types are gone when they run, so charts and package.json are enough.
+    // Machines import only types from src/, so machines/ and package.json are enough to run them.
     const tree = git("archive", "--format=tar", revision, "--", "machines", "package.json");
     mkdirSync(join(folder, "tree"));
     execFileSync("tar", ["-x", "-C", join(folder, "tree")], { input: tree });
@@ -181,7 +181,7 @@ async function machinesOf(revision: string): Promise<Awaited<ReturnType<typeof l
   }
 }
 
-/** The whole report. Throws when there is no such revision. */
+/** Describes all changes since the revision. Throws if it does not exist. */
 export async function describeChange(revision: string): Promise<string> {
   const before = new Map((await machinesOf(revision)).map(({ machine }) => [machine.id, machine]));
   const after = new Map((await loadMachines()).map(({ machine }) => [machine.id, machine]));

@@ -1,4 +1,4 @@
-/** Loads every chart of `machines/`, in the order of their file names: each exported value that is an XState machine. */
+/** Loads every XState machine that a file in `machines/` exports, sorted by file name. */
 import { readdirSync } from "node:fs";
 import { StateMachine } from "xstate";
 import type { AnyStateMachine } from "xstate";
@@ -12,7 +12,7 @@ export interface LoadedMachine {
 
 const ours = new URL("../../machines/", import.meta.url);
 
-/** Throws what an import throws: a transition to a state that does not exist fails here. `directory` ends with a slash. */
+/** Rejects if an import fails, for example on a transition to an unknown state. `directory` must end with a slash. */
 export async function loadMachines(directory: URL = ours): Promise<readonly LoadedMachine[]> {
   const loaded: LoadedMachine[] = [];
   for (const file of readdirSync(directory, { recursive: true, encoding: "utf8" })

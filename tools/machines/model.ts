@@ -1,11 +1,11 @@
-/** Reads an XState machine into a plain chart, and prints it as a Mermaid state diagram. */
+/** Converts an XState machine to plain data, and prints that as a Mermaid state diagram. */
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 
 export interface ChartTransition {
   readonly event: string;
   readonly guard: string | undefined;
   readonly actions: readonly string[];
-  /** Id of the target state; undefined = stays. */
+  /** The id of the target state; undefined for a transition without a target. */
   readonly target: string | undefined;
   /** Names the real target when the picture has no arrow that ends at it. */
   readonly targetLabel?: string;
@@ -133,7 +133,7 @@ const mermaidId = (id: string): string => id.replace(/[^A-Za-z0-9_]/g, "_");
 /** Prints one picture of `splitIntoPictures`. */
 export function toMermaid(root: ChartNode): string {
   const lines: string[] = ["stateDiagram-v2"];
-  /** Mermaid cannot draw an edge between states of two composites inside one of them: those go last, at the root. */
+  /** Mermaid can draw an edge between two compound states only at the top level, so those edges are printed last. */
   const last: string[] = [];
 
   const print = (node: ChartNode, depth: number): void => {

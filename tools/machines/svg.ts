@@ -11,7 +11,10 @@ const widthOf = (text: string): number => Math.ceil(text.length * 6.5 + text.rep
 const escape = (text: string): string => text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
 const round = (value: number): string => value.toFixed(1);
 
-/** Whether an edge leaves its composite. ELK cannot keep the model's order in such a graph, nor lay its composites out one by one. */
+/**
+ * Whether a transition leaves its compound state. ELK then cannot keep the definition order, or lay out each compound
+ * state separately.
+ */
 const crosses = (node: ChartNode): boolean =>
   node.states.some(
     (child) =>

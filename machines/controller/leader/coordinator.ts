@@ -1,13 +1,13 @@
 /**
  * Runs the leader's renders, one at a time. Triggers that arrive during a render are merged into the next one.
  *
- * Lives with a term; takes over the warm render graph of the serving iteration.
+ * Runs during a leadership term, and reuses the render cache of the active configuration.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED, PODS.SETTLED.
  * Emits: PLAN.RENDERED, RENDER.FAILED.
  *
- * A trigger that comes during a render waits in one slot: a newer one takes its place, their reasons are kept together. The
- * first render waits until discovery has met the pods that are there (or given them up): a render for HAProxy versions that the
- * fleet does not have would be deployed, only to be replaced. Once they are known nothing waits for them again.
+ * Merged triggers keep all their reasons. The first render waits until discovery has probed the existing pods or timed
+ * out. Otherwise it could target the wrong HAProxy version and would be replaced right after its deployment. Later
+ * renders never wait for discovery.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type {
@@ -36,16 +36,16 @@ export type CoordinatorEvent =
 export const coordinatorReads = ["RECONCILE.TRIGGERED", "ITERATION.ACCEPTED", "PODS.SETTLED"] as const;
 
 export interface CoordinatorInput {
-  /** An iteration serves already (a term that begins later than the process). */
+  /** A configuration is already active. This is the case when the term begins some time after startup. */
   readonly iterationReady: boolean;
   readonly podsSettled: boolean;
 }
 
 interface CoordinatorContext extends CoordinatorInput {
   readonly current: readonly TriggerReason[];
-  /** The one pending slot; empty = nothing waits. */
+  /** The reasons for the next render; empty if none is requested. */
   readonly pending: readonly TriggerReason[];
-  /** Triggers that were merged into a later render. */
+  /** Number of triggers that were merged into another one's render. */
   readonly coalesced: number;
 }
 
@@ -65,7 +65,7 @@ export const coordinatorMachine = setup({
     ),
   },
   actions: {
-    /** Non-coalescible reasons stay beside the newest; a coalescible one may be dropped when it repeats. */
+    /** Adds the reason to those of the next render, without duplicates. */
     queueRenderReason: assign(({ context }, params: { reason: TriggerReason }) => ({
       pending: merge(context.pending, params.reason),
       coalesced: context.coalesced + (context.pending.length > 0 ? 1 : 0),

@@ -1,12 +1,13 @@
 /**
  * Sends each deployment to all HAProxy pods and collects the results. It runs one `podApply` child for each pod.
  *
- * Lives with a term.
- * Reads: DEPLOYMENT.SCHEDULED, PLAN.PASSED, PLAN.ABANDONED, PODS.CHANGED; from its children POD.SETTLED, POD.DEPOSED.
+ * Runs during a leadership term.
+ * Reads: DEPLOYMENT.SCHEDULED, PLAN.PASSED, PLAN.ABANDONED, PODS.CHANGED; POD.SETTLED and POD.DEPOSED from its
+ * children.
  * Emits: DEPLOYMENT.COMPLETED, POD.APPLIED, POD.FAILED, POD.REVERTED, TERM.DEPOSED.
  *
- * A deployment is complete when each pod took the plan or failed; a pod that does neither within `patience` counts as pending: it
- * goes on by itself, and does not keep a newer plan from the others.
+ * A deployment is complete when each pod has applied the plan or failed. A pod that does neither within
+ * `slowPodTimeout` counts as pending: its apply continues, but does not delay newer plans for the other pods.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
 import type {
@@ -32,7 +33,7 @@ interface DeployerContext {
   readonly deployment: number;
   readonly planId: string;
   readonly pods: readonly PodRef[];
-  /** Pods of which the current deployment has not heard yet. */
+  /** Pods that have not yet reported a result for the current deployment. */
   readonly waiting: readonly string[];
   readonly succeeded: number;
   readonly failed: number;
@@ -50,7 +51,7 @@ interface ChildFailed {
 export interface DeployerInput {
   /** Pods that were admitted before the term began. */
   readonly admitted: readonly PodRef[];
-  /** Jittered backoff in ms before attempt `attempt` of one pod (1 = the first repeat). */
+  /** Returns the jittered backoff in ms before a pod is retried. The first retry is attempt 1. */
   readonly backoffMs: (attempt: number) => number;
 }
 
@@ -63,7 +64,10 @@ export const deployerMachine = setup({
   },
   actors: { podApply: podApplyMachine },
   actions: {
-    /** A pod is another one when its uid or its agent's container changed: the id says so. */
+    /**
+     * Starts and stops children to match the pods. A pod gets a new id, and so a new child, when its UID or agent
+     * container changes.
+     */
     syncChildrenWithPods: enqueueActions(({ context, enqueue }, params: { pods: readonly PodRef[] }) => {
       const wanted = new Set(params.pods.map((pod) => pod.id));
       const known = new Set(context.pods.map((pod) => pod.id));
@@ -127,7 +131,7 @@ export const deployerMachine = setup({
       planId: context.planId,
       message: params.message,
     })),
-    /** A child ends only by a defect; a fresh one takes its place, knowing nothing. */
+    /** Replaces a crashed child. The new one starts without any knowledge of the pod's state. */
     restartChild: enqueueActions(({ context, enqueue }, params: { child: string }) => {
       const pod = params.child.replace("podApply:", "");
       enqueue.stopChild(params.child);

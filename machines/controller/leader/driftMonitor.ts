@@ -1,9 +1,8 @@
 /**
  * Requests a drift check of every pod when no deployment has completed for the configured interval.
  *
- * Lives with a term.
- * Reads: DEPLOYMENT.COMPLETED (any deployment looked at the pods, so the timer starts anew), ITERATION.ACCEPTED (brings the
- * interval of the configuration).
+ * Runs during a leadership term.
+ * Reads: DEPLOYMENT.COMPLETED (restarts the timer), ITERATION.ACCEPTED (sets the interval).
  * Emits: DRIFT.FIRED.
  */
 import { assign, emit, setup } from "xstate";

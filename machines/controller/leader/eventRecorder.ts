@@ -2,7 +2,7 @@
  * Writes queued Kubernetes Events in batches, and repeats active warnings, because the API server deletes Events after
  * an hour.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: EVENTS.QUEUED from its queue. Emits: EVENTS.RECORDED, EVENTS.FAILED.
  */
 import { assign, emit, fromCallback, fromPromise, setup } from "xstate";

@@ -2,7 +2,7 @@
  * While the newest render is not deployed, because it failed or waits for a check, deploys its endpoint and map changes on the
  * structure that the pods run.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
  * Emits: PLAN.EXPEDITED.
  */
@@ -26,7 +26,10 @@ export interface FastLaneResult {
 }
 
 interface FastLaneContext {
-  /** Of the newest plan. An expedited plan shares it, so that agents still accept that plan afterwards. */
+  /**
+   * The sequence number of the newest rendered plan. An expedited plan reuses it, so that agents still accept the
+   * rendered plan afterwards.
+   */
   readonly seq: number;
   /** The newest render failed, so a released plan is older than the inputs. */
   readonly isRenderFailing: boolean;
@@ -65,7 +68,8 @@ export const fastLaneMachine = setup({
     hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
     isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
-  // An open render gate releases a plan in the turn in which it was rendered.
+  // An open render gate releases a plan in the same event loop turn as its render, so a short wait is enough to see
+  // that.
   delays: { gateTurn: 5 },
 }).createMachine({
   id: "fastLane",

@@ -2,37 +2,44 @@
  * Deploys plans to one HAProxy pod. It also uploads the serialized plan (the blob), and promotes a validated plan to be
  * the pod's rollback target.
  *
- * Child of `deployer`, one an admitted pod.
- * Reads (from its parent): POD.APPLY, POD.PROMOTE, POD.REVERT. Reports (to its parent): POD.SETTLED, POD.DEPOSED.
+ * Child of `deployer`, one for each admitted pod.
+ * Reads from its parent: POD.APPLY, POD.PROMOTE, POD.REVERT. Reports to its parent: POD.SETTLED, POD.DEPOSED.
  *
- * What the pod holds is remembered after each answer, so an ordinary change is one POST with the difference and no read before it. The
- * pod is read when it is new, after an answer that did not come, when it says that it holds something else, and for a drift
- * check. A newer plan takes the place of the one that waits; it also ends a backoff. An agent that says nothing for long is
- * reported as failed while the request goes on: a reload may take its time, a frozen agent takes for ever. The blob of a plan follows
- * when fifty times as long has passed as the last one took: of many changes in a row only some are stored, and large ones less often.
+ * The pod's state is cached from each response, so an ordinary change is a single POST with the difference. The state
+ * is read only for a new pod, after a failed request, after a conflict, and for a drift check. A newer plan replaces
+ * the waiting one and ends a backoff.
+ *
+ * An agent that does not respond in time is reported as failed, but the request continues: a slow reload cannot be told
+ * from a frozen agent.
+ *
+ * The blob upload waits fifty times as long as the previous upload took. So a burst of changes uploads only some plans,
+ * and large plans less often.
  */
 import { assign, enqueueActions, fromPromise, sendParent, setup } from "xstate";
 
-/** What the pod said of itself last. Plan ids; "" = unknown. */
+/** The state that the pod last reported. The strings are plan ids; "" if unknown. */
 export interface KnownState {
   readonly applied: string;
   readonly running: string;
   readonly lastGood: string;
   readonly blobStored: boolean;
-  /** The files are not what the applied plan says (only after a verifying read). */
+  /** The pod's files differ from its applied plan. Only a drift check sets this. */
   readonly drifted: boolean;
 }
 
-/** delta = the difference to what is known; full = the whole set, content of missing files included, and a reload. */
+/**
+ * `delta` sends the difference from the pod's known state. `full` sends the whole file set, with the content of missing
+ * files, and reloads.
+ */
 export type ApplyForm = "delta" | "full";
 
 export type ApplyReply =
   | { readonly kind: "applied"; readonly mode: string; readonly known: KnownState }
-  /** The agent or HAProxy refused the work; the pod holds what `known` says. */
+  /** The agent or HAProxy rejected the request. `known` is the pod's resulting state. */
   | { readonly kind: "rejected"; readonly message: string; readonly known: KnownState }
-  /** The pod holds something else than was believed. */
+  /** A conflict: the pod's state differs from the cached one. */
   | { readonly kind: "moved" }
-  /** The pod cannot take a difference (baseline unknown, content lacking). */
+  /** The pod cannot apply a delta, because it lacks the base plan or some file content. */
   | { readonly kind: "baseline_unknown" }
   /** Another leader's epoch is newer than ours. */
   | { readonly kind: "deposed"; readonly epoch: number };
@@ -45,7 +52,7 @@ export type PodApplyCommand =
 export type PodApplyEvent =
   | PodApplyCommand
   | { readonly type: "BLOB.STALE" }
-  /** The chart's own: what the pod holds was heard of. */
+  /** Raised internally when the cached pod state has been updated. */
   | { readonly type: "PLAN.HEARD" };
 
 export type PodApplyOutcome = "applied" | "unchanged" | "failed" | "reverted";
@@ -63,12 +70,12 @@ export type PodApplyReport =
 
 export interface PodApplyInput {
   readonly pod: string;
-  /** Jittered backoff in ms before attempt `attempt` (1 = the first repeat). */
+  /** Returns the jittered backoff in ms before a retry. The first retry is attempt 1. */
   readonly backoffMs: (attempt: number) => number;
 }
 
 interface PodApplyContext extends PodApplyInput {
-  /** The newest plan asked for; "" = none (or withdrawn by a refusal). */
+  /** The newest requested plan; "" if there is none or it was rejected. */
   readonly wanted: string;
   readonly seq: number;
   readonly verify: boolean;
@@ -78,15 +85,15 @@ interface PodApplyContext extends PodApplyInput {
   /** Plan that is being sent. */
   readonly inFlight: string;
   readonly form: ApplyForm;
-  /** Repeats since the last success. */
+  /** Number of retries since the last success. */
   readonly attempt: number;
-  /** Reads since the last success that a conflict asked for. */
+  /** Number of state reads caused by conflicts since the last success. */
   readonly rereads: number;
-  /** Plan that HAProxy passed last; the pod promotes it when it is the applied one. */
+  /** The last plan that passed validation. It is promoted once it is the pod's applied plan. */
   readonly validated: string;
-  /** Plan that HAProxy refused last; reverted where it was taken without being loaded. */
+  /** The last plan that failed validation. The pod reverts it if it was applied without a reload. */
   readonly refused: string;
-  /** How long the last blob took to make and to send. */
+  /** How long the last blob took to serialize and upload. */
   readonly lastBlobMs: number;
 }
 
@@ -145,7 +152,7 @@ export const podApplyMachine = setup({
       enqueue.raise({ type: "PLAN.HEARD" });
       if (params.known.applied !== "" && !params.known.blobStored) enqueue.raise({ type: "BLOB.STALE" });
     }),
-    /** What the agent says after an apply, a promotion or a revert; nothing is known after any other answer. */
+    /** Caches the pod state from the agent's response. A response without a state clears the cache. */
     storePodStateFromReply: enqueueActions(({ enqueue }, params: { reply: ApplyReply }) => {
       const { reply } = params;
       if (reply.kind !== "applied" && reply.kind !== "rejected") {
@@ -209,7 +216,9 @@ export const podApplyMachine = setup({
   },
   guards: {
     mustReadPodState: ({ context }) => context.known === undefined || context.verify,
-    /** It took the plan without HAProxy loading it: a reload would have made it the last good one. */
+    /**
+     * The pod applied the rejected plan without a reload. A successful reload would have made it the last good plan.
+     */
     mustRevertRejectedPlan: ({ context: { known, refused } }) =>
       refused !== "" && known !== undefined && known.applied === refused && known.lastGood !== refused,
     hasNoDesiredPlan: ({ context }) => context.wanted === "",
@@ -393,7 +402,7 @@ export const podApplyMachine = setup({
         deposed: {},
       },
     },
-    // Beside the work: neither a promotion nor a blob may keep the next change waiting.
+    // Promotions and blob uploads run in their own regions, so that they never delay the next apply.
     promotion: {
       initial: "none",
       states: {

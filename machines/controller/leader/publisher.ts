@@ -2,15 +2,15 @@
  * Publishes the accepted configuration, its files and each pod's deployed plan as Kubernetes objects, for users and
  * tools to read.
  *
- * Lives with a term.
- * Reads: whatever may change what is published (publisherReads).
- * Emits: PUBLICATION.WRITTEN, PUBLICATION.REFUSED (the accepted plan cannot be published, however often it is tried),
- * PUBLICATION.FAILED (it is tried again), PUBLICATION.RECOVERED (after that: what is published is right).
+ * Runs during a leadership term.
+ * Reads: every event that may change the published objects (`publisherReads`).
+ * Emits: PUBLICATION.WRITTEN, PUBLICATION.REFUSED (the plan cannot be published, and a retry would not help),
+ * PUBLICATION.FAILED (will be retried), PUBLICATION.RECOVERED (the objects are up to date again after a failure).
  *
- * It keeps out of the way of the change that it tells of: it looks what differs `settle` after the last event (at the latest `patience`
- * after the first), all in one pass, and not again before `interval`. What came meanwhile waits in the book that it looks into: the newest
- * wins. When nothing differs nothing is written. What is published is read at the begin, after every failure, and every `audit`, so that
- * what others changed is put right.
+ * Publishing is debounced so that it does not compete with deployments. It starts `settle` after the last event, at
+ * most `maxSettle` after the first, and at most once per `interval`. Only the newest state is written, and only if it
+ * differs. The published objects are read at the start, after each failure and every `audit`, to undo changes by
+ * others.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type {
@@ -52,12 +52,12 @@ export const publisherReads = [
 ] as const;
 
 export interface PublisherInput {
-  /** Whether what is published is not what should be. */
+  /** Whether the published objects are out of date. */
   readonly differs: () => boolean;
-  /** Least time between two publications, in ms. */
+  /** Minimum time between two publications, in ms. */
   readonly intervalMs: () => number;
   readonly backoffMs: (attempt: number) => number;
-  /** One word for what went wrong. */
+  /** Maps an error to a one-word reason. */
   readonly reasonOf: (error: unknown) => string;
 }
 
@@ -71,7 +71,7 @@ const failure = ({ context, event }: { context: PublisherContext; event: { error
   message: event.error instanceof Error ? event.error.message : String(event.error),
 });
 const unprovided = (name: string) => () => Promise.reject(new Error(`the ${name} actor is provided by the wiring`));
-/** All that the chart reads, as transitions. */
+/** Uses the same transition for every event in `publisherReads`. */
 const onEvery = <const T>(transition: T) =>
   Object.fromEntries(publisherReads.map((type) => [type, transition])) as Record<(typeof publisherReads)[number], T>;
 

@@ -2,9 +2,9 @@
  * Stores the list of quarantined objects after it changes, so that a restarted or newly elected controller excludes the
  * same objects.
  *
- * Lives with a term.
- * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them, and a term's first render has taken over
- * the stored quarantine, so nothing is overwritten before it was read.
+ * Runs during a leadership term.
+ * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them. A term's first render
+ * restores the stored quarantine, so it is never overwritten before it has been read.
  */
 import { assign, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "../events.ts";

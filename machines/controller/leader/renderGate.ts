@@ -2,31 +2,37 @@
  * Validates plans with `haproxy -c`. While checks pass (`open`), plans are deployed at once and checked in the
  * background. In all other states a plan must pass before it is deployed.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: PLAN.RENDERED, POD.FAILED.
- * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may promote it), PLAN.REFUSED (the isolator looks for its cause),
- * PLAN.UNPROVEN (HAProxy could not be asked), GATE.HELD, GATE.PINNED, GATE.RECOVERED.
+ * Emits: PLAN.RELEASED (may be deployed), PLAN.PASSED (agents may promote it), PLAN.REFUSED (the isolator looks for the
+ * cause), PLAN.UNPROVEN (the check could not run), GATE.HELD, GATE.PINNED, GATE.RECOVERED.
  *
- * closed: nothing of this term is proven, a new configuration came, a pod's HAProxy rejected a plan, or a text at whose reload
- * HAProxy could die: validate before dispatch.
- * open: release at once, check beside. A check waits for `settle`, is let finish also when a newer plan comes, and then HAProxy is not
- * asked again for `rest`, eight times its CPU time (a minute at most): checks must not crowd out the deployments that they watch
- * over, so they get a ninth of one processor's time, however many plans there are. What came meanwhile is checked then, the newest only.
- * closed, holding and pinned: a newer plan kills the check of the older one, but not for ever: after `maxSuperseded` kills in a row the
- * running check is let finish.
- * holding: HAProxy refused the newest plan: validate before dispatch until one passes. pinned: it refused two in a row.
+ * `closed`: no plan has passed in this term, the configuration changed, a pod's HAProxy rejected a plan, or the plan
+ * could crash HAProxy on reload.
  *
- * A verdict belongs to the plan's content: the same plan is never checked twice.
+ * `open`: a check starts after `settle`, and runs to its end even if a newer plan arrives. The gate then rests for
+ * eight times the check's CPU time, at most a minute, and checks only the newest plan. So checks use about a ninth of
+ * one CPU and do not slow down deployments.
+ *
+ * `holding`: HAProxy rejected the newest plan. `pinned`: it rejected two in a row.
+ *
+ * In `closed`, `holding` and `pinned`, a newer plan cancels the running check. After `maxSuperseded` cancellations in a
+ * row, the check runs to its end.
+ *
+ * Results are cached by plan content, so the same plan is not checked twice.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, Release, RenderGateEmitted, TriggerReason } from "../events.ts";
 
 export interface CheckVerdict {
   readonly passed: boolean;
-  /** HAProxy's own words; "" when it passed. */
+  /** HAProxy's error output; "" if the check passed. */
   readonly message: string;
   readonly tookMs: number;
-  /** Without the wait for a CPU. A niced check on a busy node mostly waits, which must not lengthen the pause after it. */
+  /**
+   * The duration without the time spent waiting for a CPU. A low-priority check on a busy node mostly waits, which must
+   * not lengthen the pause after it.
+   */
   readonly costMs?: number;
 }
 
@@ -35,9 +41,12 @@ export const renderGateReads = ["PLAN.RENDERED", "POD.FAILED"] as const;
 type Rendered = BusEventOf<"PLAN.RENDERED">;
 
 export interface RenderGateInput {
-  /** Remembered verdict of a plan; verdicts outlive the term: they belong to the content and to HAProxy's binary. */
+  /**
+   * Returns a plan's cached check result. Results outlive the term, because they depend only on the plan and the
+   * HAProxy binary.
+   */
   readonly verdictOf: (planId: string) => CheckVerdict | undefined;
-  /** Its text could end HAProxy when it is reloaded. */
+  /** Whether reloading this plan could crash HAProxy. */
   readonly isRisky: (planId: string) => boolean;
   readonly maxSuperseded: number;
 }
@@ -45,14 +54,14 @@ export interface RenderGateInput {
 interface RenderGateContext extends RenderGateInput {
   /** The newest render. */
   readonly candidate: Release;
-  /** Plan of the check that runs, ran last, or was remembered last. */
+  /** The plan that is being checked, or whose result was handled last. */
   readonly checking: string;
-  /** The plan refused last. */
+  /** The last plan that HAProxy rejected. */
   readonly refused: string;
-  /** Checks killed in a row because something newer came. */
+  /** Number of consecutive checks that a newer plan cancelled. */
   readonly superseded: number;
   readonly lastCheckMs: number;
-  /** The verdict that came last, whatever the memory keeps. */
+  /** The newest check result, kept here in case the cache evicts it. */
   readonly last: (CheckVerdict & { readonly planId: string }) | undefined;
 }
 
@@ -80,13 +89,13 @@ const gate = setup({
     releaseCandidate: emit(({ context }) => ({ type: "PLAN.RELEASED", ...context.candidate })),
     selectCandidateForCheck: assign(({ context }) => ({ checking: context.candidate.planId })),
     countCancelledCheck: assign(({ context }) => ({ superseded: context.superseded + 1 })),
-    /** A check came to its end: nothing is starving. */
+    /** Stores the result of a finished check, and resets the count of cancelled checks. */
     storeCheckResult: assign(({ context }, { verdict }: { verdict: CheckVerdict }) => ({
       last: { ...verdict, planId: context.checking },
       lastCheckMs: verdict.costMs ?? verdict.tookMs,
       superseded: 0,
     })),
-    /** HAProxy could not be asked: the next attempt is not at once. */
+    /** Delays the next attempt after a check could not run. */
     postponeNextCheck: assign({ lastCheckMs: 2_500, superseded: 0 }),
     storeRejectedPlan: assign(({ context }) => ({ refused: context.checking })),
     announcePassed: emit(({ context }) => ({ type: "PLAN.PASSED", planId: context.checking })),
@@ -149,7 +158,10 @@ const unproven = {
   type: "announceCheckError",
   params: ({ event }: { event: { error: unknown } }) => ({ message: String(event.error) }),
 } as const;
-/** While HAProxy judges before the dispatch: a newer plan kills the check of the older one unless that has happened too often. */
+/**
+ * For states that check before deploying: a newer plan cancels the running check, unless too many were cancelled in a
+ * row.
+ */
 const replaceUnlessStarving = [
   { guard: inCheck, actions: propose },
   { guard: "tooManyChecksCancelled", actions: propose },
@@ -162,7 +174,7 @@ const hasPassed = {
   guard: { type: "hasNewPlanPassed", params: ({ event }: { event: Rendered }) => ({ planId: event.planId }) },
 } as const;
 
-/** While checks are under way or at rest: what needs no verdict first, and has none, is released. */
+/** For the `open` state: releases a new plan at once, unless it must be checked first or already has a result. */
 const releaseBeside = [
   {
     guard: { type: "newPlanNeedsCheckFirst", params: ({ event }: { event: Rendered }) => event },
@@ -177,7 +189,7 @@ const releaseBeside = [
   { actions: [propose, "releaseCandidate"] },
 ] as const;
 
-/** The part that closed, holding and pinned have in common; they differ in what follows a verdict. */
+/** The states that `closed`, `holding` and `pinned` share. They differ only in how they handle the result. */
 const checkFirst = {
   idle: { on: { "PLAN.RENDERED": { target: "deciding", actions: propose } } },
   deciding: {
@@ -228,7 +240,7 @@ export const renderGateMachine = gate.createMachine({
       initial: "deciding",
       on: {
         "PLAN.RENDERED": { target: ".deciding", actions: propose },
-        // Later plans would fail there too, and take the endpoint changes with them.
+        // A pod rejected a plan. Later plans would fail there too, and their endpoint changes would be lost with them.
         "POD.FAILED": {
           guard: { type: "isAlertWhileCandidateUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
@@ -247,7 +259,7 @@ export const renderGateMachine = gate.createMachine({
               target: "idle",
               actions: ["selectCandidateForCheck", "releaseCandidate", "announcePassed"],
             },
-            // It came while the check of another one, which has passed, was let finish.
+            // The candidate arrived while an older plan was being checked, and that plan has passed.
             { guard: "candidateNeedsCheckFirst", target: "#renderGate.closed.deciding" },
             { target: "settling", actions: "releaseCandidate" },
           ],
@@ -262,7 +274,7 @@ export const renderGateMachine = gate.createMachine({
             onError: { target: "settling", actions: [unproven, "postponeNextCheck"] },
           },
           on: {
-            // The check of another one goes on: a plan that comes and goes beside one that passed would never be judged.
+            // Keep the running check. Otherwise a plan that alternates with a valid one would never be checked.
             "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "releaseCandidate"] }, ...releaseBeside],
           },
         },

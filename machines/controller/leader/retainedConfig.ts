@@ -1,7 +1,7 @@
 /**
  * While the controller has no valid render, gives the last accepted configuration to pods that have none.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REFUSED, RENDER.FAILED, PLAN.REFUSED.
  * Emits: RETAINED.CHANGED.
  *

@@ -2,7 +2,7 @@
  * Follows a deployment until every ready pod enforces it. An agent that has to delay a reload acknowledges the apply first, so it is
  * probed until the reload is done.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: DEPLOYMENT.SCHEDULED, PODS.CHANGED, PODS.LISTED. Emits: ROLLOUT.CHANGED.
  */
 import { assign, emit, fromPromise, setup } from "xstate";

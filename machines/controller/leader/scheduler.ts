@@ -2,12 +2,12 @@
  * Schedules deployments: one runs at a time, and only the newest plan waits. There is no rate limit here, because the
  * agents limit reloads.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: PLAN.RELEASED, PLAN.EXPEDITED, PLAN.REFUSED, PODS.CHANGED, DEPLOYMENT.COMPLETED.
  * Emits: DEPLOYMENT.SCHEDULED.
  *
- * A released plan that the pods have already is not scheduled again, unless it came by the drift check. A change of the set of pods
- * schedules the newest released plan for them: those that have it do nothing.
+ * A plan that all pods already have is scheduled again only for a drift check. When the set of pods changes, the newest
+ * released plan is scheduled again; pods that have it do nothing.
  */
 import { assign, emit, setup } from "xstate";
 import type {
@@ -40,7 +40,7 @@ interface SchedulerContext {
   /** The newest released plan; undefined until there is one, or when HAProxy refused it. */
   readonly released: Deployment | undefined;
   readonly pending: Deployment | undefined;
-  /** Plan of the last completed deployment that every pod took; "" = none. */
+  /** The plan of the last deployment, if it succeeded on every pod; otherwise "". */
   readonly deployed: string;
   readonly coalesced: number;
 }

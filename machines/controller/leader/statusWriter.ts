@@ -2,8 +2,9 @@
  * Writes the `Validated` condition of the HAProxyTemplateConfig when it is out of date. Changes during a write are
  * merged into the next write.
  *
- * Lives with a term.
- * Reads: whatever may change the verdict (statusWriterReads). Emits: STATUS.WRITTEN, STATUS.FAILED.
+ * Runs during a leadership term.
+ * Reads: every event that may change the condition (`statusWriterReads`).
+ * Emits: STATUS.WRITTEN, STATUS.FAILED.
  */
 import { assign, emit, fromPromise, setup } from "xstate";
 import type {

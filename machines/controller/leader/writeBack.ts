@@ -1,7 +1,7 @@
 /**
  * Processes a queue of writes to the cluster. Runs as `statusPatcher`, `resourceApplier` and `endpointUpdater`.
  *
- * Lives with a term.
+ * Runs during a leadership term.
  * Reads: the outcomes of renders and deployments (writeBackReads); WORK.QUEUED from its own watches. Emits: nothing.
  *
  * Nothing waits for this component, so slow writes never delay a deployment. A failed write returns to the queue with a delay.

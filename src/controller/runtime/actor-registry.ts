@@ -1,6 +1,6 @@
 /**
- * The actors that live now, by name: for tests, `/debug/vars/state` and the live page. Where two have one name (the watch of a configuration
- * that serves and that of one which is tried), the newer one is shown while it lives.
+ * The running actors by name, for tests, `/debug/vars/state` and the live page. Two actors can share a name, such as
+ * the watches of the active configuration and of one being tested. The newer one is then listed until it stops.
  */
 import type { AnyActorRef } from "xstate";
 import type { ActorRegistry } from "./component.ts";
@@ -33,12 +33,11 @@ export class RunningActors implements ActorRegistry {
     else this.#hidden.set(name, hidden);
   }
 
-  /** Names and actors. */
   list(): Iterable<readonly [name: string, actor: AnyActorRef]> {
     return this.#actors;
   }
 
-  /** State value of one that lives. */
+  /** Returns the state value of a running actor. */
   state(name: string): unknown {
     return (this.#actors.get(name)?.getSnapshot() as { value?: unknown } | undefined)?.value;
   }

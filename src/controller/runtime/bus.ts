@@ -1,41 +1,42 @@
 /**
- * The one bus and its one order. `publish` appends to a FIFO that a trampoline drains: a subscriber that answers E1 with E2 does not
- * make others see E2 first. A subscriber that throws is caught, counted and named; the others still get the event.
+ * The controller's event bus. All subscribers see events in the same order: an event published by a handler is queued
+ * until the current event has reached everyone. If a handler throws, the error is counted and reported, and the other
+ * subscribers still get the event.
  *
- * Who subscribes at leisure hears the same events in the same order, some turns of the process's loop later: a change is on its way to the
- * pods before those are told of it who write it down.
+ * A deferred subscription gets its events in order too, but a few event loop turns later. So a change is already on its
+ * way to the pods before the components that only report on it run.
  */
 import type { BusEvent, BusEventOf, BusEventType } from "../../../machines/controller/events.ts";
 
 export interface BusMetrics {
   readonly published: number;
-  /** Events that wait right now. */
+  /** The number of queued events. */
   readonly depth: number;
   /** Longest time in ms that an event waited in the FIFO, since the start. */
   readonly maxAgeMs: number;
   /** Handler failures by subscriber name. */
   readonly failures: Readonly<Record<string, number>>;
-  /** Subscriptions and observers that are active. */
+  /** The number of active subscriptions and observers. */
   readonly subscribers: number;
 }
 
-/** How an event came onto the bus; for observers. */
+/** Where an event came from. Passed to observers. */
 export interface Origin {
-  /** Name of the component that said it; "" = none of the charts. */
+  /** The component that published the event; "" if it did not come from a state machine. */
   readonly source: string;
-  /** The event in whose delivery it was said; undefined = it came by itself (a timer, an answer from outside). */
+  /** The event whose handler published this one; undefined if a timer or an external response caused it. */
   readonly cause: BusEvent | undefined;
 }
 
 export interface BusOptions {
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Hears of a subscriber that threw. Must not throw itself. */
+  /** Called when a subscriber throws. Must not throw itself. */
   readonly onFailure: (subscriber: string, event: BusEvent, error: unknown) => void;
 }
 
 export interface SubscribeOptions {
-  /** Types that may wait until what is under way has been begun; default: none. */
+  /** Event types that are delivered a few event loop turns later, after more urgent work has started. Default: none. */
   readonly deferred?: readonly BusEventType[];
 }
 
@@ -49,7 +50,7 @@ interface Subscription {
 interface Entry extends Origin {
   readonly event: BusEvent;
   readonly at: number;
-  /** Who is to hear of it at leisure; undefined = everybody else. */
+  /** The deferred subscription that this entry is for; undefined for the regular delivery. */
   readonly only?: Subscription;
 }
 
@@ -70,14 +71,14 @@ export class Bus {
     this.#options = options;
   }
 
-  /** Appends the event; delivers it before returning, unless a delivery is under way: then after that. */
+  /** Delivers the event before returning. When called from a handler, queues it behind the current delivery. */
   publish(event: BusEvent, source = ""): void {
     this.#published += 1;
     this.#queue.push({ event, at: this.#options.now(), source, cause: this.#delivering });
     this.#drain();
   }
 
-  /** Hears the named types. Returns the function that ends the subscription (at once, also in the middle of a delivery). */
+  /** Subscribes to the given event types. Returns a function that unsubscribes at once, even during a delivery. */
   subscribe<T extends BusEventType>(
     name: string,
     types: readonly T[],
@@ -97,7 +98,7 @@ export class Bus {
     };
   }
 
-  /** Hears everything, before those that named their types: for ledgers and logs, which answer nothing. */
+  /** Receives every event before the subscribers do. Meant for state trackers and logs, which publish nothing. */
   observe(name: string, handle: (event: BusEvent, origin: Origin) => void): () => void {
     const subscription: Subscription = { name, handle, deferred: [], active: true };
     this.#all.push(subscription);
@@ -150,7 +151,7 @@ export class Bus {
   #keep(entry: Entry): void {
     this.#deferred.push(entry);
     if (this.#deferred.length > 1) return;
-    // After what is sent in this turn, and after what waits for the end of this turn to be sent.
+    // Wait two turns, so that requests which are sent at the end of this turn go out first.
     setImmediate(() => {
       setImmediate(() => {
         this.#queue.push(...this.#deferred);

@@ -1,17 +1,17 @@
-/** How a chart's actor meets the bus: it joins when it starts and leaves when it stops, wherever its lifetime is decided. */
+/** Connects a state machine's actors to the bus. Each subscribes when it starts and unsubscribes when it stops. */
 import type { AnyActorRef, AnyStateMachine } from "xstate";
 import type { BusEvent, BusEventType } from "../../../machines/controller/events.ts";
 import type { Bus, SubscribeOptions } from "./bus.ts";
 
-/** The actors that live now, by name; for snapshots, `/debug/vars` and the live page. */
+/** Tracks the running actors by name, for snapshots, `/debug/vars` and the live page. */
 export interface ActorRegistry {
   add(name: string, actor: AnyActorRef): void;
   remove(name: string, actor: AnyActorRef): void;
 }
 
 /**
- * The same machine, whose actors hear `reads` from the bus and whose emitted events go to it.
- * `machine` must be an instance of its own (the result of `provide`): its `start` is replaced.
+ * Makes the machine's actors receive the `reads` events from the bus and publish their emitted events to it. This
+ * replaces `machine.start`, so pass a copy, such as the result of `provide`.
  */
 export function onBus<M extends AnyStateMachine>(
   machine: M,

@@ -1,11 +1,12 @@
 /**
- * What XState's inspection tells of the charts that run, folded for the live page: present states, states passed through since the last look
- * (many last less than a millisecond), edges taken, events heard. Ids and types only: no context, no event's content.
- * Nothing is inspected, and nothing costs anything, until `open`.
+ * Summarizes XState's inspection events for the live page: each actor's current states, and the states, transitions and
+ * events since the last update. Many states last less than a millisecond and would otherwise never be seen.
+ *
+ * It keeps only ids and event types, never context or payloads. Inspection starts only when `open` is called.
  */
 import type { AnyActorRef, AnyMachineSnapshot, AnyTransitionDefinition, InspectionEvent } from "xstate";
 
-/** Where the living actors are found: the controller's registry. */
+/** Lists the running actors. The controller's actor registry implements this. */
 export interface ActorSource {
   list(): Iterable<readonly [name: string, actor: AnyActorRef]>;
 }
@@ -13,17 +14,17 @@ export interface ActorSource {
 export interface ActorView {
   readonly name: string;
   readonly machine: string;
-  /** Name of the actor that began it; "" = none that is known. */
+  /** The parent actor's name; "" if there is no known parent. */
   readonly parent: string;
-  /** Ids of the states it is in, in the chart's order, the root first. */
+  /** Ids of the active states, in definition order with the root first. */
   readonly states: readonly string[];
-  /** Ids of further states it was in since the last look. */
+  /** Ids of the other states that were active since the last update. */
   readonly passed: readonly string[];
-  /** Edges taken since the last look, as the chart's SVG names them. */
+  /** The transitions taken since the last update, by their `data-edge` id in the SVG diagram. */
   readonly edges: readonly string[];
-  /** Transitions taken since the page looks. */
+  /** The number of transitions since inspection started. */
   readonly steps: number;
-  /** Types of the events heard last, the newest first. */
+  /** The types of the most recent events, newest first. */
   readonly heard: readonly string[];
 }
 
@@ -36,7 +37,7 @@ interface ObservedState {
 }
 
 const HEARD = 12;
-/** Bound of what one look may tell of one actor. */
+/** Maximum number of states, and of transitions, that one update reports for an actor. */
 const MARKS = 64;
 
 type System = AnyActorRef["system"];
@@ -58,7 +59,10 @@ const statesOf = (actor: AnyActorRef): readonly string[] =>
     .toSorted((a, b) => a.order - b.order)
     .map((node) => node.id);
 
-/** Names of a chart's edges as its SVG has them: `STATE#N`, N = place among the state's transitions and their targets. */
+/**
+ * Maps each transition to its id in the SVG diagram: `STATE#N`, where N counts the state's transitions and their
+ * targets.
+ */
 function edgesOf({ root }: Machine): ReadonlyMap<AnyTransitionDefinition, string> {
   const edges = new Map<AnyTransitionDefinition, string>();
   const visit = (node: AnyStateNodeLike): void => {
@@ -81,20 +85,20 @@ export class ActorStates {
   readonly #edges = new WeakMap<Machine, ReadonlyMap<AnyTransitionDefinition, string>>();
   #listener: ((event: InspectionEvent) => void) | undefined;
 
-  /** Events that could not be told. */
+  /** The number of inspection events whose handling threw an error. */
   failures = 0;
 
   constructor(source: ActorSource) {
     this.#source = source;
   }
 
-  /** Begins to inspect; `listener` hears every inspection event too. */
+  /** Starts inspecting. `listener` also receives every inspection event. */
   open(listener?: (event: InspectionEvent) => void): void {
     this.#listener = listener;
     this.#meet();
   }
 
-  /** Ends it and forgets everything. */
+  /** Stops inspecting and clears all state. */
   close(): void {
     for (const subscription of this.#systems.values()) subscription.unsubscribe();
     this.#systems.clear();
@@ -103,7 +107,7 @@ export class ActorStates {
     this.#listener = undefined;
   }
 
-  /** Every actor that lives, in the order of the names. */
+  /** Returns all running actors, sorted by name. */
   all(): readonly ActorView[] {
     this.#meet();
     return [...this.#sights.keys()].map((actor) => this.#view(actor)).sort(byName);
@@ -113,7 +117,7 @@ export class ActorStates {
     return [...this.#sights.keys()];
   }
 
-  /** What changed since the last look: actors whose state moved or that are new, and names of those that ended. */
+  /** Returns the actors that started or changed since the last call, and the names of those that stopped. */
   look(): { readonly changed: readonly ActorView[]; readonly gone: readonly string[] } {
     const gone = this.#meet();
     const changed = [...this.#changed].map((actor) => this.#view(actor)).sort(byName);
@@ -125,7 +129,7 @@ export class ActorStates {
     return { changed, gone };
   }
 
-  /** Meets the actors that came, and says which went. */
+  /** Starts tracking new actors, and returns the names of those that stopped. */
   #meet(): readonly string[] {
     const living = new Map<AnyActorRef, string>();
     for (const [name, actor] of this.#source.list()) living.set(actor, name);
@@ -152,12 +156,15 @@ export class ActorStates {
       subscription.unsubscribe();
       this.#systems.delete(system);
     }
-    // One of the same name took its place: the page keeps it.
+    // An actor that was replaced by one of the same name stays on the page.
     const names = new Set(living.values());
     return gone.filter((name) => !names.has(name));
   }
 
-  /** XState would end the actor that something is told of. Whatever is wrong with what is shown, what is at work goes on. */
+  /**
+   * Catches errors, because XState would otherwise stop the inspected actor. A display bug must not affect the
+   * controller.
+   */
   #hear(event: InspectionEvent): void {
     try {
       this.#inspect(event);

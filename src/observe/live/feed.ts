@@ -1,7 +1,9 @@
 /**
- * What the attached pages are told, ten times a second and in one piece: the page holds at any rate of events, because the rate of frames and
- * the size of each are bounded here. Names, counts and ids only: messages may quote what a template wrote, so they are not sent.
- * While no page is attached nothing is inspected and no timer runs.
+ * Sends updates to the connected live pages in ten frames per second. Frames have a bounded size, so a page keeps up
+ * with any event rate.
+ *
+ * Frames hold only names, counts and ids. Event messages are left out, because they may quote template output. Without
+ * a connected page, nothing is inspected and no timer runs.
  */
 import { interval } from "rxjs";
 import type { Observable, Subscription } from "rxjs";
@@ -13,7 +15,7 @@ import type { RenderTraces } from "../tracing/render-traces.ts";
 /** One attached page. */
 export interface Page {
   write(frame: string): void;
-  /** Bytes that were written and have not left yet. */
+  /** Returns the number of bytes that are buffered but not yet sent. */
   backlog(): number;
 }
 
@@ -23,9 +25,9 @@ export interface LiveSources {
   /** Milliseconds since the Unix epoch. */
   readonly wallClock: () => number;
   readonly board: ActorStates;
-  /** Who this is; told once. */
+  /** Describes this controller. Sent only in full frames. */
   readonly about: () => object;
-  /** What is not an event: stores, pods, what is held. Looked at twice a second. */
+  /** Returns the data for the page's panels, such as stores and pods. Polled twice a second. */
   readonly panels: () => object;
   /** Default: every 100 ms. */
   readonly ticks?: Observable<unknown>;
@@ -34,14 +36,14 @@ export interface LiveSources {
 const TICK_MS = 100;
 const TICKS_BETWEEN_PANELS = 5;
 const TICKS_BETWEEN_SIGNS_OF_LIFE = 100;
-/** Events told one by one in a frame; of the others only how many of which kind. */
+/** Maximum number of individual events in a frame. Further events are sent only as counts by type. */
 const EVENTS_TOLD = 40;
 const EVENTS_AT_FIRST = 150;
 const LIVES_TOLD = 12;
-/** A page that takes nothing any more is left out until it has caught up. */
+/** A page with more unsent bytes than this gets no frames until it has caught up. */
 const BACKLOG_LIMIT = 1 << 20;
 
-/** Fields of events that are numbers, names or words of ours. */
+/** The event fields that are safe to send: numbers, names and constants. */
 const TOLD: ReadonlySet<string> = new Set(
   (
     "alias count revision reason reasons coalescible planId seq iteration deployment total succeeded failed pending pod name mode " +
@@ -67,7 +69,7 @@ export function toldEvent({ number, at, source, correlation, event }: Slot): Fee
   return { number, at, type: event.type, source, id: correlation, fields };
 }
 
-/** At most `limit`, oldest first; no kind drowns the others. */
+/** Selects at most `limit` events, oldest first. Each event type gets an equal share. */
 export function choose(slots: readonly Slot[], limit: number): readonly Slot[] {
   if (slots.length <= limit) return slots;
   const kinds = new Map<string, number>();
@@ -89,7 +91,7 @@ const frame = (name: string, data: object): string => `event: ${name}\ndata: ${J
 
 interface Attached {
   readonly page: Page;
-  /** It was left out, and must be told everything anew. */
+  /** The page missed frames, so it needs a full frame next. */
   behind: boolean;
 }
 
@@ -103,7 +105,7 @@ export class LiveFeed {
   #panels = "";
   #tick = 0;
   #silent = 0;
-  /** Events that no page was told one by one. */
+  /** The number of events that were sent only as counts. */
   summarized = 0;
 
   constructor(sources: LiveSources) {
@@ -114,11 +116,11 @@ export class LiveFeed {
     return this.#pages.size;
   }
 
-  /** Tells the page everything, then what changes. Returns the function that ends it. */
+  /** Sends the page a full frame and then updates. Returns a function that disconnects it. */
   attach(page: Page): () => void {
     this.#begin();
     const attached: Attached = { page, behind: false };
-    // The others get what is new in their own frame first: this one begins where that ends.
+    // Flush pending changes to the other pages first, so that all pages continue from the same point.
     this.#advance();
     this.#pages.add(attached);
     page.write(this.#everything());
@@ -128,7 +130,7 @@ export class LiveFeed {
     };
   }
 
-  /** Hears XState's own inspection events. Returns the function that ends it. */
+  /** Subscribes to XState's raw inspection events. Returns a function that unsubscribes. */
   inspect(listener: (event: InspectionEvent) => void): () => void {
     this.#inspectors.add(listener);
     this.#begin();
@@ -138,7 +140,7 @@ export class LiveFeed {
     };
   }
 
-  /** The actors that live, for a tool that begins to look. */
+  /** Returns the running actors, for a newly connected inspector. */
   actors(): readonly AnyActorRef[] {
     return this.#sources.board.actors();
   }

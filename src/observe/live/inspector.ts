@@ -27,7 +27,7 @@ function nameOf(actor: AnyActorRef): string {
   return actor.id === actor.sessionId || actor.id === "component" ? (logic?.id ?? actor.id) : actor.id;
 }
 
-/** XState announces an actor before its snapshot is readable. */
+/** Returns undefined if the snapshot is not readable yet, because XState announces an actor before that. */
 function presentOf(actor: AnyActorRef): unknown {
   try {
     return actor.getSnapshot();
@@ -127,7 +127,7 @@ export function serveInspection(
 ): () => void {
   const sockets = new WebSocketServer({ noServer: true, maxPayload: 1_024 });
   const upgrade = (request: IncomingMessage, stream: Duplex, head: Buffer): void => {
-    // Node takes its own handler off with an upgrade: a client that resets the connection would end the process.
+    // Node removes its error handler on an upgrade. Without this one, a connection reset would crash the process.
     stream.on("error", () => stream.destroy());
     const { origin, host } = request.headers;
     const isOurs = origin === undefined || origin === `http://${host}`;

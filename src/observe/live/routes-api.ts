@@ -20,7 +20,7 @@ export interface RouteReply {
   readonly body: object;
 }
 
-/** Routes are a concept of the templates, so whoever starts the controller supplies this. */
+/** Routes are defined by the templates, not by the controller, so the code that starts the controller supplies this. */
 export interface RouteSource {
   list(query: RouteQuery): Promise<RouteReply>;
   explain(query: ExplainQuery, signal: AbortSignal): Promise<RouteReply>;

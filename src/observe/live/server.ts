@@ -1,10 +1,13 @@
-/** The live page over HTTP: its files, the charts, and the stream (server-sent events). Nothing on it comes from elsewhere. */
+/**
+ * Serves the live page: its files, the state machine diagrams, and the server-sent event stream. The page loads nothing
+ * from other hosts.
+ */
 import { existsSync, readFileSync } from "node:fs";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { dirname, join } from "node:path";
 import type { LiveFeed } from "./feed.ts";
 
-/** Pages that may be attached at a time. */
+/** Maximum number of connected pages. */
 const MAX_PAGES = 16;
 
 const VIEWS: Readonly<Record<string, string>> = { "/live/": "index", "/live/routes": "routes" };
@@ -16,7 +19,7 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** The page runs its own scripts and speaks with its own server only, whatever should get into it. */
+/** The content security policy limits the page to its own scripts and server, even if markup were injected. */
 const HEADERS = {
   "cache-control": "no-store",
   "content-security-policy":
@@ -31,7 +34,7 @@ interface Folders {
   readonly charts: string;
 }
 
-/** Beside this file and in machines/ in the repository; in live/ beside the bundle. */
+/** Finds the page's files and the diagrams, either in the source tree or in `live/` next to the bundle. */
 function findFolders(): Folders | undefined {
   const page = join(import.meta.dirname, "page");
   if (existsSync(join(page, "index.html")))
@@ -43,7 +46,7 @@ function findFolders(): Folders | undefined {
   return undefined;
 }
 
-/** A chart without its own colours: the page's, light or dark, hold. */
+/** Removes a diagram's embedded styles, so that the page's light or dark theme applies. */
 const bare = (svg: string): string => svg.replace(/<style>[\s\S]*?<\/style>\n?/, "");
 
 export class LiveServer {
@@ -55,7 +58,7 @@ export class LiveServer {
     this.feed = feed;
   }
 
-  /** Answers GET of `/live` and what is under it. */
+  /** Handles GET requests for `/live` and the paths below it. */
   answer(path: string, request: IncomingMessage, response: ServerResponse): void {
     if (path === "/live") {
       response.writeHead(308, { location: "live/", ...HEADERS }).end();
@@ -98,7 +101,7 @@ export class LiveServer {
       const { page, charts } = this.#folders;
       const file = isChart ? join(charts, key.slice("charts/".length)) : join(page, key);
       const text = existsSync(file) ? readFileSync(file, "utf8") : undefined;
-      // Names of charts that do not exist are not remembered: there is no end of them.
+      // Do not cache misses, because clients can request any number of names.
       if (text === undefined) return undefined;
       this.#files.set(key, isChart ? bare(text) : text);
     }

@@ -1,6 +1,6 @@
 /**
- * Turns what happens into log lines that a human can follow: constant messages, variables as keys, `correlation_id` in each. At `info` one
- * line a change that matters (a render's whole life is one line); at `debug` every event.
+ * Logs bus events, with constant messages, variable data in keys, and a `correlation_id`. Level `info` logs significant
+ * changes and one line for each render; `debug` logs every event.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { RenderTrace } from "../tracing/render-traces.ts";
@@ -124,7 +124,7 @@ export class Commentator {
     log.debug({ ...id, source, event }, "Event");
   }
 
-  /** One line for a render's whole life: what asked for it, how long each step took, where it is in force. */
+  /** Logs one line for a finished render: its triggers, the duration of each step, and its outcome on the pods. */
   ended(trace: RenderTrace): void {
     const fields = {
       correlation_id: trace.id,

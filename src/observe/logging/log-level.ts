@@ -1,4 +1,4 @@
-/** The levels that a log may have, and the handle by which it is changed while the program runs. */
+/** The log levels, and the interface for changing the level at runtime. */
 
 export const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "fatal"] as const;
 export type LogLevelName = (typeof LOG_LEVELS)[number];

@@ -1,11 +1,12 @@
 /**
- * Which events belong together: an id that a change gets where it is first heard of, and keeps through trigger, render, verdict and
- * deployment. The charts know nothing of it: what an event follows from is told by its cause (the event in whose delivery it was said), by
- * the numbers it carries (render, deployment, plan), or, for a render, by the triggers that waited when it began.
+ * Assigns correlation ids to bus events. A change keeps one id through its trigger, render, validation and deployment.
+ *
+ * The state machines do not carry these ids. An event gets its id from the render, deployment or plan that it names, or
+ * else from the event that caused it. A render takes the id of the first trigger that was waiting when it started.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 
-/** Plans, renders and deployments of which somebody may still speak. */
+/** How many recent plans, renders and deployments keep their correlation id. */
 const KEPT = 512;
 
 /** A map that forgets its oldest entries. */
@@ -37,7 +38,7 @@ export class Correlator {
   readonly #byDeployment = new Recent<number>();
   readonly #merged = new Recent<string>();
   #config: string | undefined;
-  /** Triggers that the next render answers; and the render that runs. */
+  /** The ids of the triggers that are waiting for the next render. */
   readonly #waiting = new Set<string>();
   #rendering: string | undefined;
 
@@ -46,7 +47,10 @@ export class Correlator {
     this.#prefix = prefix;
   }
 
-  /** The id of an event; `cause` is the event in whose delivery it was said. To be called once an event, in the bus's order. */
+  /**
+   * Returns the event's correlation id. `cause` is the event whose handler published it. Call once for each event, in
+   * bus order.
+   */
   note(event: BusEvent, cause: BusEvent | undefined): string {
     const id = this.#known(event) ?? (cause === undefined ? undefined : this.#ids.get(cause)) ?? this.#fresh();
     this.#ids.set(event, id);
@@ -55,12 +59,12 @@ export class Correlator {
         this.#config = id;
         break;
       case "TERM.BEGAN":
-        // What waited before it was rendered by another leader.
+        // Earlier triggers were rendered by the previous leader.
         this.#waiting.clear();
         break;
       case "RECONCILE.TRIGGERED":
         this.#waiting.add(id);
-        // While nothing renders (this replica follows) triggers are not waited for without end.
+        // A standby replica never consumes the triggers, so limit their number.
         if (this.#waiting.size > KEPT) this.#waiting.delete(this.#waiting.values().next().value ?? id);
         break;
       case "PLAN.RENDERED":
@@ -73,7 +77,7 @@ export class Correlator {
         break;
       case "DEPLOYMENT.SCHEDULED":
         this.#byDeployment.set(event.deployment, id);
-        // Pods speak of the plan: what they say now belongs to this deployment of it.
+        // Pod events name only the plan. Attribute them to its newest deployment.
         this.#byPlan.set(event.planId, id);
         this.#byDeployedPlan.set(event.planId, id);
         break;
@@ -82,7 +86,9 @@ export class Correlator {
     return id;
   }
 
-  /** A render begins: it answers every trigger that waits. Its id is that of the first; the others are merged into it. */
+  /**
+   * Starts a render for all waiting triggers. It takes the first trigger's id, and the other ids are merged into it.
+   */
   renderBegan(): { readonly id: string; readonly merged: readonly string[] } {
     const [id = this.#fresh(), ...merged] = this.#waiting;
     this.#waiting.clear();
@@ -91,7 +97,7 @@ export class Correlator {
     return { id, merged };
   }
 
-  /** The id under which a change went on: its own, or that of the render that answered it together with others. */
+  /** Returns the id of the render that this id was merged into, or the id itself. */
   resolve(id: string): string {
     return this.#merged.get(id) ?? id;
   }

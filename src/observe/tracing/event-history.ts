@@ -1,16 +1,16 @@
-/** The last events of the bus. A ring: it costs one slot an event, whoever looks. */
+/** A ring buffer of the most recent bus events. */
 
 export interface PastEvent {
   /** RFC 3339. */
   readonly at: string;
   readonly type: string;
-  /** The component that said it; "" = none of the charts. */
+  /** The component that published the event; "" if it did not come from a state machine. */
   readonly source: string;
   readonly correlation_id: string;
   readonly [key: string]: unknown;
 }
 
-/** An event as it is kept. */
+/** One entry of the ring buffer. */
 export interface Slot {
   /** Number of the event since the start, from 1. */
   readonly number: number;
@@ -29,7 +29,7 @@ export class EventHistory {
     this.#slots = Array.from({ length: size });
   }
 
-  /** Events that were added since the start. */
+  /** The number of events added since startup. */
   get count(): number {
     return this.#count;
   }
@@ -40,7 +40,7 @@ export class EventHistory {
     this.#count += 1;
   }
 
-  /** Newest first. Lists inside an event are told by their length only. */
+  /** Returns the newest events first. An array of objects in an event is replaced by its length. */
   last(limit: number, wanted: (slot: Slot) => boolean = () => true): readonly PastEvent[] {
     const past: PastEvent[] = [];
     for (const slot of this.#newestFirst()) {
@@ -61,7 +61,7 @@ export class EventHistory {
     return past;
   }
 
-  /** Oldest first: those after event number `number` that are still here. */
+  /** Returns the buffered events after event `number`, oldest first. */
   since(number: number): readonly Slot[] {
     const slots: Slot[] = [];
     for (const slot of this.#newestFirst()) {

@@ -1,6 +1,8 @@
 /**
- * The life of each render: what asked for it, how long it waited, what it cost, HAProxy's verdict, and what each pod made of it. Folded from
- * the bus and from the three things that the bus does not tell (a render begins, its figures, an apply's time). Names, counts and ids only.
+ * Records a trace of each render: its triggers, timings, validation result and the outcome on each pod.
+ *
+ * Traces are built from bus events, plus three direct calls: render start, render statistics and apply duration. They
+ * hold only names, counts and ids.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 
@@ -20,7 +22,7 @@ export interface PodOutcome {
   readonly pod: string;
   readonly mode: string;
   readonly ok: boolean;
-  /** Of the apply itself; undefined = none was needed. */
+  /** The duration of the apply; undefined if none was needed. */
   readonly tookMs: number | undefined;
   /** When the pod answered, milliseconds after the first trigger. */
   readonly atMs: number;
@@ -34,7 +36,7 @@ export interface RenderMetrics {
   readonly executed: number;
 }
 
-/** All `…Ms` but `tookMs` are milliseconds after the first trigger. */
+/** Every `…Ms` field is the time in milliseconds since the first trigger. */
 export interface RenderTrace {
   /** Correlation id. */
   readonly id: string;
@@ -42,11 +44,11 @@ export interface RenderTrace {
   readonly at: number;
   readonly state: TraceState;
   readonly reasons: readonly string[];
-  /** Alias → changes that were told of it. */
+  /** The number of changes, by resource alias. */
   readonly changes: Readonly<Record<string, number>>;
   /** The first of the changed objects, such as `Ingress default/hello`. */
   readonly objects: readonly string[];
-  /** Triggers of other ids that this render answered too. */
+  /** The number of other correlation ids whose triggers were merged into this render. */
   readonly merged: number;
   readonly renderBeganMs: number;
   readonly renderedMs: number | undefined;
@@ -66,7 +68,7 @@ type Draft = { -readonly [Key in keyof RenderTrace]: RenderTrace[Key] } & {
   /** Monotonic milliseconds of the first trigger. */
   readonly began: number;
   pods: PodOutcome[];
-  /** Grows with each change: whoever looks again sees whether there is news. */
+  /** Increases with each change, so that a reader can fetch only the updated traces. */
   revision: number;
   ended: boolean;
   /** Pods that its deployment addressed. */
@@ -88,7 +90,7 @@ export interface Times {
   readonly wallClock: () => number;
 }
 
-/** An answered apply, as it is told to metrics and lives. */
+/** The result of an apply, for metrics and traces. */
 export interface ApplyNote {
   readonly pod: string;
   readonly planId: string;
@@ -107,14 +109,14 @@ export class RenderTraces {
   readonly #onEnd: (trace: RenderTrace) => void;
   readonly #triggers = new Map<string, Trigger>();
   readonly #traces = new Map<string, Draft>();
-  /** Applies that were answered, until the chart tells of them: by pod and plan. */
+  /** Apply results by pod and plan, kept until the matching POD.APPLIED or POD.FAILED event arrives. */
   readonly #applies = new Map<string, ApplyNote>();
   #rendering: Draft | undefined;
-  /** The plan that every pod took last; "" while a deployment runs. */
+  /** The plan that every pod applied last; "" during a deployment. */
   #deployedPlanId = "";
   #revision = 0;
 
-  /** `onEnd` hears of each life that came to its end: in force, refused, failed. */
+  /** `onEnd` is called once for each trace that reaches a final state. */
   constructor(times: Times, onEnd: (trace: RenderTrace) => void = () => {}, limit = 60) {
     this.#times = times;
     this.#onEnd = onEnd;
@@ -145,7 +147,7 @@ export class RenderTraces {
         this.#trigger(id).reasons.add(event.reason);
         return;
       case "TERM.BEGAN":
-        // What asked for a render before was another leader's.
+        // Earlier triggers were handled by the previous leader.
         this.#triggers.clear();
         return;
       case "PLAN.RENDERED":
@@ -202,7 +204,7 @@ export class RenderTraces {
     }
   }
 
-  /** A render begins, answering the triggers of `id` and of those merged into it. */
+  /** Starts the trace of a render for the triggers of `id` and of the ids merged into it. */
   renderBegan(id: string, merged: readonly string[]): void {
     const triggers = [id, ...merged].map((one) => this.#triggers.get(one)).filter((one) => one !== undefined);
     const began = Math.min(this.#times.now(), ...triggers.map((trigger) => trigger.began));
@@ -244,7 +246,7 @@ export class RenderTraces {
     }
   }
 
-  /** Figures of the render that runs. */
+  /** Records the statistics of the current render. */
   renderMeasured(figures: RenderMetrics): void {
     if (this.#rendering !== undefined) this.#rendering.figures = figures;
   }
@@ -297,7 +299,7 @@ export class RenderTraces {
       objects: new Set<string>(),
     };
     this.#triggers.set(id, trigger);
-    // Changes that nobody renders (while following, or of HAProxy's own pods) are forgotten in their turn.
+    // Some changes are never rendered, such as those on a standby replica, so evict the oldest.
     for (const oldest of this.#triggers.keys()) {
       if (this.#triggers.size <= UNANSWERED) break;
       this.#triggers.delete(oldest);
@@ -313,14 +315,14 @@ export class RenderTraces {
     trace.revision = this.#revision;
   }
 
-  /** A life ends once, whatever is heard of it later (a plan in force may still be refused). */
+  /** Ends a trace only once, although a deployed plan can still be rejected later. */
   #end(trace: Draft): void {
     if (trace.ended) return;
     trace.ended = true;
     this.#onEnd(viewOf(trace));
   }
 
-  /** One deployment at a time, the newest wins: what waited before it will not be deployed any more. */
+  /** Ends older traces that are still waiting or deploying, because the newer deployment replaces them. */
   #replaceOlderThan(newer: Draft): void {
     for (const trace of this.#traces.values()) {
       if (trace === newer || trace.seq > newer.seq) continue;
