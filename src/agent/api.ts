@@ -37,7 +37,9 @@ export interface BlockRef {
   size: number;
 }
 
-/** Replace `remove` blocks at `index` of the base by `insert`; indexes refer to the base, ascending, not overlapping. */
+/**
+ * Replace `remove` blocks at `index` of the base by `insert`; indexes refer to the base, ascending, not overlapping.
+ */
 export interface Splice {
   index: number;
   remove: number;

@@ -69,7 +69,10 @@ interface Reply {
   readonly body: unknown;
 }
 
-/** Creates a client; nothing is connected before the first call. @throws AgentTreeError when `tls.dir` cannot be read. */
+/**
+ * Creates a client; nothing is connected before the first call.
+ * @throws AgentTreeError when `tls.dir` cannot be read.
+ */
 export function createAgentClient(options: AgentClientOptions): AgentClient {
   const { tls, basic } = options;
   if (options.url.startsWith("https:") === (tls === undefined))

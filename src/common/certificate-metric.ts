@@ -1,10 +1,14 @@
-/** The expiry metric of the certificate that secures the connection between controller and agent. Both sides export it. */
+/**
+ * The expiry metric of the certificate that secures the connection between controller and agent. Both sides export it.
+ */
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Gauge, type Registry } from "prom-client";
 
-/** Reads `tls.crt` in `directory` at each scrape, so that a renewal shows at once. An unreadable file gives no sample. */
+/**
+ * Reads `tls.crt` in `directory` at each scrape, so that a renewal shows at once. An unreadable file gives no sample.
+ */
 export function exportCertificateExpiry(registry: Registry, directory: string): void {
   const gauge: Gauge = new Gauge({
     name: "haptic_transport_certificate_expiry_timestamp_seconds",

@@ -1,4 +1,7 @@
-/** Error classes. Each has a stable `code`, listed in docs/reference/errors.md. Messages state the problem and its location. */
+/**
+ * Error classes. Each has a stable `code`, listed in docs/reference/errors.md. Messages state the problem and its
+ * location.
+ */
 
 import type { TemplateProblem } from "./template-source.ts";
 
@@ -29,7 +32,10 @@ export class UsageError extends HapticError {
   }
 }
 
-/** A HAProxyTemplateConfig, alone or with its libraries, that cannot be used. `problems`: one line each, object and field first. */
+/**
+ * A HAProxyTemplateConfig, alone or with its libraries, that cannot be used. `problems`: one line each, object and
+ * field first.
+ */
 export class ConfigError extends HapticError {
   readonly problems: readonly string[];
 
@@ -62,7 +68,10 @@ export class RuntimeError extends HapticError {
   }
 }
 
-/** HAProxy's master socket cannot be reached (`retriable`: it is re-executing itself or busy), or its response cannot be read. */
+/**
+ * HAProxy's master socket cannot be reached (`retriable`: it is re-executing itself or busy), or its response cannot be
+ * read.
+ */
 export class MasterError extends HapticError {
   readonly retriable: boolean;
 
@@ -72,7 +81,10 @@ export class MasterError extends HapticError {
   }
 }
 
-/** A request to the agent breaks the contract: limits, paths, sizes, digests, or the multipart form. Nothing was changed. */
+/**
+ * A request to the agent breaks the contract: limits, paths, sizes, digests, or the multipart form. Nothing was
+ * changed.
+ */
 export class AgentRequestError extends HapticError {
   readonly status: number;
 

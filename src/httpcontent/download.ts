@@ -11,7 +11,9 @@ import type { AllowList } from "./allow-list.ts";
 const MAX_BYTES = 10 * 1024 * 1024;
 const MAX_REDIRECTS = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
-/** Successes whose body is not the resource (RFC 9110, 15.3.3 and 15.3.7). As content they would empty or cut a list. */
+/**
+ * Successes whose body is not the resource (RFC 9110, 15.3.3 and 15.3.7). As content they would empty or cut a list.
+ */
 const INCOMPLETE = new Set([202, 206]);
 /** A wrong header must not stop the refreshes for days. */
 const MAX_RETRY_AFTER_MS = 3_600_000;
@@ -27,7 +29,9 @@ export class StatusError extends Error {
   }
 }
 
-/** Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, and means a minute without it. */
+/**
+ * Seconds or a date (RFC 9110, 10.2.3). A date is compared with the server's own clock, and means a minute without it.
+ */
 function parseRetryAfter({ "retry-after": value, date }: Dispatcher.ResponseData["headers"]): number {
   if (typeof value !== "string") return 0;
   if (/^\d+$/.test(value)) return Number(value) * 1_000;

@@ -36,7 +36,9 @@ export interface DownloadsDeps {
 const intervalOf = ({ intervalMs }: HttpRequest): number =>
   intervalMs === 0 ? Infinity : Math.max(MIN_INTERVAL_MS, intervalMs);
 
-/** Content that is not served is fetched again even without an interval, or one bad response would last until a restart. */
+/**
+ * Content that is not served is fetched again even without an interval, or one bad response would last until a restart.
+ */
 function delayOf({ failures, repeats, retryAfterMs }: Source, request: HttpRequest, isServed: boolean): number {
   if (failures === 0 && isServed) return intervalOf(request);
   const backoff = failures > 0 ? 1_000 * 2 ** (failures - 1) : 5_000 * 2 ** repeats;

@@ -45,7 +45,10 @@ export interface EventWriterDeps {
 /** The API server rejects longer messages. */
 const LONGEST_MESSAGE = 1024;
 const LONGEST_NAME = 253;
-/** Events whose repeats increase a count. The least recently written is forgotten first, and its next repeat is a new Event. */
+/**
+ * Events whose repeats increase a count. The least recently written is forgotten first, and its next repeat is a new
+ * Event.
+ */
 const REMEMBERED = 20_000;
 
 interface Story {

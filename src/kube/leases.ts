@@ -8,7 +8,10 @@ import type { KubeClient, ResourceTarget } from "./types.ts";
 export const EPOCH_ANNOTATION = "haproxy-haptic.org/leader-epoch";
 /** Identifies the holder's process, to distinguish processes that have the same holder name. */
 const INSTANCE_ANNOTATION = "haproxy-haptic.org/leader-instance";
-/** Holds the leader's instance while it has no configuration to serve. A value that an earlier holder left matches no instance. */
+/**
+ * Holds the leader's instance while it has no configuration to serve. A value that an earlier holder left matches no
+ * instance.
+ */
 const YIELDING_ANNOTATION = "haproxy-haptic.org/leader-yielding";
 
 const API_VERSION = "coordination.k8s.io/v1";

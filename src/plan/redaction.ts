@@ -5,7 +5,10 @@ import type { PlanFile } from "./types.ts";
 
 const MASK = "***";
 
-/** HAProxy quotes the line, key or value that it cannot parse. Only whole ones are masked, so a secret cannot be guessed piece by piece. */
+/**
+ * HAProxy quotes the line, key or value that it cannot parse. Only whole ones are masked, so a secret cannot be guessed
+ * piece by piece.
+ */
 export function redactSecrets(message: string, files: Iterable<PlanFile>): string {
   if (!/['<]/.test(message)) return message;
   let text = message;

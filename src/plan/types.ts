@@ -23,7 +23,9 @@ export interface Block {
 /** File kinds of the agent's contract. */
 export type FileKind = "config" | "map" | "cert" | "ca" | "crtlist" | "general";
 
-/** One rendered file. `digest` = SHA-256 over its blocks' digests and sizes (see tree/chunks.ts), not over the bytes. */
+/**
+ * One rendered file. `digest` = SHA-256 over its blocks' digests and sizes (see tree/chunks.ts), not over the bytes.
+ */
 export interface PlanFile {
   /** Relative to the agent's base directory, canonical: `haproxy.cfg`, `maps/host.map`, `ssl/example_com.pem`. */
   readonly path: string;

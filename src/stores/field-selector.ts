@@ -10,8 +10,8 @@ export interface FieldSelector {
 const EVERYTHING: FieldSelector = { text: "", matches: () => true };
 
 /**
- * Parses `path=value` (`path==value` means the same, as kubectl has it); "" selects everything. An object matches when any
- * selected value, written as text, equals `value`; a missing field equals the empty value. Throws JsonPathError.
+ * Parses `path=value` (`path==value` means the same, as kubectl has it); "" selects everything. An object matches when
+ * any selected value, written as text, equals `value`; a missing field equals the empty value. Throws JsonPathError.
  */
 export function parseFieldSelector(text: string): FieldSelector {
   if (text.trim() === "") return EVERYTHING;

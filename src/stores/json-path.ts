@@ -190,7 +190,9 @@ function without(value: unknown, segments: readonly PathSegment[], at: number): 
   return item === value[segment.key] ? value : copyWith(value, segment.key, item);
 }
 
-/** A copy with one field replaced, or left out for `undefined` (JSON knows no undefined). Keeps the order of the keys. */
+/**
+ * A copy with one field replaced, or left out for `undefined` (JSON knows no undefined). Keeps the order of the keys.
+ */
 function copyWith(object: Json, key: string, item: unknown): Json {
   const copy: Record<string, unknown> = {};
   for (const name of Object.keys(object)) {

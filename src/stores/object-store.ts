@@ -13,8 +13,8 @@ export function objectId(object: {
 }
 
 /**
- * Encodes one part of a key so that comparing encoded keys, each part ended by NUL, equals comparing part by part. A value
- * may hold NUL itself (an annotation may), so NUL and the escape character are escaped.
+ * Encodes one part of a key so that comparing encoded keys, each part ended by NUL, equals comparing part by part. A
+ * value may hold NUL itself (an annotation may), so NUL and the escape character are escaped.
  */
 export function encodePart(part: string): string {
   // oxlint-disable-next-line no-control-regex -- exactly these two control characters carry the encoding

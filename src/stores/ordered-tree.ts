@@ -74,7 +74,9 @@ export class TreeVersion<V> {
     return out;
   }
 
-  /** Entries whose values are not identical to those of `other`, in key order. Nodes that both trees share are skipped. */
+  /**
+   * Entries whose values are not identical to those of `other`, in key order. Nodes that both trees share are skipped.
+   */
   differences(other: TreeVersion<V> = new TreeVersion()): EntryChange<V>[] {
     const [old, now] = unsharedLeaves(other.root, this.root).map((leaves) => ({
       keys: concatAll(leaves.map((leaf) => leaf.keys)),

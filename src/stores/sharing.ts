@@ -21,7 +21,9 @@ export function streamKey({
   return JSON.stringify([apiVersion, resource, namespaces ?? namespace, labelSelector]);
 }
 
-/** The key of a store among those that one stream fills. Order matters in `indexBy` only; the alias is not part of it. */
+/**
+ * The key of a store among those that one stream fills. Order matters in `indexBy` only; the alias is not part of it.
+ */
 export function storeKey({
   fieldSelector,
   indexBy,

@@ -74,7 +74,10 @@ export interface AliasView {
   readonly size: number;
   /** Resolved `group/version` that the watch uses, e.g. `networking.k8s.io/v1`. */
   readonly apiVersion: string;
-  /** Every object, ordered by index key, then by namespace/name. Not to be modified. The same array for the same revision. */
+  /**
+   * Every object, ordered by index key, then by namespace/name. Not to be modified. The same array for the same
+   * revision.
+   */
   list(): readonly KubeObject[];
   /** Objects whose index key begins with `keys` (1 ≤ keys.length ≤ indexBy.length), in the same order; none = []. */
   fetch(keys: readonly string[]): readonly KubeObject[];

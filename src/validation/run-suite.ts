@@ -69,7 +69,8 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
       options.onResult?.(tests[index]);
     }
   };
-  // More tests than checkers are in flight, so that the next output is ready when a check ends. One worker means sequential.
+  // More tests than checkers are in flight, so that the next output is ready when a check ends. One worker means
+  // sequential.
   const settled = await Promise.allSettled(Array.from({ length: workers === 1 ? 1 : 2 * workers }, drainQueue));
   await checks.close();
   for (const each of settled) if (each.status === "rejected") throw each.reason;

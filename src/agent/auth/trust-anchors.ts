@@ -1,6 +1,9 @@
 /** Makes an intermediate CA a trust anchor for client certificates. */
 
-/** DER of OpenSSL's trust settings, as `openssl x509 -addtrust clientAuth` appends them: SEQUENCE { SEQUENCE { id-kp-clientAuth } }. */
+/**
+ * DER of OpenSSL's trust settings, as `openssl x509 -addtrust clientAuth` appends them: SEQUENCE { SEQUENCE {
+ * id-kp-clientAuth } }.
+ */
 const TRUST_CLIENT_AUTH = Buffer.from("300c300a06082b06010505070302", "hex");
 
 /** Node's TLS server ignores `allowPartialTrustChain`, but its `ca` option accepts explicitly trusted certificates. */

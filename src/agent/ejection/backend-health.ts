@@ -1,4 +1,6 @@
-/** Decides which servers of one backend leave and rejoin the rotation. Pure: callers supply counters, probes and time. */
+/**
+ * Decides which servers of one backend leave and rejoin the rotation. Pure: callers supply counters, probes and time.
+ */
 import type { ServerStats } from "../../haproxy/index.ts";
 
 /** Consecutive failures that make a server a suspect, not counting the failure that marked its backend. */

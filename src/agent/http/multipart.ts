@@ -1,6 +1,6 @@
 /**
- * The body of an apply: `multipart/form-data`, the part `manifest` first, then one raw part per file (its filename is the
- * manifest path), then optionally `plan`. Small parts stay in memory, large ones stream to staged files.
+ * The body of an apply: `multipart/form-data`, the part `manifest` first, then one raw part per file (its filename is
+ * the manifest path), then optionally `plan`. Small parts stay in memory, large ones stream to staged files.
  */
 import type { IncomingMessage } from "node:http";
 import { rmSync } from "node:fs";

@@ -1,4 +1,6 @@
-/** Optional manifest fields that carry the configuration's reload timings. Each overrides its flag until the next apply. */
+/**
+ * Optional manifest fields that carry the configuration's reload timings. Each overrides its flag until the next apply.
+ */
 import { AgentRequestError } from "../../common/errors.ts";
 
 export interface ReloadTimings {

@@ -1,6 +1,7 @@
 /**
- * Keeps one `haproxy -c` started and waiting for its configuration, because HAProxy spends half of a small check before it reads a line.
- * A shell starts it on a pipe, feeds the pipe when we send a line, reports the exit status and starts the next. Both end with our process.
+ * Keeps one `haproxy -c` started and waiting for its configuration, because HAProxy spends half of a small check before
+ * it reads a line. A shell starts it on a pipe, feeds the pipe when we send a line, reports the exit status and starts
+ * the next. Both end with our process.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";

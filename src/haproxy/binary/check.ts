@@ -28,7 +28,10 @@ export interface CheckerOptions {
   readonly baseDir?: string;
   /** Niceness of the check; default 19, because it runs concurrently with a deployment. */
   readonly nice?: number;
-  /** Keeps the next HAProxy started, at normal priority, so that a check takes less time. `costMs` then leaves HAProxy out. */
+  /**
+   * Keeps the next HAProxy started, at normal priority, so that a check takes less time. `costMs` then leaves HAProxy
+   * out.
+   */
   readonly prestart?: boolean;
   /** Passes `-dr`, so that unresolvable host names are not errors. Default: true. */
   readonly ignoreResolution?: boolean;

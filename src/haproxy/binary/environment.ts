@@ -1,4 +1,7 @@
-/** The environment of `haproxy -c`. HAProxy expands variables while it parses, so the check needs the ones that the pods have. */
+/**
+ * The environment of `haproxy -c`. HAProxy expands variables while it parses, so the check needs the ones that the pods
+ * have.
+ */
 
 const PREFIX = "HAPTIC_HAPROXY_ENV_";
 /** Shorter values are ports and counts; masking them would garble line numbers. */
@@ -10,7 +13,10 @@ function forwardedVariables(env: NodeJS.ProcessEnv): (readonly [string, string])
   );
 }
 
-/** `HAPTIC_HAPROXY_ENV_NAME` becomes `NAME`. Other variables are inherited only outside a pod, where the user's shell sets them. */
+/**
+ * `HAPTIC_HAPROXY_ENV_NAME` becomes `NAME`. Other variables are inherited only outside a pod, where the user's shell
+ * sets them.
+ */
 export function haproxyEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return {
     ...(env["KUBERNETES_SERVICE_HOST"] === undefined && env),

@@ -1,4 +1,7 @@
-/** Global settings that halve the time HAProxy needs to start a check. None of them makes an invalid configuration valid. */
+/**
+ * Global settings that halve the time HAProxy needs to start a check. None of them makes an invalid configuration
+ * valid.
+ */
 import { linesOf, type Section } from "./sections.ts";
 
 const SETTINGS = [

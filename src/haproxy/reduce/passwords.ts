@@ -1,9 +1,14 @@
-/** HAProxy computes every hash of a userlist when it reads the list, which takes a quarter of a second for bcrypt of cost 12. */
+/**
+ * HAProxy computes every hash of a userlist when it reads the list, which takes a quarter of a second for bcrypt of
+ * cost 12.
+ */
 import { linesOf, type Section } from "./sections.ts";
 
 const isUserlist = ({ keyword }: Section): boolean => keyword === "userlist";
 
-/** Returns a function that gives a section's text without the hashes that the baseline already had. Its users remain. */
+/**
+ * Returns a function that gives a section's text without the hashes that the baseline already had. Its users remain.
+ */
 export function omitKnownHashes(baseline: readonly Section[]): (section: Section) => string {
   const known = new Set(baseline.filter(isUserlist).flatMap(linesOf));
   return (section) =>

@@ -1,6 +1,7 @@
 /**
- * Reduces a plan to what HAProxy must read to validate its difference from another plan: the shared sections, and the backends, profiles,
- * map entries and certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
+ * Reduces a plan to what HAProxy must read to validate its difference from another plan: the shared sections, and the
+ * backends, profiles, map entries and certificates that the difference touches. See
+ * docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
 import { fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";

@@ -1,6 +1,6 @@
 /**
- * Locates a plan's declared backends and profiles in haproxy.cfg. The text is only cut at section headers and searched for names. The
- * index is cached by block, so a plan costs only the blocks that earlier plans lacked.
+ * Locates a plan's declared backends and profiles in haproxy.cfg. The text is only cut at section headers and searched
+ * for names. The index is cached by block, so a plan costs only the blocks that earlier plans lacked.
  */
 import { meaningfulLines, sectionKeyword } from "../../plan/index.ts";
 import type { Block, RenderPlan } from "../../plan/types.ts";

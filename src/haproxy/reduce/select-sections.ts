@@ -14,7 +14,9 @@ export interface SectionChanges {
   readonly replacedFiles: ReadonlySet<string>;
 }
 
-/** Global directives that no backend depends on. Routes can cause them, so they must not cost a check of all backends. */
+/**
+ * Global directives that no backend depends on. Routes can cause them, so they must not cost a check of all backends.
+ */
 const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit)\s/;
 
 /** `wordsInFiles` returns the words of the files that some words name, since an SPOE file can refer to a backend. */

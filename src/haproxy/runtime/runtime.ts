@@ -1,4 +1,6 @@
-/** A persistent connection to one worker's runtime API, on its stats socket (`level admin`) or relayed by the master. */
+/**
+ * A persistent connection to one worker's runtime API, on its stats socket (`level admin`) or relayed by the master.
+ */
 import { connect, type Socket } from "node:net";
 import { RuntimeError } from "../../common/errors.ts";
 import { joinCommands, ReplyFramer, tooLong, type RuntimeReply } from "./protocol.ts";
@@ -49,7 +51,8 @@ export class RuntimeSession {
   }
 
   /**
-   * Connects in interactive mode and identifies the worker. With `relayTo` (a worker's PID), `path` is the master socket.
+   * Connects in interactive mode and identifies the worker. With `relayTo` (a worker's PID), `path` is the master
+   * socket.
    * @throws RuntimeError when nothing listens, the response is not HAProxy's, or the socket is not `level admin`.
    */
   static async connect(path: string, timeoutMs = DEFAULT_TIMEOUT_MS, relayTo?: number): Promise<RuntimeSession> {

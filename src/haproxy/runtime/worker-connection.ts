@@ -1,4 +1,6 @@
-/** Chooses how to reach the current worker: its own stats socket, or the master socket, which no template can remove. */
+/**
+ * Chooses how to reach the current worker: its own stats socket, or the master socket, which no template can remove.
+ */
 import { RuntimeError } from "../../common/errors.ts";
 import { masterCommand, masterProcesses } from "./master.ts";
 import { RuntimeSession } from "./runtime.ts";

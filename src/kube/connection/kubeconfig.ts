@@ -7,8 +7,8 @@ import { type ExecCredential, runExecPlugin } from "./exec-plugin.ts";
 import { loadContext, type SelectedContext, type User } from "./kubeconfig-files.ts";
 
 /**
- * `paths` may be a list as in `KUBECONFIG`. The files are read again whenever credentials are needed, so rotation works.
- * A credential plugin runs again when its credential has expired or was rejected.
+ * `paths` may be a list as in `KUBECONFIG`. The files are read again whenever credentials are needed, so rotation
+ * works. A credential plugin runs again when its credential has expired or was rejected.
  */
 export function kubeconfigConnection(paths: string, contextName?: string): KubeConnection {
   const {
@@ -84,7 +84,9 @@ async function readAuthorization({ user, userDirectory }: SelectedContext): Prom
   return user["auth-provider"] && authorizeWithProvider(user["auth-provider"]);
 }
 
-/** client-node implements the `auth-provider` mechanisms such as OIDC. Loading it costs a second and tens of megabytes. */
+/**
+ * client-node implements the `auth-provider` mechanisms such as OIDC. Loading it costs a second and tens of megabytes.
+ */
 async function authorizeWithProvider(authProvider: object): Promise<string | undefined> {
   const { KubeConfig } = await import("@kubernetes/client-node");
   const config = new KubeConfig();

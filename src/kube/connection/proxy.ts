@@ -1,4 +1,7 @@
-/** Chooses the proxy for the API server by the rules of Go's `http.ProxyFromEnvironment`, which kubectl and client-go follow. */
+/**
+ * Chooses the proxy for the API server by the rules of Go's `http.ProxyFromEnvironment`, which kubectl and client-go
+ * follow.
+ */
 import { BlockList, isIP } from "node:net";
 import { KubeConfigError } from "../../common/errors.ts";
 import type { KubeConnection } from "./connection.ts";

@@ -57,7 +57,9 @@ export function watchError(what: string, object: unknown): KubeError {
 
 const TIMEOUTS = new Set(["UND_ERR_HEADERS_TIMEOUT", "UND_ERR_BODY_TIMEOUT", "UND_ERR_CONNECT_TIMEOUT", "ETIMEDOUT"]);
 
-/** Whether the connection broke in a way that says nothing about the request, so that a read may be sent again at once. */
+/**
+ * Whether the connection broke in a way that says nothing about the request, so that a read may be sent again at once.
+ */
 export function brokenConnection(error: unknown): boolean {
   const code = (error as { code?: string } | null)?.code;
   return error instanceof undici.SocketError || code === "ECONNRESET" || code === "EPIPE";

@@ -46,7 +46,10 @@ interface Session {
   readonly tls: string;
 }
 
-/** More than status writes, resource applies and on-demand reads use together, so that Lease renewal never queues behind them. */
+/**
+ * More than status writes, resource applies and on-demand reads use together, so that Lease renewal never queues behind
+ * them.
+ */
 const MAX_REQUEST_CONNECTIONS = 48;
 /** As in client-go. */
 const MAX_THROTTLED_RETRIES = 10;
@@ -71,8 +74,8 @@ export class KubeTransport {
   }
 
   /**
-   * A request with a JSON response. Throws KubeError, or the signal's reason when it was aborted. A throttled read is repeated
-   * after `Retry-After`; writers retry on their own, with current data.
+   * A request with a JSON response. Throws KubeError, or the signal's reason when it was aborted. A throttled read is
+   * repeated after `Retry-After`; writers retry on their own, with current data.
    */
   async json(request: KubeRequest): Promise<{ body: unknown; contentType: string }> {
     for (let retries = 0; ; retries++) {

@@ -37,7 +37,10 @@ export class ChangeSources {
     return rendered === "" ? (known ?? configuration) : `${configuration} for ${rendered}`;
   }
 
-  /** Where the templates write a section or a line of it, or wrote a removed one. `editedIn` is set if that template changed. */
+  /**
+   * Where the templates write a section or a line of it, or wrote a removed one. `editedIn` is set if that template
+   * changed.
+   */
   locate(section: string, line: string | undefined, isRemoved: boolean): { field: string; editedIn?: string } {
     const [was, is] = [this.#baseline.origins?.configuration, this.#next.origins?.configuration];
     const [own, other] = isRemoved && was !== undefined ? [was, is] : [is, was];

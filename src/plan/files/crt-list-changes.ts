@@ -1,4 +1,7 @@
-/** Narrows two versions of a crt-list to the entries that a change can affect, so that a diff does not parse the whole list. */
+/**
+ * Narrows two versions of a crt-list to the entries that a change can affect, so that a diff does not parse the whole
+ * list.
+ */
 import { splices } from "../tree/chunks.ts";
 import { type CrtListEntry, parseCrtList } from "./crt-list.ts";
 import { textOf } from "./maps.ts";

@@ -9,7 +9,9 @@ const CLOSED = "haptic-reload-pending";
 
 const WORD = /[\w.:-]+/g;
 
-/** Replaces each backend name in the text. A name may contain colons, and colons may also separate it from other fields. */
+/**
+ * Replaces each backend name in the text. A name may contain colons, and colons may also separate it from other fields.
+ */
 function replaceNames(text: string, isBackend: (name: string) => boolean, replace: (name: string) => string): string {
   return text.replaceAll(WORD, (word) => {
     const parts = word.split(":");

@@ -270,7 +270,10 @@ export interface TreeDifference<V> {
   readonly after: V | undefined;
 }
 
-/** Keys whose values differ, in key order. Equal chunks are skipped by digest: costs O(chunks + entries of changed chunks). */
+/**
+ * Keys whose values differ, in key order. Equal chunks are skipped by digest: costs O(chunks + entries of changed
+ * chunks).
+ */
 export function* treeDifferences<V>(
   before: KeyedTree<V>,
   after: KeyedTree<V>,
