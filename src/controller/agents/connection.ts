@@ -1,4 +1,4 @@
-/** The controller's port to agents, by their HTTP API: over mutual TLS, or without TLS where that was chosen. */
+/** Connects to the agents' HTTP API, over mutual TLS unless TLS is turned off. */
 import { type AgentTransport, createAgentClient } from "../../agent/client.ts";
 import type { AgentConnect } from "./port.ts";
 

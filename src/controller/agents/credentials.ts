@@ -1,19 +1,22 @@
-/** Username and password towards agents, in the legacy form without TLS: from a Secret that is followed, so that they may change. */
+/**
+ * Watches the Secret with the username and password for agents without TLS (the legacy setup), so that they can be
+ * rotated.
+ */
 import { checkBasic, type BasicCredentials, type ClientBasic } from "../../agent/client.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import type { Log } from "../ports.ts";
 
-/** Keys of the Secret, as the CRD's `credentialsSecretRef` says. */
+/** The Secret's keys, as documented for `credentialsSecretRef` in the CRD. */
 const KEYS = { username: "dataplane_username", password: "dataplane_password" } as const;
 
 export interface FollowedCredentials {
-  /** What the Secret said last; a Secret that is gone or cannot be used leaves what was. */
+  /** Returns the last valid credentials. They stay in use if the Secret is deleted or becomes invalid. */
   readonly current: ClientBasic;
   close(): void;
 }
 
-/** Logs names and what is wrong, never what the Secret holds. */
+/** Starts the watch. Logs name the Secret and the problem, never its content. */
 export function followCredentials(
   kube: Pick<KubeClient, "listWatch">,
   secret: { readonly namespace: string; readonly name: string },
@@ -71,7 +74,7 @@ export function followCredentials(
   return { current: () => current, close: () => subscription.unsubscribe() };
 }
 
-/** The credentials, or what is wrong with them. */
+/** Returns the credentials, or an error message. */
 function readCredentials(object: KubeObject, named: string): BasicCredentials | string {
   const data = (object["data"] ?? {}) as Readonly<Record<string, unknown>>;
   const read = (key: string): string => {

@@ -1,4 +1,4 @@
-/** Which of HAProxy's pods may carry an agent. Pure. */
+/** Selects the HAProxy pods whose agent can be probed. */
 import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
@@ -10,7 +10,7 @@ interface Container {
 interface ContainerStatus {
   readonly name: string;
   readonly containerID?: string;
-  /** Of the agent: it accepts applies. */
+  /** For the agent container, this means that it accepts applies. */
   readonly ready?: boolean;
   readonly state?: { readonly running?: unknown };
 }
@@ -25,15 +25,17 @@ interface PodShape extends KubeObject {
   };
 }
 
-/** Whether it runs; a container whose state is not told counts as running. */
+/** A container without a reported state counts as running. */
 const runs = (status: ContainerStatus | undefined): boolean =>
   status?.state === undefined || status.state.running !== undefined;
 
 /**
- * Candidates in the order of their names. A pod has one when it has an address, runs, and the container that declares the agent's port
- * (if one does, and its status is known) runs; that may be a native sidecar, which stands among the init containers. A pod that is
- * going still serves while it drains, and follows changes until its agent says otherwise or the first of its containers has ended. The id changes with the pod's
- * uid and with the agent's container.
+ * Returns the candidate pods, sorted by name. A candidate has an address and is running, and so is the container that
+ * declares the agent's port, if its status is known. That container may be a native sidecar, listed under the init
+ * containers.
+ *
+ * A terminating pod still serves while it drains. It stays a candidate until its agent is unready or one of its
+ * containers exits. The id changes with the pod's UID and with the agent container.
  */
 export function candidatesOf(pods: readonly KubeObject[], agentPort: number): readonly PodCandidate[] {
   const candidates: PodCandidate[] = [];

@@ -1,4 +1,4 @@
-/** What the controller needs of an agent's HTTP API; `agent/client.ts` gives it, tests give fakes. */
+/** The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. */
 import type { AgentState, ApplyResult, Conflict, Manifest } from "../../agent/api.ts";
 
 export type ApplyAnswer =
@@ -6,7 +6,7 @@ export type ApplyAnswer =
   | { readonly kind: "conflict"; readonly conflict: Conflict }
   | { readonly kind: "missing"; readonly missing: readonly string[] };
 
-/** One part of an apply: the path it belongs to and its bytes, in pieces that are not joined before they are sent. */
+/** The content of one file in an apply, as chunks that are sent without being concatenated. */
 export interface ApplyPart {
   readonly path: string;
   readonly bytes: readonly Uint8Array[];
@@ -16,7 +16,7 @@ export interface AgentPort {
   /** `verify` re-hashes the pod's files; `plan` asks for the stored plan blob. */
   state(options: { readonly verify: boolean; readonly plan: boolean }, signal: AbortSignal): Promise<AgentState>;
   apply(manifest: Manifest, parts: readonly ApplyPart[], signal: AbortSignal): Promise<ApplyAnswer>;
-  /** false = the pod holds another plan by now. The blob's memory is used again once this has resolved. */
+  /** Resolves to false if the pod has another plan by now. The caller reuses the blob's memory afterwards. */
   storePlan(planId: string, blob: Uint8Array, signal: AbortSignal): Promise<boolean>;
   close(): Promise<void>;
 }

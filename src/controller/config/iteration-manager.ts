@@ -1,4 +1,4 @@
-/** The serving iteration, and the one that was tried last. */
+/** Holds the active iteration (a configuration with its watches and render cache) and the one that was tested last. */
 import type { PodCandidate } from "../../../machines/controller/events.ts";
 import type { TrialReply } from "../../../machines/controller/controller.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -13,9 +13,12 @@ export class IterationManager {
   readonly #deps: IterationDeps;
   readonly #agentPort: number | undefined;
   #serving: Iteration | undefined;
-  /** To be installed, or refused and kept for its watches: a change of theirs may turn the verdict. */
+  /**
+   * Either accepted and about to be activated, or rejected and kept for its watches, because a changed object may make
+   * it valid.
+   */
   #tried: { readonly iteration: Iteration; readonly accepted: boolean } | undefined;
-  /** Iterations that took over so far. */
+  /** The number of iterations activated so far. */
   count = 0;
 
   constructor(source: ConfigSource, deps: IterationDeps, agentPort: number | undefined) {
@@ -28,7 +31,10 @@ export class IterationManager {
     return this.#serving;
   }
 
-  /** Tries the newest assembled configuration. Rejects when that could not be done, or a newer one came meanwhile. */
+  /**
+   * Tests the newest assembled configuration. Rejects if the test could not run, or a newer configuration superseded
+   * it.
+   */
   async try(signal: AbortSignal): Promise<TrialReply> {
     const config = this.#source.loaded;
     if (config === undefined) throw new ControllerError("no configuration is loaded");
@@ -49,7 +55,7 @@ export class IterationManager {
     return failedAtStartup ? { ...reply, reason: "LoadGateFailed" } : reply;
   }
 
-  /** Makes the accepted one the serving one, and lets the former go. */
+  /** Activates the accepted iteration and releases the previous one. */
   install(): void {
     const tried = this.#tried;
     if (tried?.accepted !== true || tried.iteration === this.#serving) return;
@@ -58,7 +64,7 @@ export class IterationManager {
     this.count += 1;
   }
 
-  /** Candidates among HAProxy's pods as the serving configuration (or, before there is one, the tried one) selects them. */
+  /** Returns the candidate HAProxy pods of the active configuration, or of the tested one while none is active. */
   candidates(): readonly PodCandidate[] | undefined {
     const iteration = this.#serving ?? this.#tried?.iteration;
     const pods = iteration?.pods();

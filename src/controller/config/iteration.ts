@@ -1,4 +1,4 @@
-/** One accepted configuration, or one that is being tried: its watches, its stores and its warm render service. */
+/** One configuration, active or being tested, with its watches, stores and render cache. */
 import { dataplaneOf, dataplaneTimings } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
 import type { CheckPlan } from "../../render/index.ts";
@@ -21,20 +21,20 @@ import type { PlanChecker } from "../gate/plan-checker.ts";
 import type { Acquired, WatchPool } from "./watch-pool.ts";
 import { type DeployedStateTracker, mentionsDeployedState } from "../reconcile/deployed-state.ts";
 
-/** Alias of the watch on HAProxy's own pods; not one that templates read as `resources.…`. */
+/** The alias of the watch on the HAProxy pods. Templates cannot read it through `resources`. */
 export const PODS_ALIAS = "haproxy-pods";
 
 export interface CompiledConfig {
   /** Absent when there are problems. */
   readonly service: RenderService | undefined;
   readonly problems: readonly TemplateProblem[];
-  /** What templates know of each watched resource; absent = not looked for. */
+  /** Whether each watched resource has a schema. Absent if no schemas were looked up. */
   readonly typings?: readonly ResourceTyping[];
   /** Runs the validation tests. Resolves with a description of the failures, if any. */
   readonly runTests?: () => Promise<string | undefined>;
 }
 
-/** Compiles every template; never throws for what a template's author may write. Rejects when aborted. */
+/** Compiles every template. Template errors are returned as problems, never thrown. Rejects when aborted. */
 export type CompileConfig = (assembled: Assembled, signal: AbortSignal) => CompiledConfig | Promise<CompiledConfig>;
 
 export interface IterationDeps {
@@ -44,7 +44,7 @@ export interface IterationDeps {
   /** Name of the configuration object, for messages. */
   readonly configName: string;
   readonly compile: CompileConfig;
-  /** Hears what templates know of the watched resources, of each configuration that is tried. */
+  /** Called with the schema status of the watched resources, for each tested configuration. */
   readonly onTypings: (typings: readonly ResourceTyping[]) => void;
   readonly capabilities: () => Readonly<Record<string, boolean>>;
   readonly deployed: DeployedStateTracker;
@@ -61,9 +61,9 @@ export class Iteration {
   readonly inputs: AcceptedInputs;
   readonly http: AcceptedContent;
   readonly validators: ValidatorSet;
-  /** The validator sidecars, then HAProxy. */
+  /** Validates a plan with the validator sidecars, then with HAProxy. */
   readonly check: CheckPlan;
-  /** The same verdict, from HAProxy's check of only what changed. */
+  /** Like `check`, but HAProxy checks only the parts that changed. */
   readonly checkChange: CheckPlan;
   readonly #watches: readonly Acquired[];
   readonly #stores: StoreSet;
@@ -109,7 +109,7 @@ export class Iteration {
     });
   }
 
-  /** Ids of the watches whose changes ask for a render. */
+  /** Ids of the watches whose changes trigger a render. */
   get watchIds(): readonly string[] {
     return this.#watches.filter(({ watch }) => watch.value.alias !== PODS_ALIAS).map(({ watch }) => watch.value.id);
   }
@@ -131,7 +131,7 @@ export class Iteration {
     this.#deployedState = await this.#deployed?.get(signal);
   }
 
-  /** One at a time: a render that was given up may still be at what it must bring to its end. */
+  /** Renders one at a time, because an aborted render may still be finishing work that cannot be interrupted. */
   async render(signal: AbortSignal): Promise<RenderOutcome> {
     if (this.#deployed !== undefined) await this.loadDeployedState(signal);
     while (this.#rendering !== undefined) await this.#rendering;
@@ -148,7 +148,7 @@ export class Iteration {
     return outcome;
   }
 
-  /** What is known of how long templates take; asking begins to measure them. */
+  /** Returns the template timings. The first call starts the measurement. */
   profile(): RenderProfile {
     return this.service.profile();
   }

@@ -1,15 +1,18 @@
-/** Types of watched resources from the cluster's OpenAPI, for the templates of a configuration that is tried. Missing ones never block. */
+/**
+ * Reads the schemas of watched resources from the cluster's OpenAPI, to type-check templates. A missing schema is not
+ * an error.
+ */
 import { resourceTypes, type RenderSpec } from "../../render/index.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
 
-/** What templates know of an alias: the fields of its objects, or nothing (`any`) and why. */
+/** Whether templates see an alias's objects as typed. If not, they are `any`, and `why` gives the reason. */
 export interface ResourceTyping {
   readonly alias: string;
-  /** `networking.k8s.io/v1 ingresses` */
+  /** For example `networking.k8s.io/v1 ingresses`. */
   readonly resource: string;
   readonly typed: boolean;
-  /** "" where it is typed. */
+  /** Why there is no schema; "" if the alias is typed. */
   readonly why: string;
 }
 
@@ -17,11 +20,11 @@ export interface ResourceSchemas {
   readonly schemas: Schemas;
   /** The OpenAPI documents behind `schemas`, in a stable order. */
   readonly documents: readonly unknown[];
-  /** In the order of the aliases' names. */
+  /** Sorted by alias. */
   readonly typings: readonly ResourceTyping[];
 }
 
-/** Rejects when aborted only. */
+/** Rejects only when aborted. */
 export async function readResourceSchemas(
   kube: Pick<KubeClient, "openApi">,
   spec: RenderSpec,

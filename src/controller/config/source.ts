@@ -1,4 +1,4 @@
-/** The configuration object and the libraries of its namespace, folded from two watches; and their assembly. */
+/** Watches the HAProxyTemplateConfig and the libraries in its namespace, and assembles them. */
 import { fromCallback } from "xstate";
 import type { AssembleReply, ConfigLoaderEvent } from "../../../machines/controller/configLoader.ts";
 import { formatProblem, assembleAndCheck } from "../../config/index.ts";
@@ -15,14 +15,14 @@ import type { KubeObject } from "../../stores/types.ts";
 const API_VERSION = "haproxy-haptic.org/v1alpha1";
 
 export interface LoadedConfig {
-  /** Equal text = equal input. */
+  /** Identifies the input: equal versions were assembled from the same objects. */
   readonly version: string;
   readonly generation: number;
   readonly assembled: Assembled;
   readonly warnings: readonly ConfigProblem[];
 }
 
-/** A loaded configuration after API-version resolution and stripping. */
+/** A loaded configuration with API versions resolved, and without the parts that need unavailable resources. */
 export interface EffectiveConfig extends LoadedConfig {
   readonly resolution: Resolution;
 }
@@ -32,7 +32,7 @@ export interface ConfigSourceOptions {
   readonly namespace: string;
   readonly name: string;
   readonly onWarnings: (warnings: readonly ConfigProblem[]) => void;
-  /** Why a kind of the configuration cannot be read; undefined = it can again. */
+  /** Called with the error when a watch fails, and with undefined when it recovers. */
   readonly onWatch: (resource: string, fault: string | undefined) => void;
 }
 
@@ -57,7 +57,7 @@ export class ConfigSource {
     return this.#config;
   }
 
-  /** The answer to a status write: what it says counts at once, its watch event comes later. */
+  /** Uses the result of a status write at once, without waiting for its watch event. */
   adopt(written: KubeObject): void {
     if (this.#config !== undefined && written.metadata.uid === this.#config.metadata.uid)
       this.#config = written as HAProxyTemplateConfig;
@@ -68,7 +68,10 @@ export class ConfigSource {
     if (this.#config !== undefined) this.#notifyChanged?.();
   }
 
-  /** Emits SOURCE.CHANGED when the spec of the configuration or of a library changed; a status write is none. */
+  /**
+   * Emits SOURCE.CHANGED when the spec of the configuration or of a referenced library changes. Status writes are
+   * ignored.
+   */
   stream() {
     return fromCallback<{ type: "unused" }>(({ sendBack }) => {
       const { kube, namespace, name } = this.#options;

@@ -10,7 +10,7 @@ export class ConfigWarnings {
     this.#log = log;
   }
 
-  /** Of the configuration that was tried last. */
+  /** The schema status for the configuration that was tested last. */
   get typings(): readonly ResourceTyping[] {
     return this.#typings;
   }

@@ -1,7 +1,7 @@
 /**
- * Watches and their stores, shared by reference count: a configuration that watches what another one watches already, or less, relists
- * nothing. Aliases that ask the API server for the same objects and differ in index, trimming or field selector are stores of
- * one stream. Each watch has a `watcher` actor that lives as long as somebody holds it.
+ * Shares watches and their stores by reference count, so a new configuration that watches the same resources, or fewer,
+ * does not list them again. Aliases for the same objects share one stream, with separate stores if their index, ignored
+ * fields or field selector differ. Each watch has a `watcher` actor that runs until the watch is released.
  */
 import { exhaustMap, Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
@@ -34,7 +34,7 @@ export interface WatchRequest {
 
 export interface Watch {
   readonly id: string;
-  /** Of the first that asked. */
+  /** The alias of the first request. */
   readonly alias: string;
   /** The store of a request that this watch was acquired for. */
   store(request: WatchRequest): ObjectStore;
@@ -43,18 +43,18 @@ export interface Watch {
   isSynced(): boolean;
   /** The last fault, until the stream recovers. */
   fault(): Error | undefined;
-  /** Called with each fault. Returns the function that ends it. */
+  /** Calls the listener on each fault. Returns a function that unsubscribes. */
   onFault(listener: (error: Error) => void): () => void;
   stop(): void;
 }
 
-/** A watch, and who needs which of its stores. */
+/** A watch with a reference count for each of its stores. */
 interface OpenWatch extends Watch {
-  /** What it reads, and how its changes are told. */
+  /** Identifies the API request and the debounce window. */
   readonly stream: string;
   has(store: string): boolean;
   hold(stores: readonly string[]): void;
-  /** A store that nobody needs any more is filled no longer. False = nobody needs any. */
+  /** Releases the stores, and drops those without references. Returns false if none is left. */
   letGo(stores: readonly string[]): boolean;
 }
 
@@ -65,7 +65,7 @@ export interface WatchPoolDeps {
   readonly clock: Clock;
 }
 
-/** One watch, and the requests that it answers: at least one. */
+/** An acquired watch and the requests that it serves, of which there is at least one. */
 export interface Acquired {
   readonly watch: Shared<Watch>;
   readonly requests: readonly WatchRequest[];
@@ -73,14 +73,14 @@ export interface Acquired {
 
 export class WatchPool {
   readonly #deps: WatchPoolDeps;
-  /** Watches that somebody holds, by id. */
+  /** The watches in use, by id. */
   readonly #open = new Map<string, OpenWatch>();
 
   constructor(deps: WatchPoolDeps) {
     this.#deps = deps;
   }
 
-  /** Somebody needs this watch. */
+  /** Whether the watch is in use. */
   holds(id: string): boolean {
     return this.#open.has(id);
   }
@@ -91,7 +91,7 @@ export class WatchPool {
     return watch !== undefined && watch.isSynced() && watch.fault() === undefined;
   }
 
-  /** A watch for all requests that one stream and one debounce can answer, in the order of their first. */
+  /** Acquires one watch for each group of requests with the same stream and debounce window, in request order. */
   acquire(requests: readonly WatchRequest[]): readonly Acquired[] {
     const streams = Map.groupBy(requests, (request) => `${streamKey(request)} ${request.windowMs}`);
     return [...streams].map(([stream, asked]) => ({ watch: this.#acquire(stream, asked), requests: asked }));
@@ -115,7 +115,7 @@ export class WatchPool {
     };
   }
 
-  /** Its id names the stores that it has at first, and is its own while it is open. */
+  /** Opens a watch. Its id is built from the stream and its initial stores, and is unique among the open watches. */
   #openNew(stream: string, stores: ReadonlyMap<string, WatchRequest>): OpenWatch {
     const name = [stream, ...[...stores.keys()].toSorted()].join(" ");
     let id = name;
@@ -131,7 +131,7 @@ export class WatchPool {
   }
 }
 
-/** A refusal that lasts until somebody grants, installs or mends something; other faults pass by themselves. */
+/** Whether the error lasts until the user fixes permissions, CRDs or selectors. Other errors are transient. */
 function isRefusal(error: Error): boolean {
   return [400, 403, 404, 422].includes((error as { status?: number }).status ?? 0);
 }
@@ -147,7 +147,7 @@ function serverSideSelector(requests: readonly WatchRequest[]): WatchOptions {
   return isPlain && others.length === 0 ? { fieldSelector, fieldSelectorOptional: true } : {};
 }
 
-/** `requests`: of one stream, by the keys of their stores; at least one. */
+/** Starts a watch. `requests` holds at least one request, keyed by store, and all are for the same stream. */
 function openWatch(
   id: string,
   stream: string,
@@ -177,7 +177,7 @@ function openWatch(
   let stores = [...byKey.values()];
   let count = 0;
   const named = new Set<string>();
-  /** The chart was told that there is something, and has not taken it yet. */
+  /** STREAM.DIRTY was sent, and the watcher has not yet taken the changes. */
   let isDirtyReported = false;
   let isSynced = false;
   let fault: Error | undefined;
@@ -194,7 +194,7 @@ function openWatch(
     return tally;
   };
 
-  /** Objects that changed in the store where most did. */
+  /** Applies a change to every store, and returns the largest number of changed objects. */
   const most = (change: (store: ObjectStore) => number): number => Math.max(0, ...stores.map(change));
 
   const reading = fromCallback<{ type: "unused" }, { watch: string }>(({ sendBack }) => {

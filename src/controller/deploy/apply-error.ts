@@ -1,11 +1,10 @@
-/** Why an agent refused an apply, in one text: for the log, the fault, and the pod's row of HAProxyCfg's status. */
+/** Describes why an agent rejected an apply, for the log, the fault and the pod's entry in the HAProxyCfg status. */
 import type { ApplyResult } from "../../agent/api.ts";
 import { rejectionMessage } from "../../haproxy/index.ts";
 
 /**
- * `STAGE: MESSAGE`. The agent hands on all that HAProxy said, once or twice (`reload.output` is a part of the message of the
- * stages `reload` and `known_bad`); what is told is what HAProxy refused the set for, without the passwords that a quoted
- * line may hold.
+ * Returns `STAGE: MESSAGE`. For the stages `reload` and `known_bad`, the agent's message contains HAProxy's full
+ * output. That is replaced by the rejection itself, without any passwords in quoted lines.
  */
 export function refusalOf({ error, op_results, reload }: Pick<ApplyResult, "error" | "op_results" | "reload">): string {
   const output = reload?.output ?? "";

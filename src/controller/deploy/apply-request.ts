@@ -1,4 +1,4 @@
-/** From a plan and what a pod is known to hold to the one request that brings the pod there. Pure. */
+/** Builds the apply request that takes a pod from its known state to a plan. It does no I/O. */
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -11,10 +11,13 @@ import { definitionsBetween, inPlaceChange, type KnownWorker, partialId } from "
 import { loadedFiles, type PodInventory } from "./inventory.ts";
 import { agentReload, tellReasons } from "./reload-reasons.ts";
 
-/** Operations of one deployment; more are quicker by a reload. */
+/** Maximum number of runtime operations in one deployment. Beyond this, a reload is faster. */
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
 
-/** Covers the time between a request's routing and its backend selection, as during external authentication. */
+/**
+ * How long a replaced backend is kept. It covers the time between a request's routing and its backend selection, as
+ * during external authentication.
+ */
 const LINGER_MS = 1_000;
 
 /** Whether routes move to another backend while one is deleted, as when a backend is renamed. */
@@ -22,24 +25,24 @@ const replacesBackend = (ops: readonly Op[]): boolean =>
   ops.some(({ kind }) => kind === "backend_del") &&
   ops.some(({ kind }) => kind === "map_set" || kind === "map_replace");
 
-/** What a pod said of itself last. */
+/** The state that a pod last reported. */
 export interface PodState {
   readonly applied: string;
   readonly running: string;
   readonly workerOps: string;
   readonly lastGood: string;
-  /** Proofs beside the ids of the applied plan, of the worker's and of the last good one; "" where the agent gave none. */
+  /** The checksums of the applied, worker and last good plans; "" if the agent reported none. */
   readonly proofs: { readonly applied: string; readonly workerOps: string; readonly lastGood: string };
   readonly token: Token;
-  /** Why the agent owes a reload that no apply asked for; "" = it owes none. */
+  /** The reason for a pending reload that the agent itself needs; "" if there is none. */
   readonly owed: string;
   readonly blobStored: boolean;
   readonly haproxyVersion: string;
   readonly agentOps: AgentState["agent_ops"];
   readonly features: readonly string[];
-  /** Why this agent takes no differences: it is of another version. */
+  /** Set if the agent's version cannot apply deltas, with the reason. */
   readonly skew: string | undefined;
-  /** Digests by path, as of the last read; undefined after an apply made them old. */
+  /** File digests by path, from the last state read. Undefined once an apply has changed the files. */
   readonly files: Readonly<Record<string, { readonly digest: string }>> | undefined;
   readonly loaded: PodInventory | undefined;
 }
@@ -49,7 +52,7 @@ export interface Delivery {
   readonly parts: readonly ApplyPart[];
   readonly verdict: PlanDiff["verdict"];
   readonly reasons: readonly string[];
-  /** What the worker can be after this request, if the reload is deferred. */
+  /** The states that the worker may be in after this request, if the reload is deferred. */
   readonly workers?: readonly KnownWorker[];
 }
 
@@ -64,7 +67,7 @@ export const proofsOf = (response: AgentState | ApplyResult): PodState["proofs"]
   lastGood: response.lkg_plan_proof ?? "",
 });
 
-/** The pod's state as the agent tells it. */
+/** Converts the agent's state response. */
 export function podStateOf(state: AgentState): PodState {
   const inventory = state.runtime_inventory;
   return {
@@ -109,7 +112,10 @@ const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
   in_place_ops: [],
 });
 
-/** The whole set; contents of those files that the pod does not hold as they shall be. The worker is reloaded. */
+/**
+ * Builds a request with the whole file set and a reload. It includes the content only of files that differ on the pod,
+ * unless `sendAll` is set.
+ */
 export function fullDelivery(
   plan: RenderPlan,
   pod: PodState,
@@ -135,7 +141,7 @@ export function fullDelivery(
   };
 }
 
-/** What a difference may ask of the pod. */
+/** The operations and limits that a delta for this pod may use. */
 export const diffOptionsOf = (pod: PodState): DiffOptions => ({
   haproxyVersion: pod.haproxyVersion,
   agentOps: new Set(pod.agentOps),
@@ -144,7 +150,10 @@ export const diffOptionsOf = (pod: PodState): DiffOptions => ({
   ...(pod.loaded !== undefined && { loaded: pod.loaded }),
 });
 
-/** The difference to `baseline`, which must be the pod's applied plan. `known` describes a worker that is behind it. */
+/**
+ * Builds a request with the difference from `baseline`, which must be the pod's applied plan. `known` describes a
+ * worker that is behind that plan.
+ */
 export function deltaDelivery(
   plan: RenderPlan,
   baseline: RenderPlan,
@@ -173,7 +182,7 @@ export function deltaDelivery(
     });
     parts.push({ path: file.path, bytes: cuts.flatMap(({ insert }) => bytesOf(insert)) });
   }
-  // A worker whose operations are not the applied plan's waits for a reload, or had one refused: only a reload makes it right.
+  // A worker that is behind the applied plan has a pending or rejected reload. Only a reload can bring it up to date.
   const behind = pod.owed === "" ? WORKER_BEHIND : agentReload(pod.owed);
   const worker = pod.workerOps === pod.applied ? [] : [behind];
   const reload = diff.verdict === "reload" || worker.length > 0;
@@ -188,7 +197,8 @@ export function deltaDelivery(
       ...common(plan, pod, token),
       ...(Object.keys(definitions).length > 0 && { definitions }),
       ...(!reload && replacesBackend(diff.ops) && { linger_ms: LINGER_MS }),
-      // Its reload may come before this does; the agent then says so, and nobody asks for one more.
+      // The pending reload may finish before this request arrives. The agent then reports a conflict, which avoids a
+      // needless second reload.
       ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
         expected_worker_ops_plan_id: pod.workerOps,
         expected_worker_ops_plan_proof: pod.proofs.workerOps,
@@ -228,7 +238,7 @@ function inBatches(ops: readonly Op[]): Op[][] {
   return batches;
 }
 
-/** Tells the pod that the plan it holds has passed, so that it becomes the one to return to. */
+/** Builds the request that marks the pod's plan as validated, which makes it the rollback target. */
 export function promotion(planId: string, pod: PodState, token: Token): Manifest {
   return {
     identity_version: IDENTITY_VERSION,
@@ -246,7 +256,7 @@ export function promotion(planId: string, pod: PodState, token: Token): Manifest
   };
 }
 
-/** Brings the pod back to its last good set. */
+/** Builds the request that rolls the pod back to its last good plan. */
 export function reversion(pod: PodState, token: Token): Manifest {
   return {
     identity_version: IDENTITY_VERSION,

@@ -21,7 +21,7 @@ export interface KnownWorker {
 
 interface InPlaceRequest {
   readonly plan: RenderPlan;
-  /** The pod's applied plan, and the difference to it. */
+  /** The pod's applied plan. `diff` is the difference from it. */
   readonly baseline: RenderPlan;
   readonly diff: PlanDiff;
   readonly options: DiffOptions;
@@ -30,7 +30,7 @@ interface InPlaceRequest {
 }
 
 interface InPlaceChange extends Omit<InPlaceDiff, "view"> {
-  /** The worker if the operations run, and if they do not. */
+  /** The worker's two possible states: with and without the operations. */
   readonly workers: readonly KnownWorker[];
 }
 

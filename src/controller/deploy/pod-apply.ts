@@ -1,4 +1,4 @@
-/** Gives `podApply` its actors: the requests to one pod's agent. */
+/** Wires the `podApply` machine to the requests of `PodSessions`. */
 import { fromPromise } from "xstate";
 import { podApplyMachine } from "../../../machines/controller/leader/podApply.ts";
 import type { ApplyReply, BlobReport, KnownState, SendRequest } from "../../../machines/controller/leader/podApply.ts";

@@ -1,4 +1,4 @@
-/** The controller's side of each pod: one connection, what the pod said last, and the requests that `podApply` asks for. */
+/** Keeps a connection and the last reported state for each pod, and sends the requests of the `podApply` machine. */
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -40,9 +40,9 @@ export interface ApplyRecord {
   readonly reasons: readonly string[];
   readonly tookMs: number;
   readonly message: string;
-  /** No apply, but a reload that the agent asked for by itself, as it told afterwards. */
+  /** True for a reload that the agent started and reported afterwards. */
   readonly isOwn?: boolean;
-  /** When the reload that this waits for is due (RFC 3339); absent where none was put off. */
+  /** When the deferred reload is due, in RFC 3339. Absent if none was deferred. */
   readonly reloadDue?: string;
 }
 
@@ -54,9 +54,9 @@ export interface PodSessionsDeps {
   /** Number of the newest render of the term. */
   readonly seq: () => number;
   readonly now: () => number;
-  /** Every apply that an agent answered, whatever it was for. */
+  /** Called for every apply response, including promotions and reverts. */
   readonly onApply: (record: ApplyRecord) => void;
-  /** Lets other work of the process have its turn. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 
@@ -64,7 +64,10 @@ interface Session {
   readonly pod: PodRef;
   readonly port: AgentPort;
   state: PodState | undefined;
-  /** When the agent last reloaded by itself; "" = never, undefined = it was not asked yet. */
+  /**
+   * The time of the last reload that the agent started; "" if there was none, and undefined before the first state
+   * read.
+   */
   heardReload: string | undefined;
   /** The possible states of a worker that waits for a reload. */
   workers: readonly KnownWorker[];
@@ -84,9 +87,12 @@ export interface PodView {
 export class PodSessions {
   readonly #deps: PodSessionsDeps;
   readonly #sessions = new Map<string, Session>();
-  /** Of the last blob, for the next one: a new one each change would have V8 mark the whole heap every eighth. Nobody reads it any more. */
+  /**
+   * The last blob's buffer, free for reuse. Allocating one for each change would cause a full V8 heap mark every eighth
+   * change.
+   */
   #room: Buffer | undefined;
-  /** The last epoch of ours in which an agent took something. */
+  /** The last epoch in which this process wrote to an agent. */
   #served = 0;
 
   constructor(deps: PodSessionsDeps) {
@@ -115,7 +121,10 @@ export class PodSessions {
     }
   }
 
-  /** This term has written to an agent outside these sessions, so finding its epoch there is no sign of a second leader. */
+  /**
+   * Records that this term wrote to an agent outside these sessions, so that finding its epoch there is not mistaken
+   * for a second leader.
+   */
   noteEpochUsed(): void {
     this.#served = this.#deps.epoch();
   }
@@ -133,7 +142,7 @@ export class PodSessions {
     }));
   }
 
-  /** What a pod said of itself last; "" = nothing yet. */
+  /** Returns the plan ids that the pod last reported; "" if unknown. */
   plansOf(podId: string): { readonly applied: string; readonly running: string } {
     const state = this.#sessions.get(podId)?.state;
     return { applied: state?.applied ?? "", running: state?.running ?? "" };
@@ -149,7 +158,8 @@ export class PodSessions {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
     if (plan === undefined) throw new ControllerError(`plan ${planId.slice(0, 12)} is no longer cached`);
-    // A reload that was put off may have come meanwhile: who does not look would ask for one more.
+    // Read the state again if a reload was deferred. It may have happened since, and stale state would request another
+    // one.
     let { state } = session;
     if (state === undefined || state.workerOps !== state.applied) {
       state = await this.#read(session, false, signal);
@@ -167,13 +177,16 @@ export class PodSessions {
     }
   }
 
-  /** Runs beside other applies, so its answer says nothing of what the pod holds but its last good plan. */
+  /**
+   * Promotes the plan to be the pod's last good one. This runs concurrently with applies, so the plan ids in its
+   * response are otherwise ignored.
+   */
   async promote(podId: string, planId: string, signal: AbortSignal): Promise<ApplyReply> {
     const session = this.#session(podId);
     if (session.state === undefined) return { kind: "moved" };
     const started = this.#deps.now();
     const { token } = session.state;
-    // With the token that the plan came by, a promotion changes nothing that an apply under way stands on.
+    // Reuse the applied plan's token, so that the promotion does not invalidate an apply in flight.
     const isOurs = token.leader_epoch === this.#deps.epoch();
     const manifest = promotion(planId, session.state, isOurs ? token : this.#token(this.#deps.seq()));
     const answer = await session.port.apply(manifest, [], signal);
@@ -212,7 +225,10 @@ export class PodSessions {
     return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply.reply;
   }
 
-  /** A plan that is not held, or too large for a blob, is not stored: the pod's baseline is then unknown to the next controller. */
+  /**
+   * Uploads the serialized plan. A plan that is no longer cached or is too large is skipped, and the next controller
+   * then sends the pod a full set.
+   */
   async storeBlob(podId: string, planId: string, signal: AbortSignal): Promise<BlobReport> {
     const started = this.#deps.now();
     await this.#storeBlob(podId, planId, signal);
@@ -248,7 +264,10 @@ export class PodSessions {
     return state;
   }
 
-  /** A reload that nobody here asked for, heard of for the first time; its reason. What was before us another has told. */
+  /**
+   * Reports a new reload that the agent started, and returns its reasons. One found at the first read was reported by
+   * an earlier leader.
+   */
   #recordOwnReload(session: Session, reload: OwnReload | undefined): readonly string[] {
     const before = session.heardReload;
     session.heardReload = reload?.at ?? before ?? "";
@@ -273,7 +292,7 @@ export class PodSessions {
     return session;
   }
 
-  /** What the pod holds is the baseline of its next change. */
+  /** Stores the pod's state, and pins its applied plan in the cache as the baseline of the next change. */
   #learn(session: Session, state: PodState | undefined): void {
     session.state = state;
     // The old plans need not stay in memory after the reload.
@@ -282,7 +301,7 @@ export class PodSessions {
     if (state !== undefined) this.#deps.plans.hold(`pod:${session.pod.id}`, state.applied);
   }
 
-  /** Another leader had our epoch: the Lease that counted it was deleted, and the number was given a second time. */
+  /** Whether another leader used this term's epoch. That happens when the Lease is deleted and its counter restarts. */
   #isTaken({ leader_epoch: epoch }: Token): boolean {
     return epoch === this.#deps.epoch() && this.#served !== epoch;
   }
@@ -309,11 +328,11 @@ export class PodSessions {
     return delivery;
   }
 
-  /** The pod's applied plan: held, or read back from the pod. */
+  /** Returns the pod's applied plan, from the cache or else from the pod's stored blob. */
   async #baseline(session: Session, state: PodState, signal: AbortSignal): Promise<RenderPlan | undefined> {
     if (state.applied === "") return undefined;
     const { applied: proof } = state.proofs;
-    // Files that only bear the plan's name are no baseline.
+    // The id alone is not enough: the pod's checksum must match too.
     const isOf = (plan: RenderPlan): boolean => proof === "" || planChecksum(plan) === proof;
     const held = this.#deps.plans.get(state.applied);
     if (held !== undefined) return isOf(held) ? held : undefined;
@@ -350,7 +369,8 @@ export class PodSessions {
       const { conflict } = answer;
       session.state = undefined;
       const { leader_epoch: epoch, render_seq: seq } = conflict.applied_token;
-      // A render of our epoch that we never made: a Lease that was restored or deleted has given the epoch a second time.
+      // The pod has a render of this epoch that this process never made. A restored or deleted Lease has reused the
+      // epoch.
       const isSecondOfItsEpoch = epoch === this.#deps.epoch() && seq > this.#deps.seq();
       if (conflict.reason === "stale_epoch" || isSecondOfItsEpoch)
         return { kind: "answer", reply: { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) } };
@@ -423,7 +443,10 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
   };
 }
 
-/** An agent tells what the worker has loaded when that has changed; one that cannot unload never tells it with an answer. */
+/**
+ * Returns the worker's loaded files after an apply. An agent reports changes in its response; an older one without
+ * `cert_del` does not, so its list becomes unknown.
+ */
 function loadedAfter(before: PodState, result: ApplyResult): PodState["loaded"] {
   if (result.runtime_inventory !== undefined) return loadedFiles(result.runtime_inventory);
   if (before.loaded !== undefined) applyInventoryDelta(before.loaded, result.runtime_inventory_delta);

@@ -1,4 +1,4 @@
-/** Why a pod's HAProxy was reloaded, as the controller tells it: reasons of the difference, of the pod's state, and the agent's own. */
+/** Describes why a pod's HAProxy was reloaded: because of the change, the pod's state, or a decision of the agent. */
 import type { ApplyResult } from "../../agent/api.ts";
 import { objectName, reloadReason, type ReloadReason, describeReason } from "../../plan/index.ts";
 import type { Op } from "../../plan/ops.ts";
@@ -6,11 +6,11 @@ import type { RenderPlan } from "../../plan/types.ts";
 
 export const tellReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
 
-/** What the agent reloads, or owes a reload, though no apply asked for it. */
+/** The reason for a reload that the agent needs although no apply requested it. */
 export const agentReload = (reason: string): ReloadReason =>
   reloadReason("worker-other", `the agent is restoring the worker's state: ${reason}`);
 
-/** Why the agent reloads what was to go without. */
+/** Explains why the agent reloaded for an apply that was meant to need no reload. */
 export function agentReasons(
   { op_results: results, failure, limit, name_in_use: name, reload_owed: owed }: ApplyResult,
   ops: readonly Op[],
@@ -36,7 +36,7 @@ export function agentReasons(
   return owed === undefined ? [] : [agentReload(owed)];
 }
 
-/** What an operation is about, and whose that is. */
+/** Returns the file or backend that an operation changes, and the object that it comes from. */
 function subjectOf(op: Op, plan: RenderPlan | undefined): { readonly section: string; readonly object: string } {
   const { backend, server, path } = op;
   if (path !== undefined) return { section: path, object: plan?.origins?.objects.get(`file ${path}`) ?? "" };
@@ -47,10 +47,10 @@ function subjectOf(op: Op, plan: RenderPlan | undefined): { readonly section: st
   };
 }
 
-/** What an Event's message has room for, in characters: the API server refuses more than 1,024. */
+/** Characters available for reasons in an Event's message. The API server rejects more than 1,024 in total. */
 const REASONS_ROOM = 960;
 
-/** Whole reasons, as many as there is room for, and how many more there are. */
+/** Joins as many reasons as fit in an Event, followed by the number omitted. */
 export function joinedReasons(reasons: readonly string[]): string {
   const included: string[] = [];
   let room = REASONS_ROOM;

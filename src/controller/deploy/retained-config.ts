@@ -87,7 +87,7 @@ export function retainedConfigFeature(services: ControllerServices): Feature {
     if (event.type === "PLAN.PASSED") retained = plans.get(event.planId) ?? retained;
     if (event.type === "RETAINED.CHANGED") report(services, event);
     if (event.type !== "TERM.ENDED") return;
-    // The next leader moves on.
+    // The next leader may deploy newer plans, so this one becomes outdated.
     retained = undefined;
     report(services, { state: "inactive", message: "" });
   });

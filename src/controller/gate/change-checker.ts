@@ -1,4 +1,7 @@
-/** Validates plans at the cost of what changed. See docs/adr/0024-check-changes-on-a-reduced-configuration.md. */
+/**
+ * Validates a plan by checking only the parts that changed. See
+ * docs/adr/0024-check-changes-on-a-reduced-configuration.md.
+ */
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
 import { type Comparison, reducePlan } from "../../haproxy/index.ts";
@@ -16,7 +19,7 @@ export type CheckFiles = (
   readonly costMs?: number;
 }>;
 
-/** More than the agent's limit of files. */
+/** The size of the cache of validated certificates. It exceeds the agent's limit on the number of files. */
 const MAX_CERTIFICATES = 40_000;
 
 const configurationOf = (plan: RenderPlan): string => plan.origins?.configuration.id ?? "";
@@ -27,7 +30,7 @@ export class ChangeChecker {
   readonly #certificates = new LRUCache<string, true>({ maxSize: MAX_CERTIFICATES, sizeCalculation: () => 1 });
   /** The newest valid plan of the serving configuration and of its successor. */
   readonly #valid = new LRUCache<string, RenderPlan>({ max: 2 });
-  /** A plan that failed a full check, until a reduced check has confirmed that. */
+  /** A plan that failed a full check, kept until a reduced check has been compared with that result. */
   #rejected: RenderPlan | undefined;
   #isReliable = true;
 
@@ -42,7 +45,7 @@ export class ChangeChecker {
     this.#isReliable = true;
   }
 
-  /** Gives the verdict of a full check, by validating the difference from the newest valid plan. */
+  /** Returns the result that a full check would give, by validating only the difference from the newest valid plan. */
   async check(plan: RenderPlan, run: CheckFiles, signal: AbortSignal): Promise<CheckVerdict> {
     await this.#confirmRejection(run, signal);
     const baseline = this.#isReliable ? this.#valid.get(configurationOf(plan)) : undefined;
@@ -70,7 +73,10 @@ export class ChangeChecker {
     return verdict;
   }
 
-  /** A search that cannot reproduce the render gate's failure would never find its cause. */
+  /**
+   * Falls back to full checks if a reduced check misses the render gate's last failure. A search could never find its
+   * cause otherwise.
+   */
   async #confirmRejection(run: CheckFiles, signal: AbortSignal): Promise<void> {
     const plan = this.#rejected;
     const baseline = plan && this.#valid.get(configurationOf(plan));

@@ -37,7 +37,10 @@ export class PlanChecker {
     return this.#verdicts.get(planId);
   }
 
-  /** The verdict of a full check, at the cost of what changed since the newest valid plan. It never waits for a full check. */
+  /**
+   * Returns the result that a full check would give, by checking only what changed since the newest valid plan. Never
+   * waits for a running full check.
+   */
   async checkChange(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     return this.#verdicts.get(plan.id) ?? this.changes.check(plan, this.#checkChange, signal);
   }
@@ -50,8 +53,8 @@ export class PlanChecker {
   }
 
   /**
-   * Checks the whole plan, one plan at a time. The plan must be in the cache and is held there: a check may outlast many renders, and
-   * the receivers of its verdict need the plan.
+   * Checks the whole plan, one plan at a time. The plan must be in the cache and is pinned there, because a check may
+   * outlast many renders and the receivers of its result need the plan.
    */
   async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     this.#asked += 1;
@@ -90,7 +93,7 @@ export class PlanChecker {
     const { accepted, message, ...times } = await this.#check(files, signal);
     const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, ...times };
     this.#verdicts.set(plan.id, verdict);
-    // Oldest first; a verdict forgotten costs one check if its plan ever comes back.
+    // Evict the oldest results. That costs only one more check if such a plan comes back.
     for (const id of this.#verdicts.keys()) {
       if (this.#verdicts.size <= 256) break;
       this.#verdicts.delete(id);

@@ -1,6 +1,6 @@
 /**
- * Lines that HAProxy cannot split into words, as a quote of theirs stays open. The master of HAProxy 3.4 ends with SIGSEGV when it reloads such a
- * text (seen with 3.4.7; 3.2 and 3.0 refuse it), so it must be refused before it reaches a pod.
+ * Detects configuration lines with an unclosed quote. The HAProxy 3.4 master crashes with SIGSEGV when it reloads such
+ * a file (seen with 3.4.7; 3.2 and 3.0 reject it), so it must never reach a pod.
  */
 import { commonEnds } from "../../plan/index.ts";
 import type { Block, RenderPlan } from "../../plan/types.ts";
@@ -32,7 +32,7 @@ export function hasOpenQuote(text: Uint8Array): boolean {
   return quote !== 0;
 }
 
-/** Looks at plans one after another; of each only at what is not in the one before. */
+/** Checks successive plans, scanning only the blocks that differ from the previous plan. */
 export class UnclosedQuotes {
   #blocks: readonly Block[] = [];
   #isOpen = false;

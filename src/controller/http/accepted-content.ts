@@ -21,7 +21,10 @@ interface Rejection {
 
 /** How long a new configuration waits for sources that it can render without. */
 const PRELOAD_MS = 5_000;
-/** A template stops at its first missing critical source, and content can name further URLs. */
+/**
+ * Preloading takes several rounds, because a template stops at its first missing critical source, and content can name
+ * further URLs.
+ */
 const PRELOAD_ROUNDS = 32;
 
 export const mentionsFetch = (spec: object): boolean => /(?:http|blob)\.Fetch/.test(JSON.stringify(spec));
@@ -33,14 +36,16 @@ const pick = (contents: Contents, keep: (source: string) => boolean): Contents =
 
 export class AcceptedContent {
   readonly store: ContentStore;
-  /** By source; meaningful while the source has a candidate. */
+  /**
+   * Why each source's newest response (its candidate) was rejected. Only meaningful while the source has a candidate.
+   */
   readonly rejections = new Map<string, Rejection>();
   readonly #deps: AcceptedContentDeps;
   readonly #rendered = new WeakMap<RenderPlan, Contents>();
   /** The content of the last reconcile render that passed its check. */
   #confirmed: Contents | undefined;
   #reads: RenderEffects["externalReads"] | undefined;
-  /** `#openRequests()` at the last promotion. */
+  /** The result of `#openRequests()` at the last promotion. */
   #decided = new Map<HttpRequest, string>();
 
   constructor(deps: AcceptedContentDeps) {
@@ -115,7 +120,8 @@ export class AcceptedContent {
     const trials = new ContentTrials(this.#deps, this.store, signal);
     const baseline = await trials.render(this.store.accepted);
     const read = readBy(baseline);
-    // Only a quarantined object or another candidate can lead to these, so every trial is offered them.
+    // The baseline does not read these candidates. Only a quarantined object or another candidate can need them, so
+    // include them in every trial.
     const unread = pick(candidates, (source) => !read.has(source));
     const hasNewUnread = [...due].some((source) => !read.has(source));
 
@@ -158,7 +164,10 @@ export class AcceptedContent {
       if (!sources.hasCandidate(this.store, source)) this.rejections.delete(source);
   }
 
-  /** Objects can change between a trial and the deployment. If the two fail together, the content gives way and no object is blamed. */
+  /**
+   * Reverts to the last confirmed content if newer content makes the render invalid. Objects can change between a trial
+   * and the deployment; if the two fail together, no object is blamed.
+   */
   async revoke(signal: AbortSignal): Promise<void> {
     const [confirmed, { accepted }] = [this.#confirmed, this.store];
     if (confirmed === undefined || confirmed === accepted) return;

@@ -7,7 +7,7 @@ import { component, type Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 
 const REASONS = ["HTTPFetchFailed", "HTTPContentRejected", "HTTPContentRevoked"];
-/** Sources that one Event names. */
+/** Maximum number of sources that one Event names. */
 const LISTED = 5;
 
 interface SourceStatus {

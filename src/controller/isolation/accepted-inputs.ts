@@ -20,7 +20,7 @@ import type { Failure } from "./trials.ts";
 export interface AcceptedInputsDeps {
   readonly catalog: InputCatalog;
   readonly service: RenderService;
-  /** A reconcile context over the objects as they are now. */
+  /** Returns a render context with the objects as currently observed. */
   readonly observe: () => RenderContext;
   readonly check: CheckPlan;
   /** Rules out other causes of a failure before an object is blamed. */
@@ -51,7 +51,7 @@ export class AcceptedInputs {
     this.#history = new RevisionHistory(deps.catalog);
   }
 
-  /** A reconcile context over the accepted inputs. Dry runs put their own overlay on its snapshot. */
+  /** Returns a render context with the accepted inputs. Dry runs put their own overlay on its snapshot. */
   context(): RenderContext {
     const context = this.#observe();
     return this.quarantine.size === 0 ? context : { ...context, snapshot: this.quarantine.apply(context.snapshot) };
@@ -62,7 +62,10 @@ export class AcceptedInputs {
     return this.#contexts.get(plan);
   }
 
-  /** Starts from what the previous configuration had validated, and returns that. Objects of aliases that it did not watch count as new. */
+  /**
+   * Takes over the previous configuration's quarantine and validated inputs, and returns those inputs. Objects of newly
+   * watched aliases count as unvalidated.
+   */
   inherit(previous: AcceptedInputs): StoreSnapshot {
     const { catalog } = this;
     const { snapshot: observed } = this.#observe();
@@ -90,7 +93,8 @@ export class AcceptedInputs {
     for (const { rejection, isCurrent } of records.flatMap((each) => fromRecord(each, this.catalog, observed) ?? [])) {
       const { input } = rejection;
       if (isCurrent) this.quarantine.set(rejection, observed);
-      // A replica that has validated anything knows a revision at least as new.
+      // Use the recorded revision of a changed object only at a cold start. Otherwise this replica knows one that is at
+      // least as new.
       const isUseful = isCurrent || this.#validated === undefined;
       if (isUseful && isRetained(input) && !input.isDeletion) this.#history.seed(input, observed);
     }
@@ -124,13 +128,16 @@ export class AcceptedInputs {
     }
   }
 
-  /** HAProxy accepted a plan that `render` returned. */
+  /** Records that HAProxy accepted a plan from `render`. */
   notePassed(plan: RenderPlan): void {
     const context = this.#contexts.get(plan);
     if (context !== undefined) this.#noteValid(context.snapshot, plan);
   }
 
-  /** Validates the accepted inputs and quarantines what breaks them. Returns a failure that no object is to blame for. */
+  /**
+   * Validates the accepted inputs and quarantines the objects that break them. Returns the failure if no object is to
+   * blame.
+   */
   async isolate(signal: AbortSignal, isExcessive?: SearchOptions["isExcessive"]): Promise<Failure | undefined> {
     await this.#deps.beforeSearch?.(signal);
     return this.#isolate(this.#scope(signal), isExcessive);
@@ -141,9 +148,9 @@ export class AcceptedInputs {
     if (this.quarantine.size > 0) await this.#deps.beforeSearch?.(signal);
     const scope = this.#scope(signal);
     const { revision } = this.quarantine;
-    // A sweep runs them all again: the watchdog may have stopped one on a stalled machine.
+    // A sweep reruns every failed snippet, because one may only have timed out on an overloaded host.
     this.#failed = await retrySnippetFailures(this.#scope(signal, all ? undefined : this.#failed));
-    // What was released is deployed first; its render brings the next retry.
+    // Deploy the released objects first. Their render triggers the next retry.
     if (this.quarantine.revision !== revision && !all) return;
     const candidates: Rejection[] = all ? this.quarantine.list() : this.quarantine.changed(scope.observed);
     const due = candidates.filter(({ reason }) => reason !== "TemplateFailed");
@@ -161,7 +168,7 @@ export class AcceptedInputs {
     // Newer inputs passed meanwhile. Quarantining now would replace a fix with an older revision.
     if ((this.#validated?.revision ?? 0) > snapshot.revision) return undefined;
     if (failure !== undefined) {
-      // A retained revision may be the cause, and its observed revision the fix.
+      // The failure may come from a retained revision, so try the observed objects without any quarantine.
       if (this.quarantine.size === 0 || (await trials.validate(observed)) !== undefined) return failure;
       for (const { input } of this.quarantine.list()) this.quarantine.release(input.key);
       return undefined;

@@ -1,4 +1,4 @@
-/** Leads from HAProxy's alerts to the objects behind them, without further checks. */
+/** Finds the objects that caused HAProxy's alerts, without running further checks. */
 import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { Attribution, RenderTransaction } from "../../render/types.ts";
@@ -22,7 +22,7 @@ export interface AttributionScope {
   readonly trials: Trials;
   /** The inputs that failed. */
   readonly snapshot: StoreSnapshot;
-  /** Those of them that are not validated yet, by key. */
+  /** The inputs that are not validated yet, by key. */
   readonly changes: ReadonlyMap<string, Input>;
 }
 
@@ -35,7 +35,7 @@ const sourcesOf = (origins: readonly Attribution[]): ObjectKey[] => origins.flat
 const isKeyMaterial = ({ file, line }: Location): boolean =>
   file.kind === "cert" || file.kind === "ca" || (file.kind === "general" && file.secret && line === undefined);
 
-/** The suspects of each alert. A trial without them has to confirm them. */
+/** Returns the suspects for each alert. The caller must confirm them with a trial that excludes them. */
 export async function attribute(
   { reason, message, transaction }: Failure,
   scope: AttributionScope,
@@ -43,7 +43,8 @@ export async function attribute(
   const plan = transaction.outcome.result?.plan;
   if (plan === undefined) return [];
   const found = new Map<string, Rejection>();
-  // Each costs a pass over the output, and a bad root template can cause thousands of alerts.
+  // Search for each word and file only once: it costs a pass over the output, and a bad root template can cause
+  // thousands of alerts.
   const seenWords = new Set<string>();
   const seenFiles = new Set<PlanFile>();
   for (const alert of splitDiagnostics(message)) {
@@ -130,7 +131,10 @@ function findAuthor(
   return best.input;
 }
 
-/** The object that holds a bad certificate, rather than the route that names it. It was harmless while nothing used it, so it may be unchanged. */
+/**
+ * Finds the object that holds a bad certificate, rather than the route that names it. The object may be unchanged,
+ * because it was harmless while unused.
+ */
 function findHolder(file: PlanFile, keys: readonly ObjectKey[], scope: AttributionScope): Input | undefined {
   const load = ({ alias, id }: ObjectKey): KubeObject | undefined => {
     const view = scope.snapshot.alias(alias);
@@ -147,7 +151,10 @@ function findHolder(file: PlanFile, keys: readonly ObjectKey[], scope: Attributi
 const sizeWithout = (plan: RenderPlan, path: string): number =>
   [...plan.files.values()].reduce((sum, file) => sum + (file.path === path ? 0 : file.size), 0);
 
-/** For a file that no single object holds: of the objects whose exclusion removes it, the one that disturbs the other output least. */
+/**
+ * For a file that no single object holds: finds the object whose exclusion removes the file and changes the remaining
+ * output least.
+ */
 async function findSupplier(
   file: PlanFile,
   plan: RenderPlan,

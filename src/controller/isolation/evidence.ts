@@ -3,7 +3,7 @@ import { joinBlocks, type Location } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { KubeObject } from "../../stores/types.ts";
 
-/** Tracing a line to its writer costs a pass over its file. */
+/** Limits the matches of a word, because finding the object that wrote a line costs a pass over its file. */
 const MAX_OCCURRENCES = 8;
 
 export const quotedWords = (alert: string): string[] => [...alert.matchAll(/'([^\s']+)'/g)].map((match) => match[1]!);

@@ -13,7 +13,7 @@ export type FirstRender = { readonly plan: RenderPlan } | { readonly reason: Ref
 
 export interface FirstRenderOptions {
   readonly inputs: AcceptedInputs;
-  /** Of the serving configuration; undefined at a cold start. */
+  /** The inputs of the active configuration; undefined at a cold start. */
   readonly previous: AcceptedInputs | undefined;
   /** The status says that a controller has already rejected this generation. */
   readonly wasRejected: boolean;
@@ -24,7 +24,7 @@ export interface FirstRenderOptions {
   readonly check: CheckPlan;
 }
 
-/** Fewer bad objects than this say nothing about the configuration, even if they are all there is. */
+/** With fewer bad objects than this, the configuration is not blamed, even if they are all objects of their kind. */
 const MIN_EXCESSIVE = 3;
 /** Objects keep changing during a search, so the render after it can fail again. */
 const MAX_SEARCHES = 3;
@@ -33,8 +33,8 @@ const MAX_NAMED = 10;
 const INCONCLUSIVE = "either the configuration or these objects are invalid";
 
 /**
- * The rejection rests only on how many objects failed. It must not count as `wasRejected`: the lower threshold would keep the
- * controller from starting after most of them are fixed.
+ * Whether the configuration was rejected only for the number of failing objects. That must not count as `wasRejected`,
+ * whose lower threshold would keep the controller from starting after most of them are fixed.
  */
 export const isInconclusive = (message: string): boolean => message.includes(INCONCLUSIVE);
 
@@ -56,7 +56,7 @@ function isMajority(rejections: readonly Rejection[], snapshot: StoreSnapshot, m
   });
 }
 
-/** A snippet fails on an object that the previous configuration serves in the same revision. */
+/** Finds an object on which a snippet now fails, although the previous configuration serves the same revision. */
 const findRegression = (rejections: readonly Rejection[], served: StoreSnapshot): Rejection | undefined =>
   rejections.find(
     ({ input, reason }) => reason === "TemplateFailed" && findObject(served, input.fallback) === input.object,

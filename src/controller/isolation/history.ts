@@ -1,15 +1,19 @@
 /**
- * The revisions of each object since its last validated one. Deployment runs ahead of validation, so a bad edit must fall back to
- * the revision before it: the last validated one may lack a guard that is already in force.
+ * Keeps the revisions of each object since its last validated one. Deployment runs ahead of validation, so a bad edit
+ * must fall back to the revision right before it. The last validated one may lack a protection, such as authentication,
+ * that is already deployed.
  */
 import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { entriesOf, type Input, type InputCatalog, isRetained } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 
-/** One entry per alias. */
+/** One revision of an object, with an entry for each alias that watches it. */
 type Revision = readonly OverlayEntry[];
 
-/** An object with more bad revisions in a row gets its closed form. */
+/**
+ * After more bad revisions in a row than this, the object is served in its closed form: it keeps its claims but gets no
+ * traffic.
+ */
 const MAX_REVISIONS = 8;
 
 const objectOf = (revision: Revision): KubeObject | undefined => revision.find(({ object }) => object)?.object;
@@ -47,7 +51,7 @@ export class RevisionHistory {
     }
   }
 
-  /** Makes the input's fallback the predecessor of the observed revision, unless one is known. */
+  /** Records the input's fallback as the revision before the observed one, unless the object already has a history. */
   seed({ key, fallback }: Input, observed: StoreSnapshot): void {
     if (!this.#revisions.has(key)) this.#revisions.set(key, [fallback, this.#read(observed, fallback)]);
   }
@@ -61,7 +65,10 @@ export class RevisionHistory {
     }
   }
 
-  /** The input with the next thing to try in place of its revision in `snapshot`: the one before, its closed form, or absence. */
+  /**
+   * Returns the input with the next fallback to try for its revision in `snapshot`: the previous revision, its closed
+   * form, or no object.
+   */
   stepDown(input: Input, snapshot: StoreSnapshot): Input {
     const revisions = this.#revisions.get(input.key) ?? [];
     const index = input.isDeletion ? -1 : this.#indexIn(snapshot, revisions);

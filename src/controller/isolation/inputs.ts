@@ -5,7 +5,7 @@ import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../s
 /** An object, and what templates see instead while it is excluded. */
 export interface Input {
   readonly key: string;
-  /** The revision in question; for a deletion, the last one. */
+  /** The suspect revision; for a deletion, the last revision. */
   readonly object: KubeObject;
   readonly isDeletion: boolean;
   /** One entry per alias of its resource: an earlier revision, the closed form, or absence. */
@@ -15,7 +15,7 @@ export interface Input {
 export interface InputPolicy {
   /** Aliases whose earlier revisions are never served. */
   readonly failClosed: ReadonlySet<string>;
-  /** Aliases with a snippet that runs for closed forms. */
+  /** Aliases whose rejected objects are rendered in a closed form, which keeps their claims but serves no traffic. */
   readonly closable: ReadonlySet<string>;
 }
 
@@ -47,7 +47,7 @@ export class InputCatalog {
   readonly #aliases: ReadonlyMap<string | undefined, readonly string[]>;
   readonly #policy: InputPolicy;
 
-  /** `resources`: alias → any text that is equal for aliases of the same Kubernetes resource. */
+  /** `resources` maps each alias to a key that is equal for aliases of the same Kubernetes resource. */
   constructor(resources: ReadonlyMap<string, string>, policy: Partial<InputPolicy> = {}) {
     this.#resources = resources;
     this.#aliases = Map.groupBy(resources.keys(), (alias) => resources.get(alias));
@@ -67,7 +67,7 @@ export class InputCatalog {
     return this.keysOf(at).some(({ alias }) => this.#policy.closable.has(alias));
   }
 
-  /** Some alias of the object must not show an earlier revision. */
+  /** Whether any alias of the object forbids serving an earlier revision. */
   failsClosed(at: ObjectKey): boolean {
     return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
   }
@@ -78,8 +78,8 @@ export class InputCatalog {
   }
 
   /**
-   * The object of `target`; undefined when neither snapshot has it. Its fallback is its revision in `baseline`, else its closed
-   * form. The fallback of a closed form is absence.
+   * Builds the input for an object of `target`; undefined if neither snapshot has it. The fallback is its revision in
+   * `baseline`, or else its closed form. An object that is already in closed form falls back to being left out.
    */
   input(at: ObjectKey, target: StoreSnapshot, baseline?: StoreSnapshot): Input | undefined {
     const keys = this.keysOf(at);
@@ -88,7 +88,7 @@ export class InputCatalog {
     const object = current ?? earlier;
     if (object === undefined) return undefined;
     const isDeletion = current === undefined;
-    // An object that was deleted and created again does not inherit from its namesake.
+    // A recreated object does not fall back to the deleted one of the same name.
     const hasEarlier = isDeletion
       ? !this.failsClosed(at)
       : earlier !== undefined &&
@@ -100,7 +100,7 @@ export class InputCatalog {
     return { key: this.key(at), object: originalOf(object), isDeletion, fallback };
   }
 
-  /** What differs from `baseline` (everything, without one), by seniority. */
+  /** Returns the objects that differ from `baseline`, or all objects without one, sorted with `bySeniority`. */
   changes(target: StoreSnapshot, baseline: StoreSnapshot | undefined): Input[] {
     const inputs = new Map<string, Input>();
     for (const alias of target.aliases()) {

@@ -73,7 +73,7 @@ export function isolatorFeature(services: ControllerServices): Feature {
       const failure = inputs && (await work(inputs));
       return { isValid: failure === undefined, tookMs: ports.clock.now() - started };
     } finally {
-      // Also when cancelled: a retry may have released some inputs already.
+      // Publish even after a cancellation, because a retry may already have released some inputs.
       if (inputs?.quarantine.revision !== revision) bus.publish({ type: "QUARANTINE.CHANGED" }, "isolator");
     }
   };
@@ -82,7 +82,8 @@ export function isolatorFeature(services: ControllerServices): Feature {
       isolate: fromPromise(({ signal }) => run((inputs) => inputs.isolate(signal))),
       retry: fromPromise<IsolationReport, { all: boolean }>(({ input, signal }) =>
         run(async (inputs) => {
-          // A follower has no render gate. It validates now and then, so that its last accepted revisions are recent at a failover.
+          // A standby replica has no render gate. It validates on each sweep, so that its last accepted revisions are
+          // recent at a failover.
           if (input.all && actors.state("coordinator") === undefined) await inputs.isolate(signal);
           await inputs.retry(input.all, signal);
         }),

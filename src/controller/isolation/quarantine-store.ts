@@ -9,7 +9,7 @@ import { sha256 } from "../../plan/index.ts";
 import type { QuarantineRecord } from "./records.ts";
 
 export interface StoredQuarantine {
-  /** See `QuarantineStore.markOf`; "" when nothing is stored. */
+  /** Identifies the configuration that was validated (see `QuarantineStore.markOf`); "" when nothing is stored. */
   readonly validated: string;
   readonly records: readonly QuarantineRecord[];
 }

@@ -14,9 +14,9 @@ const lookUp = ({ input, related }: Rejection, observed: StoreSnapshot): Attempt
 
 export class Quarantine {
   readonly #entries = new Map<string, Attempt>();
-  /** Grows whenever the accepted inputs or the reported causes change. */
+  /** Increases whenever the accepted inputs or the reported causes change. */
   revision = 0;
-  /** Grows whenever a rejection is confirmed on other objects. */
+  /** Increases whenever a rejection is confirmed after its object or a related one changed. */
   attemptCount = 0;
 
   get size(): number {
@@ -44,7 +44,10 @@ export class Quarantine {
     if (this.#entries.delete(key)) this.revision += 1;
   }
 
-  /** Deleting a rejected object takes effect at once, unless the deletion is what was rejected. A closed form follows its object. */
+  /**
+   * Releases objects that were deleted or replaced, unless the deletion is what was rejected. Updates each closed form
+   * to its object's newest revision.
+   */
   follow(observed: StoreSnapshot, catalog: InputCatalog): void {
     for (const { rejection, seen } of this.#entries.values()) {
       const { input } = rejection;
@@ -70,7 +73,7 @@ export class Quarantine {
       .map(({ rejection }) => rejection);
   }
 
-  /** The accepted inputs; `lifted` are tried in their observed revision. */
+  /** Returns the accepted inputs. The objects in `lifted` keep their observed revision, so that they can be retried. */
   apply(observed: StoreSnapshot, lifted: readonly Rejection[] = []): StoreSnapshot {
     const keys = new Set(lifted.map(({ input }) => input.key));
     return exclude(

@@ -1,4 +1,4 @@
-/** A quarantine as plain data, from which another controller process can give the same answers. */
+/** Serializes quarantine entries, so that another controller process can restore them. */
 import { canonicalJson, sha256 } from "../../plan/index.ts";
 import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
@@ -12,11 +12,14 @@ export interface QuarantineRecord extends Pick<Rejection, "reason" | "message" |
   readonly isClosed: boolean;
   /** The retained revision, by alias. */
   readonly retained: Readonly<Record<string, KubeObject>>;
-  /** Of the object and its related objects when it was rejected. */
+  /** A digest of the object and its related objects at the time of the rejection. */
   readonly digest: string;
 }
 
-/** Replicas hold different resource versions of equal content, and a stub differs in every process. */
+/**
+ * Returns the content to digest. It omits the resourceVersion, which can differ between replicas, except for an
+ * on-demand stub, which has no content.
+ */
 function contentOf(object: KubeObject | undefined): unknown {
   if (object === undefined) return null;
   const { resourceVersion, ...metadata } = object.metadata;
@@ -42,7 +45,10 @@ export function toRecord({ rejection: { input, reason, message, related }, seen 
   };
 }
 
-/** Undefined when the record's object was deleted or replaced. `isCurrent`: nothing that the rejection rests on has changed. */
+/**
+ * Restores a rejection; undefined if its object was deleted or replaced. `isCurrent` is true if neither it nor its
+ * related objects have changed.
+ */
 export function fromRecord(
   record: QuarantineRecord,
   catalog: InputCatalog,

@@ -17,8 +17,8 @@ export interface RetryScope {
 }
 
 /**
- * A failing snippet names its source object, so one render decides all of these. The render gate checks what is released.
- * Returns that render if any still fails.
+ * Retries the objects that were quarantined for a failing snippet. A snippet error names its object, so one render
+ * decides them all; the render gate checks the released ones later. Returns that render if a snippet still fails.
  */
 export async function retrySnippetFailures({
   catalog,
@@ -45,7 +45,10 @@ export async function retrySnippetFailures({
   return isolated.length > 0 ? transaction : undefined;
 }
 
-/** Tries them together, then one by one. The accepted inputs must be valid, or another object's error would be reported on these. */
+/**
+ * Retries the rejections together, then one by one. The accepted inputs must be valid, or another object's error would
+ * be blamed on these.
+ */
 export async function retryRejections(due: readonly Rejection[], scope: RetryScope): Promise<void> {
   const { quarantine, trials, observed } = scope;
   if (due.length > 1 && (await trials.validate(quarantine.apply(observed, due))) === undefined) {

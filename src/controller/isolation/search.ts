@@ -13,7 +13,7 @@ export interface SearchOptions {
   readonly trials: Trials;
   readonly history: RevisionHistory;
   readonly observed: StoreSnapshot;
-  /** The inputs to validate: `observed` with a quarantine applied. */
+  /** The inputs to validate: `observed` with the quarantine applied. */
   readonly snapshot: StoreSnapshot;
   /** Inputs that are known to be valid; undefined at a cold start. */
   readonly baseline: StoreSnapshot | undefined;
@@ -24,12 +24,15 @@ export interface SearchOptions {
 /** Either the inputs to exclude (none when all are valid), or a failure that no object is to blame for. */
 export type SearchResult = { readonly rejections: readonly Rejection[]; readonly failure?: Failure };
 
-/** Larger sets are deployed at once and left to the periodic retry. */
+/**
+ * With more suspects than this, they are excluded without checking each one. The periodic retry releases the innocent
+ * ones.
+ */
 const MAX_CONFIRMED = 8;
-/** Objects without which the templates fail, such as a default certificate. */
+/** How many objects a bisection may keep because the templates fail without them, such as a default certificate. */
 const MAX_REQUIRED = 8;
 
-/** Line numbers move when other objects come and go. */
+/** Compares error messages without their numbers, because line numbers move when other objects change. */
 export const isSameMessage = (a: string, b: string): boolean => a.replace(/\d+/g, "") === b.replace(/\d+/g, "");
 
 export async function search(options: SearchOptions): Promise<SearchResult> {
@@ -67,7 +70,7 @@ async function findSuspects(
   failure: Failure,
   { catalog, trials, observed, snapshot, baseline }: SearchOptions,
 ): Promise<Rejection[]> {
-  // An object that is left out is not deleted, and its validated revision must not come back.
+  // An object that the quarantine leaves out only looks deleted. Skip it, or its validated revision would come back.
   const changes = catalog
     .changes(snapshot, baseline)
     .filter(({ isDeletion, fallback }) => !isDeletion || findObject(observed, fallback) === undefined);
@@ -76,7 +79,8 @@ async function findSuspects(
   const located = await attribute(failure, { catalog, trials, snapshot, changes: byKey });
   if (located.length > 0) return located;
   const bisected = await bisectChanges(trials, snapshot, [...changes], failure);
-  // Excluding the changes does not always restore the baseline: revocations stay in force, and new objects leave closed forms.
+  // Excluding the changes does not always restore the baseline: fail-closed objects get no earlier revision, and new
+  // objects leave a closed form.
   const isBaselineLost = changes.some((input) => isClosed(input) || catalog.failsClosed(input.fallback[0]!));
   if (bisected.length > 0 || !isBaselineLost) return bisected;
   const everything = catalog
@@ -89,7 +93,10 @@ async function findSuspects(
 const absence = (keys: readonly ObjectKey[]): OverlayEntry[] =>
   keys.map(({ alias, id }) => ({ alias, id, object: undefined }));
 
-/** The first change that breaks those before it; none when the failure does not depend on the changes. */
+/**
+ * Finds the first change that makes validation fail when added to those before it. Returns nothing if the failure does
+ * not depend on the changes.
+ */
 async function bisectChanges(
   trials: Trials,
   snapshot: StoreSnapshot,
@@ -117,7 +124,7 @@ async function bisectChanges(
         return result !== undefined;
       })
     ];
-  // The deletion of a credential cannot be excluded, so it is never the answer.
+  // The deletion of a fail-closed object, such as a credential, must take effect, so it is never blamed.
   const isExcludable = input !== undefined && (!input.isDeletion || input.fallback.some(({ object }) => object));
   return !isExcludable ? [] : [{ input, reason: cause.reason, message: cause.message, related: [] }];
 }

@@ -12,7 +12,7 @@ export interface SnippetScope {
   readonly trials: Trials;
   /** The inputs on which the snippets failed. */
   readonly snapshot: StoreSnapshot;
-  /** The last inputs on which none did. */
+  /** The last inputs on which no snippet failed. */
   readonly rendered: StoreSnapshot | undefined;
 }
 
@@ -25,7 +25,7 @@ const reject = (input: Input, { problem }: IsolatedFault, related: readonly Obje
   related,
 });
 
-/** At least one rejection. Render again with them: other failures may have been consequences. */
+/** Returns at least one rejection. Render again with them applied, because the other failures may be consequences. */
 export async function blameSnippetFailures(
   faults: readonly IsolatedFault[],
   scope: SnippetScope,
@@ -41,7 +41,8 @@ export async function blameSnippetFailures(
   const close = (fault: IsolatedFault): Rejection => reject(catalog.input(sourceOf(fault), snapshot)!, fault);
   const closable = faults.filter((fault) => catalog.isClosable(sourceOf(fault)));
   if (closable.length > 0) return closable.map(close);
-  // Other objects may depend on one without a closed form, so hold back the change that broke it, if there is one.
+  // The failing object has no closed form, and others may depend on it. So quarantine the change that broke it, if
+  // there is one.
   const fault = faults[0]!;
   const cause = await findCause(fault, scope);
   return [cause === undefined ? close(fault) : reject(history.stepDown(cause, snapshot), fault, [sourceOf(fault)])];

@@ -34,7 +34,7 @@ export class Trials {
     return transaction;
   }
 
-  /** Undefined when the inputs are valid. With `upTo: "RenderFailed"`, HAProxy is not asked. */
+  /** Returns undefined if the inputs are valid. With `upTo: "RenderFailed"`, only renders and skips HAProxy's check. */
   async validate(snapshot: StoreSnapshot, upTo?: Failure["reason"]): Promise<Failure | undefined> {
     const check = upTo === "RenderFailed" ? undefined : this.#check;
     const { transaction, failure } = await dryRun(this.#base, { ...this.#context, snapshot }, check, this.#signal);

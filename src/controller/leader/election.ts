@@ -1,4 +1,4 @@
-/** Gives `leaderElection` its actors: the Lease, as this process sees and holds it. */
+/** Implements the `leaderElection` machine's actors: watching, acquiring, renewing and releasing the Lease. */
 import { fromCallback, fromPromise } from "xstate";
 import type { ElectionSettings } from "../../../machines/controller/events.ts";
 import { leaderElectionMachine, leaderElectionReads } from "../../../machines/controller/leaderElection.ts";
@@ -21,18 +21,18 @@ import type { ConfigSource } from "../config/source.ts";
 import type { ControllerPorts } from "../ports.ts";
 import type { Term } from "./term.ts";
 
-/** What is known of the Lease, for `/debug/vars` and the live page. */
+/** The last observed Lease, for `/debug/vars` and the live page. */
 export interface ObservedLease {
   readonly name: string;
   readonly enabled: boolean;
-  /** "" = nobody, or not seen yet. */
+  /** "" if the Lease is free or has not been read yet. */
   readonly holder: string;
   readonly epoch: number;
   readonly renewed: string | null;
   readonly transitions: number;
 }
 
-/** Settings of the election, as the newest configuration object has them; whoever may not be read falls back to the defaults. */
+/** Reads the election settings from a configuration. Missing or unreadable values fall back to the defaults. */
 export function electionSettings(
   spec: HAProxyTemplateConfigSpec,
   times: ControllerPorts["leaseTimes"],
@@ -44,7 +44,7 @@ export function electionSettings(
   };
 }
 
-/** Holder of the Lease without election. */
+/** The holder identity that is used when election is disabled. */
 const STANDALONE = "standalone";
 
 export class LeaseLock {
@@ -76,7 +76,7 @@ export class LeaseLock {
     };
   }
 
-  /** Calls `tell` at each change of the Lease; without election nobody wants to know. */
+  /** Calls `onChange` at each change of the Lease. Does nothing when election is disabled. */
   watch(settings: ElectionSettings, onChange: (lease: LeaseView | undefined) => void): () => void {
     this.#settings = settings;
     if (!settings.enabled) return () => {};
@@ -118,7 +118,8 @@ export class LeaseLock {
           !settings.enabled ||
           lease.holder === "" ||
           isHeldBy(lease, candidate) ||
-          // A container that was started again is the same pod: it has the name for itself.
+          // After a container restart, the Lease may still carry this pod's name. No other replica uses it, so take
+          // over.
           (first && lease.holder === candidate.holder) ||
           lease.resourceVersion === version,
         mayCreate: !settings.enabled || version !== undefined,

@@ -43,7 +43,10 @@ export function onBus<M extends AnyStateMachine>(
   return machine;
 }
 
-/** The same machine, whose actors are named in the registry (a child that talks to its parent only). */
+/**
+ * Lists the machine's actors in the registry without connecting them to the bus. For children that talk only to their
+ * parent.
+ */
 export function registered<M extends AnyStateMachine>(machine: M, registry: ActorRegistry): M {
   const start = machine.start.bind(machine);
   type Start = (snapshot: unknown, scope: { readonly self: AnyActorRef }) => void;

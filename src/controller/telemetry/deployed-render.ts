@@ -1,4 +1,4 @@
-/** The plan that the live page's Routes view describes. Nothing is tracked for it but one plan id. */
+/** Finds the plan that the live page's Routes view describes. It keeps only one plan id as state. */
 import type { Fault } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderEffects } from "../../render/types.ts";
@@ -11,7 +11,7 @@ export interface DeployedRender {
   /** `extraContext` of the active configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly faults: readonly Fault[];
-  /** Another object whenever the render's inputs have changed. Warnings can change while the plan does not. */
+  /** Changes its identity whenever the render's inputs change, because warnings can change while the plan does not. */
   readonly inputs: object | undefined;
   /** Replays the render on a fork of its state. Undefined if it fails. */
   loadEffects(signal: AbortSignal): Promise<RenderEffects | undefined>;

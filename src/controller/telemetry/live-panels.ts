@@ -1,4 +1,6 @@
-/** What the live page and the metrics read when they look: stores, pods, what is held. Names, counts and ids; no messages, no content. */
+/**
+ * Supplies the live page's panels and the metrics with stores, pods and faults. It exposes only names, counts and ids.
+ */
 import type { FaultRegistry, MetricSources } from "../../observe/index.ts";
 import { verdictOf } from "../status/condition.ts";
 import type { LeaseLock } from "../leader/election.ts";

@@ -1,9 +1,9 @@
 /**
- * Everything that watches and nothing that acts: history, correlation, renders' lives, metrics, log lines and the live page's feed.
+ * Feeds bus events to the event history, correlation, render traces, metrics, logs and the live page.
  *
- * What happens on a change's way to its pods is put down with its moment, and looked at when it has been sent, two turns of the loop
- * later or before anything else is: what is told of a change does not keep it from its pods. All else, faults and the ends of terms among
- * it, is looked at when it happens, so that a process that ends abruptly has told of it. The order is that in which it was seen.
+ * Events on a change's path to the pods are only timestamped and queued. They are processed two event loop turns later,
+ * so that telemetry never delays a deployment. Any other event, such as a fault or the end of a term, flushes the queue
+ * and is processed at once, so that it is logged even if the process dies. Order is preserved.
  */
 import {
   ActorStates,
@@ -23,9 +23,9 @@ export interface ControllerObserverDeps {
   readonly ports: Pick<ControllerPorts, "clock" | "wallClock" | "log" | "haproxyVersion" | "version">;
   readonly actors: RunningActors;
   readonly metrics: Omit<MetricSources, "bus" | "live" | "version" | "haproxyVersion" | "wallClock">;
-  /** Who this is, for the live page. */
+  /** Describes this controller for the live page. */
   readonly about: () => object;
-  /** Stores, pods, what is held: names, counts and ids. */
+  /** Returns the data for the live page's panels. */
   readonly panels: () => object;
 }
 
@@ -37,18 +37,18 @@ export interface LastApply {
   readonly at: number;
 }
 
-/** What each change brings about until its applies are under way. */
+/** The events between a change and the start of its applies. Their processing is deferred. */
 const ON_THE_WAY: ReadonlySet<string> = new Set([
   "RESOURCES.CHANGED",
   "RECONCILE.TRIGGERED",
   "PLAN.RENDERED",
   "PLAN.RELEASED",
-  // Of a plan that was judged before it is told before the deployment; else nobody waits for it.
+  // For an already checked plan, this event comes before the deployment.
   "PLAN.PASSED",
   "DEPLOYMENT.SCHEDULED",
 ]);
 
-/** When something was seen: monotonic and wall-clock milliseconds. */
+/** When an event occurred, in monotonic and wall-clock milliseconds. */
 interface Moment {
   readonly now: number;
   readonly wall: number;
@@ -65,9 +65,9 @@ export class ControllerObserver {
   readonly #commentator: Commentator;
   readonly #log: Log;
   readonly #moment: () => Moment;
-  /** Seen, and not looked at yet. */
+  /** Deferred telemetry work, oldest first. */
   #seen: { readonly at: Moment; readonly look: () => void }[] = [];
-  /** When that was seen which is looked at. */
+  /** The time of the event that is being processed. */
   #at: Moment;
 
   constructor({ ports, actors, metrics, about, panels }: ControllerObserverDeps, bus: Bus) {
@@ -141,7 +141,10 @@ export class ControllerObserver {
     for (const { at, look } of seen) this.#runAt(at, look);
   }
 
-  /** The last events, newest first; with an id, those of that change, under whatever id it went on. */
+  /**
+   * Returns the recent events, newest first. With an id, returns only that change's events, including those of the
+   * render it was merged into.
+   */
   events(limit: number, correlationId: string | undefined): readonly PastEvent[] {
     this.#look();
     if (correlationId === undefined) return this.history.last(limit);
@@ -167,7 +170,7 @@ export class ControllerObserver {
     this.#atOnce(() => {
       this.traces.applied(note);
       this.metrics.applied(note);
-      // A promotion changes nothing on the pod: what it took before says more.
+      // A no-op, such as a promotion, must not hide the last real apply.
       if (note.mode === "noop" && this.lastApplies.has(note.pod)) return;
       this.lastApplies.set(note.pod, { mode: note.mode, ok: note.ok, tookMs: note.tookMs, at: this.#at.wall });
     });
@@ -177,7 +180,7 @@ export class ControllerObserver {
     this.metrics.reloadedItself(pod);
   }
 
-  /** Pods that are gone are forgotten. */
+  /** Drops the last apply of each pod that is gone. */
   follow(pods: readonly { readonly id: string }[]): void {
     const known = new Set(pods.map(({ id }) => id));
     for (const id of this.lastApplies.keys()) if (!known.has(id)) this.lastApplies.delete(id);

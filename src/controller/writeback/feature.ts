@@ -25,7 +25,7 @@ interface WriterContext {
   readonly onWrite: (key: string, action: "applied" | "removed") => void;
 }
 
-/** Fills a work queue for the length of a term. */
+/** Fills a work queue during one leadership term. */
 interface Writer {
   readonly refresh: () => void;
   readonly start: () => void;
@@ -84,7 +84,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
       inventory,
       now,
       isComplete: () => {
-        // The actor receives bus events later than the render progress does.
+        // Refresh first, because the actor receives bus events later than the render progress does.
         refresh();
         return isComplete();
       },
@@ -119,7 +119,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
       ...context,
       onWrite: (key, action) => {
         context.onWrite(key, action);
-        // This may be the first EndpointSlice.
+        // This write may have created the first EndpointSlice, which then needs a watch.
         endpoints?.refresh();
       },
     });

@@ -66,7 +66,7 @@ export class PodRollout {
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** Agents report no reload that they perform later, so these have to be asked. */
+  /** Returns the pods whose deferred reload may be done. Agents do not report that by themselves. */
   podsToProbe(): PodRef[] {
     return [...this.#behindSince.keys()]
       .flatMap((name) => this.#agents.get(name) ?? [])

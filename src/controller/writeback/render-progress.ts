@@ -9,7 +9,7 @@ export class RenderProgress {
   latest: TermRender | undefined;
   validated: TermRender | undefined;
   deployed: TermRender | undefined;
-  /** Every ready pod serves this render or a later one. */
+  /** The newest render that every ready pod has reached. */
   enforced: TermRender | undefined;
   /** The ready pods that hold `enforced` back for longer than a reload usually takes. */
   lagging: readonly string[] = [];

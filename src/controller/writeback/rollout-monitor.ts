@@ -8,12 +8,12 @@ import type { ControllerServices } from "../services.ts";
 import { PodRollout } from "./pod-rollout.ts";
 import { RenderProgress } from "./render-progress.ts";
 
-/** For an agent that fails to respond. */
+/** The delay before an agent that did not respond is probed again. */
 const RETRY_MS = 1_000;
 
 export interface RolloutMonitor {
   readonly component: Component;
-  /** Of the current term. */
+  /** Returns the current term's render progress. */
   readonly progress: () => RenderProgress;
 }
 

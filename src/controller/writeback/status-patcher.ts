@@ -124,7 +124,8 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const final = finalPhase(patch.variants);
     const hasFailed = phase === "renderFailed" || phase === "deployFailed";
     const finalBody = hasFailed ? undefined : planStatus(this.#finalStatus(desired, live));
-    // A new leader has deployed nothing yet, but must not set back what its predecessor wrote.
+    // Skip the earlier phases if the final status is already live. A new leader has deployed nothing yet, but must not
+    // undo its predecessor's status.
     const isWaiting = phase !== final && finalBody !== undefined;
     const isLagging = isWaiting && final === "enforced" && this.#lagging.length > 0;
     this.#warnOfLag(key, isLagging && patch.variants.lagging === undefined ? patch : undefined);
@@ -161,7 +162,10 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     return isDeployed ? "deployed" : "rendered";
   }
 
-  /** An object that changes more often than pods reload would otherwise never get a status. */
+  /**
+   * Returns the status of the object's last enforced revision. An object that changes more often than pods reload would
+   * otherwise never get a status.
+   */
   #lastEnforcedStatus({ key, patch }: DesiredStatus, live: KubeObject): JsonObject | undefined {
     const earlier = this.#enforced?.get(key);
     if (earlier?.variants.enforced === undefined || earlier.object.uid !== patch.object.uid) return undefined;
@@ -179,7 +183,10 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     return kept.status;
   }
 
-  /** For objects whose status has no place for a condition. Without a patch, resolves the warning. */
+  /**
+   * Sets a PodLagging warning on an object whose status has no place for a condition. Without a patch, resolves the
+   * warning.
+   */
   #warnOfLag(key: string, patch: StatusPatch | undefined): void {
     const source = `lagging:${key}`;
     if (patch === undefined) {
