@@ -36,7 +36,7 @@ export function locateDiagnostics(messages: readonly string[], transaction: Rend
   }));
 }
 
-/** The object wrote this, itself or through a snippet of another object in its namespace. */
+/** Whether the proposed object wrote the text, itself or through a snippet of another object in its namespace. */
 function isWrittenBy(proposal: Proposal, writer: Attribution): boolean {
   if (writer.source === undefined || !isInNamespace(proposal, writer.source)) return false;
   return isSubject(proposal, writer.source) || writer.publishers.some((key) => isSubject(proposal, key));

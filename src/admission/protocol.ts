@@ -46,7 +46,7 @@ export function decodeReview(body: string, now: Date): Review | undefined {
     ...given,
     ...(home !== "" && { namespace: home }),
     name: text(given.name) || `${text(given["generateName"])}${uid.slice(0, 5)}`,
-    // Without one, a new object would rank as the oldest and win every conflict.
+    // Without a timestamp, a new object would rank as the oldest and win every conflict.
     creationTimestamp: text(given["creationTimestamp"]) || now.toISOString().replace(/\.\d+/, ""),
   };
   return {

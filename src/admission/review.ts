@@ -12,7 +12,7 @@ import type { Decision, PendingReview } from "./types.ts";
 const NOT_VALIDATED =
   "Not fully validated: the HAProxy configuration is invalid without this change too. See the Events of the HAProxyTemplateConfig.";
 
-/** Decides every request, each as soon as possible. Work stops when nobody waits for it any more. */
+/** Decides every request, each as soon as possible. Work on a group stops once all its requests are closed. */
 export async function reviewBatch(batch: readonly PendingReview[], scope: ReviewScope): Promise<void> {
   const { snapshot } = scope.context();
   const proposals = batch.flatMap((review) => {

@@ -11,7 +11,7 @@ import type { AdmissionRequest, Decision, PendingReview } from "./types.ts";
 
 /** An update carries two objects of at most 3 MiB. */
 const MAX_BODY_BYTES = 7 * 2 ** 20;
-/** Of all unanswered requests together. */
+/** The size limit for the bodies of all unanswered requests together. */
 const MAX_BUFFERED_BYTES = 64 * 2 ** 20;
 const MAX_CONNECTIONS = 2_048;
 const READ_TIMEOUT_MS = 10_000;
@@ -28,7 +28,9 @@ export interface WebhookOptions {
   /** Default: all IPv4 and IPv6 addresses. */
   readonly host?: string | undefined;
   readonly timeoutMs: number;
-  /** That of the webhook's registration. With `Ignore`, a request that cannot be validated is allowed with a warning. */
+  /**
+   * Must match the webhook's registration. With `Ignore`, a request that cannot be validated is allowed with a warning.
+   */
   readonly failurePolicy?: "Fail" | "Ignore" | undefined;
 }
 
@@ -96,7 +98,7 @@ export class WebhookServer {
     return this.#certificate;
   }
 
-  /** Answers the requests under review first. */
+  /** Stops the server after answering the requests under review. */
   async close(): Promise<void> {
     this.#server.close();
     await Promise.all(this.#requests);

@@ -1,4 +1,4 @@
-/** Shapes of the admission webhook. */
+/** Types of the admission webhook. */
 import type { KubeObject } from "../stores/types.ts";
 
 /** A create or update from an AdmissionReview. */

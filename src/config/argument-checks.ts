@@ -33,7 +33,7 @@ const TOKEN = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|'(?:[^'\\\n]|\\.)+'|[()[\]{},]/g;
 const STRING_OR_COMMENT = /"(?:[^"\\\n]|\\.)*"|`[^`]*`|(?<=^|\s)\/\/.*|\{#[^]*?#\}/g;
 const MAP_LITERAL = String.raw`map\[string\]\w+\{`;
 
-/** Keeps all offsets. */
+/** Replaces comments with spaces, so that all offsets stay the same. */
 const blankComments = (text: string): string =>
   text.replaceAll(STRING_OR_COMMENT, (found) => (/^["`]/.test(found) ? found : found.replaceAll(/./g, " ")));
 

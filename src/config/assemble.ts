@@ -6,7 +6,7 @@ import { applyRenamedResources } from "./renamed-resources.ts";
 import { applyRenamedSettings } from "./renamed-settings.ts";
 import type { HAProxyTemplateConfig, HAProxyTemplateConfigSpec, HAProxyTemplateLibrary } from "./types.ts";
 
-/** Spec fields whose entries are named templates; an entry of a later object overrides one of the same name. */
+/** Spec fields that hold named templates. An entry of a later object overrides an earlier one of the same name. */
 const TEMPLATE_FIELDS = ["templateSnippets", "maps", "files", "sslCertificates", "k8sResources"] as const;
 const LIBRARY_FIELDS = [...TEMPLATE_FIELDS, "haproxyConfig", "templatingSettings", "validationTests"] as const;
 
@@ -23,7 +23,7 @@ export interface Override {
 }
 
 export interface Origin {
-  /** Object that gave the text. */
+  /** The object that defines the template. */
   readonly object: string;
   readonly overrode?: string;
 }
@@ -39,14 +39,14 @@ export interface Assembled {
   readonly state: "assembled";
   /** The name of the configuration, as `objectName` prints it. */
   readonly object: string;
-  /** The merged specification; of the operational fields it holds the configuration's own. */
+  /** The merged spec. Operational fields come from the configuration alone. */
   readonly spec: HAProxyTemplateConfigSpec;
   /** By field path of a template or test, e.g. `spec.maps["host.map"].template`. */
   readonly origins: ReadonlyMap<string, Origin>;
   readonly overrides: readonly Override[];
   /** Contradictions between the objects. */
   readonly problems: readonly ConfigProblem[];
-  /** The configuration's and the libraries' names and revisions, for logs: equal text = equal input. */
+  /** The names and revisions of the libraries and the configuration. Equal lists mean equal input. */
   readonly members: readonly string[];
   readonly isolatedTests: IsolatedTests;
   /** Set by `resolveConfig`: snippets that were removed from `spec` because an optional resource is unavailable. */
@@ -57,7 +57,7 @@ export interface Assembled {
 export interface Held {
   readonly state: "hold";
   readonly reason: "libraryMissing" | "revisionMismatch";
-  /** Names the reference, the revision wanted and the one found. */
+  /** Names the library, the expected revision and the actual one. */
   readonly message: string;
 }
 

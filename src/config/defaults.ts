@@ -43,7 +43,7 @@ export const LEADER_ELECTION_DEFAULTS = {
 
 const COMPRESSION_THRESHOLD = 1_048_576;
 
-/** Window in which further changes of an alias are gathered when `debounceInterval` is empty or not readable. */
+/** The debounce window when `debounceInterval` is empty or invalid. */
 export const DEBOUNCE_DEFAULT_MS = 100;
 
 /** The `dataplane` block with its defaults; what templates read as the global `dataplane`. */
@@ -51,7 +51,7 @@ export function dataplaneOf(spec: HAProxyTemplateConfigSpec): Dataplane {
   return { ...DATAPLANE_DEFAULTS, ...spec.dataplane };
 }
 
-/** The durations of `dataplane` in milliseconds; a text that is no duration counts as its default. */
+/** The durations of `dataplane` in milliseconds. An invalid duration falls back to its default. */
 export function dataplaneTimings(
   spec: HAProxyTemplateConfigSpec,
 ): Readonly<Record<(typeof DATAPLANE_DURATIONS)[number], number>> {
@@ -97,7 +97,7 @@ export function compressionThresholdOf(spec: HAProxyTemplateConfigSpec): number 
   return threshold === 0 ? COMPRESSION_THRESHOLD : threshold;
 }
 
-/** Level of the log in lower case: the specification's, else `LOG_LEVEL`, else info. */
+/** The log level in lower case: from the spec, or else `LOG_LEVEL`, or else `info`. */
 export function logLevelOf(
   spec: HAProxyTemplateConfigSpec,
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,4 +1,4 @@
-/** Specifications: defaults, libraries, checks, templates and watches. A pure library. */
+/** Assembles and checks configurations: defaults, libraries, templates and watches. It needs no cluster. */
 export {
   type Assembled,
   assemble,

@@ -20,7 +20,10 @@ function templateText({ spec }: Member): string {
   return [spec.haproxyConfig, ...entries].map((entry) => entry?.template).join("\n");
 }
 
-/** A setting that the user's own templates read is theirs, whatever it is called elsewhere. */
+/**
+ * Warns about settings that are ignored or overridden under another name. One that the user's own templates read is
+ * left alone.
+ */
 function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: JsonMap, ownText: string): Finding[] {
   const read = new Set(ownText.match(/(?<=extraContext\W{1,4}(?:dig\W{1,2})?)\w+/g));
   return readRenamedSettings(defaults).flatMap(([path, { to, hint, accepts = [] }]) => {

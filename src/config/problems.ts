@@ -9,8 +9,10 @@ export interface SourcePosition {
 
 export interface ConfigProblem {
   /**
-   * structure = breaks a rule of the field; conflict = objects of a
-   * merged set contradict each other; file = the YAML itself; ignored = a warning, the configuration is usable.
+   * `structure`: a field breaks a rule.
+   * `conflict`: merged objects contradict each other.
+   * `file`: the file is not valid YAML or not a Kubernetes object.
+   * `ignored`: only a warning; the configuration is usable.
    */
   readonly kind: "structure" | "conflict" | "file" | "ignored";
   /** `HAProxyTemplateConfig default/haproxy-config`; the file's name while there is no object. */

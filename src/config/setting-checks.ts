@@ -8,9 +8,12 @@ import { DECLARATIONS, findSettingRule, type SettingRule, withRenamedSettings } 
 export type Finding = Pick<ConfigProblem, "field" | "message">;
 
 export interface SettingsContext {
-  /** Of all libraries that the object builds on. */
+  /** The merged default settings of all libraries that the object builds on. */
   readonly defaults: JsonMap;
-  /** Of the libraries with isolated tests. These list all their settings, so they are checked more strictly. */
+  /**
+   * The default settings of the libraries with isolated tests. These list all their settings, so they are checked more
+   * strictly.
+   */
   readonly bundledDefaults: JsonMap;
   /** The user's own templates. */
   readonly ownText: string;

@@ -41,7 +41,7 @@ export function findSettingRule(defaults: JsonMap, path: readonly string[]): Set
   return { ...rule, fields: Object.fromEntries(fields) };
 }
 
-/** Adds each other name with the default of its target, or with null if it has none. */
+/** Adds each alternative setting name to the defaults, with the default of its target, or null if that has none. */
 export function withRenamedSettings(defaults: JsonMap): JsonMap {
   const renamed = readRenamedSettings(defaults).map(([path, { to }]) =>
     path

@@ -23,7 +23,7 @@ export interface ConfigTemplate {
 
 export const MAIN_TEMPLATE = "haproxy.cfg";
 
-/** Prefix of a template's registry name, by the field it stands in. A snippet's name is its own. */
+/** The prefix of a template's name, by the spec field that defines it. Snippets have none. */
 export const NAME_PREFIX: Readonly<Record<TemplateField, string>> = {
   templateSnippets: "",
   maps: "map:",
@@ -33,8 +33,8 @@ export const NAME_PREFIX: Readonly<Record<TemplateField, string>> = {
 };
 
 /**
- * Every template, main one first, then by name. `files` are objects read from disk: where one of them holds the same
- * text at the same place, the origin names its file and line.
+ * Returns all templates: the main one first, then by name. If an object in `files` has the same text in the same field,
+ * the origin includes its file and line.
  */
 export function toTemplateSources(
   assembled: Assembled,

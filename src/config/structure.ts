@@ -24,7 +24,7 @@ export function checkStructure(config: HAProxyTemplateConfig, assembled: Assembl
     (kind: "structure" | "ignored"): Report =>
     (message, path, hint) => {
       const field = fieldPath("spec", ...path);
-      // A rule about a template names the object that gave the template, which may be a library.
+      // Report a template's problem on the object that defines it, which may be a library.
       const entry = fieldPath("spec", ...path.slice(0, 2));
       const owner = (origins.get(`${entry}.template`) ?? origins.get(entry))?.object ?? objectName(config);
       problems.push({ kind, object: owner, field, message, ...(hint === undefined ? {} : { hint }) });

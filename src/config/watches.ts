@@ -1,4 +1,4 @@
-/** What must be watched for a specification, and how each store is indexed. */
+/** Derives the watches and store indexes from a configuration's spec. */
 import { DEBOUNCE_DEFAULT_MS } from "./defaults.ts";
 import { parseDuration } from "../common/durations.ts";
 import type { HAProxyTemplateConfigSpec } from "./types.ts";
@@ -16,7 +16,7 @@ export interface WatchSpec {
   readonly fieldSelector: string;
   /** Sorted; absent = all namespaces. */
   readonly namespaces?: readonly string[];
-  /** Refractory window after a change; 0 = none. */
+  /** The debounce window after a change, in ms; 0 for none. */
   readonly debounceMs: number;
   readonly onDemand?: boolean;
 }
@@ -39,7 +39,7 @@ export function watchSpecs(spec: HAProxyTemplateConfigSpec): readonly WatchSpec[
     }));
 }
 
-/** "" and what is not readable (or negative) mean 100 ms, "0" means none (CRD reference, debounceInterval). */
+/** Parses `debounceInterval`. An empty, invalid or negative value means 100 ms, and "0" turns debouncing off. */
 export function debounceMs(text: string | undefined): number {
   const parsed = text === undefined ? undefined : parseDuration(text);
   return parsed === undefined || parsed < 0 ? DEBOUNCE_DEFAULT_MS : parsed;

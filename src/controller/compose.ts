@@ -15,17 +15,17 @@ export interface ControllerCore {
   readonly observation: ControllerObserver;
   readonly variables: Readonly<Record<string, () => unknown>>;
   readonly deployedRender: () => DeployedRender | undefined;
-  /** Present state of every actor: name → state value. */
+  /** Returns the state value of every actor, by name. */
   states(): Readonly<Record<string, unknown>>;
   faults(): readonly ActiveFault[];
-  /** By component; "" = well. */
+  /** Returns each component's problem, by name; "" if it is healthy. */
   health(): Readonly<Record<string, string>>;
-  /** A configuration serves. */
+  /** Whether a configuration is active. */
   ready(): boolean;
   close(): Promise<void>;
 }
 
-/** Starts the charts; everything they do comes in by `ports`. */
+/** Starts the controller's state machines. All their I/O goes through `ports`. */
 export function createController(ports: ControllerPorts): ControllerCore {
   const services = createServices(ports);
   const { bus, actors, faults, source, iterations, sessions, observation } = services;
@@ -44,7 +44,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
   );
   root.subscribe({
     error: (error) => {
-      // A defect that nothing here mends: /healthz says so, and the process is begun anew by whoever looks there.
+      // The root machine cannot recover. Report the failure on /healthz.
       const message = error instanceof Error ? error.message : String(error);
       faults.state("component:controller", [{ object: "controller", reason: "ComponentFailed", message }]);
       log.error({ event: "controller.crashed", err: error }, "Root state machine crashed");
@@ -72,7 +72,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
       ),
     ready: () => iterations.serving !== undefined,
     close: async () => {
-      // First the term and the Lease: another takes over while the rest ends.
+      // End the term and release the Lease first, so that another replica takes over while the rest shuts down.
       bus.publish({ type: "CONTROLLER.STOPPING" });
       if (root.getSnapshot().status === "active") await stopped;
       observation.close();

@@ -1,4 +1,4 @@
-/** What the controller talks to. A simulation gives fakes and runs the very same wiring. */
+/** The controller's external dependencies. Simulations pass fakes and run the same wiring. */
 import type { WebhookServer } from "../admission/index.ts";
 import type { LeaseTimes } from "../config/index.ts";
 import type { AllowList } from "../httpcontent/index.ts";
@@ -21,9 +21,9 @@ export interface ControllerPorts {
   readonly kube: KubeClient;
   readonly namespace: string;
   readonly configName: string;
-  /** Holder of the Lease, and who writes Events. */
+  /** This replica's name, used as the Lease holder and the source of Events. */
   readonly identity: string;
-  /** Times of the election where the configuration gives none, as durations; absent = the usual ones. */
+  /** The election timings to use where the configuration sets none. Default: the built-in ones. */
   readonly leaseTimes?: LeaseTimes;
   readonly clock: Clock;
   /** 0 ≤ value < 1. */
@@ -39,24 +39,24 @@ export interface ControllerPorts {
   readonly checkChange?: CheckFiles;
   /** Absent when the admission webhook is off. */
   readonly webhook?: { readonly server: WebhookServer; readonly check: CheckFiles };
-  /** Version of the HAProxy that judges, e.g. `3.4.7`; counts while no pod is known. */
+  /** The version of the local HAProxy binary, such as `3.4.7`. Renders target it while no pod is known. */
   readonly haproxyVersion: string;
-  /** Its build options. The pods run the same image. */
+  /** The local HAProxy's build options. The pods run the same image. */
   readonly haproxyFeatures?: readonly string[] | undefined;
-  /** Of this program; "" or absent = not known. */
+  /** HAPTIC's version; "" or absent if unknown. */
   readonly version?: string;
-  /** In place of `spec.dataplane.port`. */
+  /** Overrides `spec.dataplane.port`. */
   readonly agentPort?: number;
   /** Where templates may fetch from. */
   readonly httpAllowList?: AllowList | undefined;
-  /** Lets other work of the process have its turn. */
+  /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
 }
 
 /** API version of the configuration's own kinds. */
 export const API_VERSION = "haproxy-haptic.org/v1alpha1";
 
-/** Half to all of base × 2ⁿ⁻¹, at most the cap, in ms. */
+/** Exponential backoff in ms: a random 50% to 100% of `baseMs` × 2^(attempt − 1), which is capped at `capMs`. */
 export const jitteredBackoff =
   (random: () => number, baseMs: number, capMs: number) =>
   (attempt: number): number =>

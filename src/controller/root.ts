@@ -94,7 +94,7 @@ export function createRootActor(services: ControllerServices, components: readon
     controllerReads,
     bus,
     actors,
-    // A configuration that was refused is tried again some seconds after them.
+    // This event only schedules a retry of a rejected configuration, so it is not urgent.
     { deferred: ["RESOURCES.CHANGED"] },
   );
 

@@ -62,7 +62,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
       else log.info({ event: "fault.resolved", object, reason }, "Fault resolved");
     },
   );
-  // A component that runs again has mended what ended it.
+  // Resolve a component's crash fault once it runs again.
   const actors = new RunningActors((name) => {
     faults.state(`component:${name}`, []);
   });
@@ -197,7 +197,7 @@ export function createServices(ports: ControllerPorts): ControllerServices {
   });
   bus.observe("plans", (event) => {
     if (event.type === "PLAN.RENDERED") plans.hold("candidate", event.planId);
-    // A pod may still wait to send what was scheduled some deployments ago.
+    // Keep the plans of the last four deployments, because a slow pod may still need one.
     if (event.type === "DEPLOYMENT.SCHEDULED") plans.hold(`deployment:${event.deployment % 4}`, event.planId);
     if (event.type === "PLAN.RELEASED") plans.hold("released", event.planId);
   });

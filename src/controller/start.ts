@@ -1,4 +1,7 @@
-/** The controller: `startController` connects the charts to Kubernetes, HAProxy and the agents, and serves the debug page's variables. */
+/**
+ * Starts the controller: connects its state machines to Kubernetes, HAProxy and the agents, and starts its HTTP
+ * servers.
+ */
 import { type WebhookOptions, WebhookServer } from "../admission/index.ts";
 import type { AgentTransport, ClientTls } from "../agent/client.ts";
 import { exportCertificateExpiry } from "../common/certificate-metric.ts";
@@ -25,17 +28,17 @@ export interface ControllerOptions {
   /** Name of the HAProxyTemplateConfig. */
   readonly configName: string;
   /**
-   * How the agents' certificates are judged, and ours: mutual TLS 1.3. Or, in the legacy form without TLS, the name of the Secret with
+   * How to authenticate to agents: mutual TLS 1.3 or, in the legacy setup without TLS, the name of a Secret with
    * username and password.
    */
   readonly agents: { readonly tls: ClientTls } | { readonly basicSecret: string };
-  /** In place of `spec.dataplane.port`. */
+  /** Overrides `spec.dataplane.port`. */
   readonly agentPort?: number;
   /** Where templates may fetch from. */
   readonly httpAllowList?: AllowList | undefined;
-  /** The HAProxy that judges configurations. */
+  /** The HAProxy binary that validates configurations. */
   readonly haproxyBinary: string;
-  /** Where HAProxy's folder is on a pod; default /etc/haproxy. */
+  /** HAProxy's configuration directory on the pods. Default: /etc/haproxy. */
   readonly baseDir?: string;
   /** Pods are local processes whose base directory is their working directory. */
   readonly relativeBaseDir?: boolean;
@@ -53,13 +56,13 @@ export interface ControllerOptions {
   readonly metricsPort?: number;
   /** Default: every address. */
   readonly metricsHost?: string;
-  /** The log's level, to be changed while it runs (`/debug/log-level`). */
+  /** Lets `/debug/log-level` read and change the log level at runtime. */
   readonly logLevel?: LogLevel;
   /** Version of this program, for metrics and the live page. */
   readonly version?: string;
-  /** Holder of the Lease, unless the election is off; default `haptic`. Two controllers must have two. */
+  /** This replica's unique name, used as the Lease holder. Default: `haptic`. */
   readonly identity?: string;
-  /** Times of the election where the configuration gives none. */
+  /** The election timings to use where the configuration sets none. */
   readonly leaseTimes?: LeaseTimes;
   readonly log: Log;
   readonly clock?: Clock;
@@ -78,15 +81,18 @@ export interface ControllerHandle {
   readonly webhookPort: number | undefined;
   /** Values of `/debug/vars/<name>`. */
   readonly variables: Readonly<Record<string, () => unknown>>;
-  /** Present state of every actor, by its name. */
+  /** Returns the state value of every actor, by name. */
   states(): Readonly<Record<string, unknown>>;
   faults(): readonly ActiveFault[];
-  /** A configuration serves. */
+  /** Whether a configuration is active. */
   ready(): boolean;
   close(): Promise<void>;
 }
 
-/** Resolves when everything is started (not: when a configuration serves). Rejects when HAProxy cannot be run or the port is taken. */
+/**
+ * Resolves once everything has started, without waiting for an active configuration. Rejects if HAProxy cannot run or a
+ * port is taken.
+ */
 export async function startController(options: ControllerOptions): Promise<ControllerHandle> {
   const { log } = options;
   const spawner = createSpawner();
@@ -211,7 +217,7 @@ function transportOf(
 ): AgentTransport {
   if ("tls" in agents) {
     let said = "";
-    // Each pod has a client of its own, and all of them find the same.
+    // Log each problem once, although the client of every pod runs into it.
     const onUnusable = (error: Error): void => {
       const obstacle = String(error.cause);
       if (obstacle !== said)
@@ -232,7 +238,10 @@ function transportOf(
   return { basic: followed.current };
 }
 
-/** Traffic matters more than its figures: a port that is taken is told of, and the controller goes on without. */
+/**
+ * Starts the metrics server. If that fails, logs the error and continues without it, because serving traffic matters
+ * more.
+ */
 async function openMetrics(
   core: ControllerCore,
   { metricsPort: port, metricsHost: host, log }: ControllerOptions,

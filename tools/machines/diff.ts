@@ -1,6 +1,6 @@
 /**
- * Says in words what a change did to the charts' behaviour: states and transitions that came, went or lead elsewhere, guards, delays and
- * actions that are others or decide otherwise. `npm run diagrams -- --diff REF` compares the working tree with a git revision.
+ * Describes how the state machines changed: added, removed or retargeted states and transitions, and changed guards,
+ * delays and actions. `npm run diagrams -- --diff REF` compares the working tree with a git revision.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";

@@ -1,14 +1,14 @@
-/** Follows the bus to know the newest plan of this term that the fast lane can build on. */
+/** Tracks the newest plan of this term that the fast lane can build on, from bus events. */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
-/** A complete plan, with the position of its release. */
+/** A complete plan and its position in the order of releases. */
 interface Released {
   readonly plan: RenderPlan;
   readonly position: number;
 }
 
-/** Plans whose outcome on the pods is unknown. Older ones were superseded before they were sent. */
+/** How many plans with an unknown outcome on the pods are kept. Older ones were superseded before they were sent. */
 const MAX_PENDING = 8;
 
 const newer = (a: Released | undefined, b: Released | undefined): Released | undefined =>
@@ -29,8 +29,8 @@ export class BaseTracker {
   }
 
   /**
-   * Not simply the last validated plan: the check can be a minute behind, and going back that far would withdraw guards that are
-   * in force.
+   * The plan to build on. It can be newer than the last validated one: validation can lag by a minute, and going back
+   * that far would remove protections that are already deployed.
    */
   get base(): RenderPlan | undefined {
     return newer(newer(this.#passed, this.#loaded), this.#pending.at(-1))?.plan;
@@ -49,7 +49,7 @@ export class BaseTracker {
       // A plan that waits for its reload has not been loaded.
       if (event.mode !== "scheduled") this.#loaded = newer(this.#loaded, this.#find(event.planId));
     } else if (event.type === "POD.REVERTED") [this.scheduled, this.#loaded] = ["", undefined];
-    // Any plan that no pod has loaded may have the same error.
+    // Drop all pending plans, because any plan that no pod has loaded may have the same error.
     else if (event.type === "PLAN.REFUSED" || (event.type === "POD.FAILED" && event.message.includes("[ALERT]")))
       this.#pending = [];
   }

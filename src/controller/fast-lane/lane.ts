@@ -11,13 +11,16 @@ export interface LaneOptions {
   readonly base: RenderPlan;
   /** The context that `base` was rendered from. */
   readonly context: RenderContext;
-  /** Must hold for each change. */
+  /** Decides whether the plan that results from a change may be deployed. */
   readonly isDeployable: (plan: RenderPlan, signal: AbortSignal) => Promise<boolean>;
-  /** Keys of the inputs that an earlier lane deployed. They are tried in the first pass, so that it takes none of them back. */
+  /**
+   * Keys of the inputs that an earlier lane deployed. They are all tried in the first pass, so that none is rolled
+   * back.
+   */
   readonly deployed?: ReadonlySet<string> | undefined;
 }
 
-/** Changes that one pass tries, so that a new endpoint change does not wait for thousands of others. */
+/** Maximum number of changes in one pass, so that a new endpoint change does not wait for thousands of others. */
 const PASS_SIZE = 32;
 
 export class Lane {
@@ -63,7 +66,8 @@ export class Lane {
     const { result, isolated } = transaction.outcome;
     const isData = result !== undefined && isolated.length === 0 && hasSameStructure(this.plan, result.plan);
     if (!isData || (result.plan.id !== this.plan.id && !(await isDeployable(result.plan, signal)))) {
-      // The service's state has all changes. Any trial is closer to the next one.
+      // Continue from this trial. It is closer to the next one than the render service's state, which includes all
+      // changes.
       if (this.#source === this.options.service) this.#source = transaction;
       return false;
     }

@@ -25,7 +25,10 @@ export class FastLanePlanner {
   /** The inputs of the newest render, and its plan if it has one. */
   #target: { readonly snapshot: StoreSnapshot; readonly plan: RenderPlan | undefined } | undefined;
   #lane: Lane | undefined;
-  /** Each change is checked by HAProxy until the render gate releases a plan again. */
+  /**
+   * Set after pods rejected an expedited plan. HAProxy then checks each change, until the render gate releases a plan
+   * again.
+   */
   #isCareful = false;
 
   constructor(deps: PlannerDeps) {
@@ -45,7 +48,8 @@ export class FastLanePlanner {
       plans.hold("expedited", "");
     } else if (event.type === "POD.APPLIED") this.#failedPods.delete(event.pod);
     else if (event.type === "POD.FAILED" && event.message.includes("[ALERT]") && this.#expedited.has(event.planId)) {
-      // A pod reports a failure under the plan that it wants next, so its first one may be about the plan before.
+      // React only to a pod's second failure. It reports failures under its newest requested plan, so the first may
+      // concern the previous plan.
       if (this.#failedPods.has(event.pod) && !this.#isCareful) [this.#lane, this.#isCareful] = [undefined, true];
       this.#failedPods.add(event.pod);
     }
@@ -74,7 +78,9 @@ export class FastLanePlanner {
     return { planId: this.#offer(lane.plan), hasMore };
   }
 
-  /** What the pods run is unknown, so any partial plan could take changes back. The whole one cannot. */
+  /**
+   * Deploys the whole plan when the pods' current plan is unknown, because a partial plan could then roll changes back.
+   */
   #expediteWhole(plan: RenderPlan | undefined, validated: RenderPlan | undefined): FastLaneResult {
     if (plan === undefined || validated === undefined || this.#failedPods.size > 0) return NOTHING;
     if (!hasSameStructure(validated, plan) || this.#quotes.of(plan)) return NOTHING;

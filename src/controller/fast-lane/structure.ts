@@ -1,7 +1,7 @@
 import { backendDigest, fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
-/** The structure and backend trees describe haproxy.cfg. */
+/** haproxy.cfg counts as data here, because its structure is compared through the structure and backend trees. */
 const isData = (file: PlanFile | undefined): boolean => file?.kind === "map" || file?.kind === "config";
 
 /** The plans differ only in map entries and in the servers of backends that both have. */

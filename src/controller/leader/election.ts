@@ -156,7 +156,7 @@ export class LeaseLock {
 
   #note(lease: LeaseRecord | undefined): void {
     this.#seen = lease;
-    // Whoever takes a Lease that was deleted must not fall behind what it has seen.
+    // Remember the epoch, so that a deleted Lease is recreated with a higher one.
     if (lease !== undefined) this.#term.saw(lease.epoch);
   }
 
@@ -191,7 +191,9 @@ export const wireLeaderElection = (lock: LeaseLock, bus: Bus, registry: ActorReg
     registry,
   );
 
-/** Tells the election of each configuration: the assembled one, or what the object says where it cannot be assembled. */
+/**
+ * Publishes the election settings of each configuration. If none could be assembled yet, uses the raw object's spec.
+ */
 export function followElectionSettings(source: ConfigSource, ports: ControllerPorts, bus: Bus): void {
   bus.subscribe("electionSettings", ["CONFIG.LOADED", "CONFIG.HELD", "CONFIG.INVALID"], (event) => {
     const spec = source.loaded?.assembled.spec ?? source.config?.spec;

@@ -8,16 +8,19 @@ export interface TermRender {
   readonly isComplete: boolean;
 }
 
-/** The present term: its epoch, the number of its newest render, and the highest epoch that any agent or Lease spoke of. */
+/**
+ * The current leadership term: its epoch, the number of its newest render, and the highest epoch seen on any agent or
+ * Lease.
+ */
 export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
-  /** The stored quarantine of the previous leader was taken over. */
+  /** Whether this term has restored the previous leader's quarantine. */
   isRestored = false;
   lastRender: TermRender | undefined;
 
-  /** An agent or a Lease said that there is this epoch. */
+  /** Records an epoch seen on an agent or the Lease. */
   saw(epoch: number): void {
     this.highestSeen = Math.max(this.highestSeen, epoch);
   }

@@ -1,4 +1,4 @@
-/** Gives `coordinator` its one actor: a render of the serving configuration. */
+/** Wires the `coordinator` machine to render the active configuration. */
 import { fromPromise } from "xstate";
 import { coordinatorMachine, coordinatorReads } from "../../../machines/controller/leader/coordinator.ts";
 import type { RenderReply, RenderRequest } from "../../../machines/controller/leader/coordinator.ts";

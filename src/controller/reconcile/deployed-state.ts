@@ -14,7 +14,10 @@ interface Ports {
   readonly log: { warn(fields: object, message: string): void };
 }
 
-/** Errs towards true. Configurations that name neither global cause no API requests. */
+/**
+ * Whether the templates may use these globals; false positives are possible. Configurations that do not use them cause
+ * no API requests.
+ */
 export const mentionsDeployedState = (spec: object): boolean =>
   /current(?:Config|Files|SensitiveFiles)(?!":)/.test(JSON.stringify(spec));
 
@@ -38,7 +41,7 @@ export class DeployedStateTracker {
         this.#stale = {};
         this.#planId = "";
       } else if (event.type === "PLAN.RENDERED" && event.planId !== this.#planId) {
-        // Advance before the verdict: otherwise a second render would generate its random values again.
+        // Update before validation finishes, or a second render would generate its random values again.
         this.#current = stateOf(event.planId) ?? this.#current;
         this.#planId = event.planId;
         this.#stale = undefined;

@@ -1,6 +1,6 @@
 /**
- * The plans that may serve as a baseline or wait to be sent, by id. Bounded: the oldest that nobody asked for lately goes first, but never
- * one that somebody holds: a pod whose baseline was forgotten in a burst of renders would need the full set and a reload.
+ * An LRU cache of plans by id, for pod baselines and pending deployments. Held plans are never evicted: a pod whose
+ * baseline was lost in a burst of renders would need the full file set and a reload.
  */
 import type { RenderPlan } from "../../plan/types.ts";
 
@@ -33,7 +33,7 @@ export class PlanCache {
     return plan;
   }
 
-  /** `holder` needs this plan, and none that it held before; "" = it needs none any more. */
+  /** Pins a plan for `holder` and unpins its previous one. Pass "" to only unpin. */
   hold(holder: string, id: string): void {
     if (id === "") this.#held.delete(holder);
     else this.#held.set(holder, id);

@@ -1,4 +1,4 @@
-/** Gives `warmer` its one actor: a render of the serving configuration that goes nowhere. */
+/** Wires the `warmer` machine to render the active configuration without deploying it. */
 import { fromPromise } from "xstate";
 import { warmerMachine, warmerReads } from "../../../machines/controller/warmer.ts";
 import type { WarmReply } from "../../../machines/controller/warmer.ts";
@@ -17,7 +17,8 @@ export const wireWarmer = (iterations: IterationManager, plans: PlanCache, bus: 
           const { serving } = iterations;
           if (serving === undefined) throw new ControllerError("no configuration is active");
           const { result, problems } = await serving.render(signal);
-          // A pod may run it: its baseline, when this replica leads before the pod was given the plan to keep.
+          // Cache the plan, since pods may run it. If this replica takes over before the plan was uploaded to them, it
+          // is the only baseline.
           if (result !== undefined) plans.put(result.plan);
           return { planId: result?.plan.id ?? "", message: problems.map((problem) => problem.text).join("\n") };
         }),

@@ -1,4 +1,6 @@
-/** The `Validated` condition of the configuration object: what the events say of it, and the status that brings it there. Pure. */
+/**
+ * Derives the configuration's `Validated` condition from bus events, and builds the status to write. It does no I/O.
+ */
 import type { BusEvent, BusEventOf } from "../../../machines/controller/events.ts";
 import type { Condition, HAProxyTemplateConfig } from "../../config/index.ts";
 
@@ -10,16 +12,16 @@ export interface Verdict {
   readonly message: string;
 }
 
-/** What is known of the newest configuration, and of the renders of the serving one. */
+/** The validation result of the newest configuration, and the render errors of the active one. */
 export interface ConditionState {
-  /** Generation that the verdict speaks of; 0 = none yet. */
+  /** The generation that `config` refers to; 0 if there is no result yet. */
   readonly generation: number;
   readonly config: Verdict | undefined;
-  /** The serving configuration does not render any more with what is watched now. */
+  /** The error if the active configuration fails to render with the current objects; otherwise "". */
   readonly render: string;
-  /** Set while that failure is not known to be the configuration's. */
+  /** Set while a validator caused the render error, and the configuration has not been blamed for it. */
   readonly renderCause?: BusEventOf<"RENDER.FAILED">["cause"];
-  /** HAProxy refused the newest render of the serving configuration. */
+  /** HAProxy's error if it rejected the newest render; otherwise "". */
   readonly refusal: string;
 }
 
@@ -67,7 +69,7 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
   }
 }
 
-/** undefined = nothing can be said yet. */
+/** Returns the condition's value, or undefined if there is no result yet. */
 export function verdictOf(state: ConditionState): Verdict | undefined {
   if (state.config?.status !== "True") return state.config;
   if (state.render !== "" && state.renderCause === undefined)
@@ -83,7 +85,7 @@ const cut = (text: string): string => (text.length <= MAX_MESSAGE ? text : `${te
 const liveCondition = (config: HAProxyTemplateConfig): Condition | undefined =>
   config.status?.conditions?.find((condition) => condition.type === "Validated");
 
-/** Whether the object says something else than the book; times do not count. */
+/** Whether the object's condition differs from the wanted one, ignoring timestamps. */
 export function conditionDiffers(state: ConditionState, config: HAProxyTemplateConfig | undefined): boolean {
   const verdict = verdictOf(state);
   if (verdict === undefined || config === undefined || state.generation === 0) return false;
@@ -98,7 +100,7 @@ export function conditionDiffers(state: ConditionState, config: HAProxyTemplateC
   );
 }
 
-/** The status to apply (server-side apply: conditions of others stay). `now` is RFC 3339. */
+/** Builds the status for a server-side apply, which keeps other managers' conditions. `now` is in RFC 3339. */
 export function conditionStatus(state: ConditionState, config: HAProxyTemplateConfig, now: string): unknown {
   const verdict = verdictOf(state);
   if (verdict === undefined) return {};

@@ -1,6 +1,7 @@
 /**
- * The Kubernetes Events that are waiting to be written. A warning is written when it appears, repeated while it stands, and
- * followed by a Normal Event when it is resolved. Warnings with the same object, reason and message are one Event. No I/O.
+ * The Kubernetes Events that are waiting to be written. A warning is written when it appears, repeated while it is
+ * active, and followed by a Normal Event when it is resolved. Warnings with the same object, reason and message are one
+ * Event. It does no I/O.
  */
 import type { EventSubject } from "../../kube/index.ts";
 import { FairQueue, type QueuePosition } from "./fair-queue.ts";
@@ -18,7 +19,7 @@ export interface EventWrite extends Warning, QueuePosition {
   readonly type: "Warning" | "Normal";
 }
 
-/** A namespace with this many waiting Events gets no more Normal ones. Standing warnings are never dropped. */
+/** A namespace with this many waiting Events gets no more Normal ones. Active warnings are never dropped. */
 const MAX_WAITING = 1_000;
 
 const objectKey = ({ apiVersion, kind, namespace, name, uid }: EventSubject): string =>
@@ -35,12 +36,15 @@ function toWrite(kind: EventWrite["kind"], event: Warning): EventWrite {
 export class EventQueue {
   readonly #standing = new Map<string, ReadonlyMap<string, Warning>>();
   readonly #waiting = new FairQueue<EventWrite>();
-  /** Written only while nothing else waits. */
+  /** Repeats of active warnings. They are written only while nothing else waits. */
   readonly #repeats = new FairQueue<EventWrite>();
   /** Called when an empty queue gets work. */
   onQueued = (): void => {};
 
-  /** Sets all standing warnings of a source, and resolves its others with an Event of `resolvedReason`. */
+  /**
+   * Sets the active warnings of a source. Its earlier warnings that are missing get a Normal Event with
+   * `resolvedReason`.
+   */
   state(source: string, warnings: readonly Warning[], resolvedReason = "Resolved"): void {
     const before = this.#standing.get(source);
     if (warnings.length === 0 && before === undefined) return;
@@ -62,7 +66,7 @@ export class EventQueue {
     }
   }
 
-  /** Whether the source has a standing warning. */
+  /** Whether the source has an active warning. */
   stands(source: string): boolean {
     return this.#standing.has(source);
   }
@@ -73,8 +77,8 @@ export class EventQueue {
   }
 
   /**
-   * Discards what the previous leader has reported, and queues the standing warnings, which it may not have reported.
-   * `keepNotes`: no other leader has seen the waiting notes.
+   * Discards the waiting Events, which the previous leader has written, and queues the active warnings, which it may
+   * not have. Set `keepNotes` if no other leader has seen the waiting notes.
    */
   beginTerm(keepNotes: boolean): void {
     this.#repeats.clear();
@@ -82,7 +86,7 @@ export class EventQueue {
     for (const warning of this.#allStanding()) this.#add(toWrite("warning", warning));
   }
 
-  /** Queues every standing warning again, unless the previous round is still being written. */
+  /** Queues every active warning again, unless the previous round is still being written. */
   repeat(): void {
     if (!this.#repeats.isEmpty) return;
     for (const warning of this.#allStanding()) this.#add(toWrite("repeat", warning));

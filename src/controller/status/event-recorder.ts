@@ -36,7 +36,7 @@ export function eventRecorderFeature({
   });
 
   async function recordBatch(signal: AbortSignal): Promise<Batch> {
-    // The deployment of the render that raised a warning goes first.
+    // Yield first, so that the render that raised a warning is deployed before its Event is written.
     await ports.pause();
     let count = 0;
     for (let write = queue.next(); write !== undefined; write = queue.next()) {

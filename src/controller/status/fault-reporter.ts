@@ -17,9 +17,9 @@ export interface FaultReporterDeps {
   readonly subject: () => EventSubject;
   /** `Kind namespace/name` of the configuration object. */
   readonly configName: string;
-  /** Generation that the object's status speaks of already. */
+  /** The `observedGeneration` in the configuration's status. */
   readonly observedGeneration: () => number | undefined;
-  /** A watch that somebody still needs, by its id. */
+  /** Whether the watch with this id is still in use. */
   readonly isWatched: (watch: string) => boolean;
 }
 
@@ -35,7 +35,7 @@ export interface Counters {
   deployments: number;
 }
 
-/** Refusals of publications that last until somebody does something. */
+/** Publishing failures that last until the user fixes something. */
 const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
   "Forbidden",
   "QuotaExceeded",
@@ -94,7 +94,7 @@ export class FaultReporter {
     this.eventQueue.state(`watch:${watch}`, []);
   }
 
-  /** Hears the bus before the charts do. */
+  /** Updates faults and Events from a bus event. Runs before the state machines receive it. */
   note(event: BusEvent): void {
     this.#conditionState = noteEvent(this.#conditionState, event);
     const { faults } = this.#deps;
@@ -168,7 +168,7 @@ export class FaultReporter {
         return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
         this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#conditionState.generation);
-        // The writers of the former term took their troubles with them.
+        // Resolve the write failures of the previous term, whose writers have stopped.
         faults.state("publication", []);
         faults.state("unpublishable", []);
         faults.state("status", []);
@@ -220,7 +220,7 @@ export class FaultReporter {
         return faults.state("status", []);
       case "PUBLICATION.FAILED":
         faults.state("publication", [{ object: "publisher", reason: "PublishFailed", message: event.message }]);
-        // What passes by itself is not worth an Event.
+        // Transient failures get no Event.
         if (LASTING.has(event.reason))
           this.eventQueue.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
         return;
@@ -276,7 +276,7 @@ export class FaultReporter {
   }
 
   readonly #probed = new Set<string>();
-  /** By pod: when the reload that it put off last is due. Applies that wait for the same one share it. */
+  /** When each pod's deferred reload is due. Applies that wait for the same reload count as one. */
   readonly #putOff = new Map<string, string>();
 
   noteApply(record: ApplyRecord): void {
@@ -297,7 +297,7 @@ export class FaultReporter {
     this.#putOff.set(record.pod, record.reloadDue ?? "");
   }
 
-  /** One Event a plan, whichever and however many pods it reloads, unless their reasons differ. */
+  /** Queues one reload Event for a plan, however many pods reload, unless their reasons differ. */
   #tellReload({ planId, reasons }: ApplyRecord): void {
     const message = `HAProxy is reloaded: ${joinedReasons(reasons)}`;
     const rejection = `${planId} ${message}`;
@@ -317,7 +317,10 @@ export class FaultReporter {
     if (!passed) this.counters.checksRefused += 1;
   }
 
-  /** A validator's outage has its own warning, and its rejection counts only once no object is to blame. */
+  /**
+   * Reports a failed render. A validator's outage has its own warning, and its rejection is reported only once no
+   * object is to blame.
+   */
   #reportRenderFailure(): void {
     const { render, renderCause } = this.#conditionState;
     const isReported = render !== "" && renderCause === undefined;

@@ -32,7 +32,7 @@ export function createPublisher({ ports, source, iterations, sessions, plans }: 
   });
   bus.observe("publishing", (event) => {
     publisher.note(event as PublishUpdate);
-    // The plan must be there when its turn comes, whatever is rendered meanwhile.
+    // Pin the plan in the cache until it is published, so that later renders cannot evict it.
     if (event.type === "PLAN.PASSED" || event.type.startsWith("TERM.") || event.type.startsWith("PUBLICATION."))
       plans.hold("publish", publisher.waiting);
   });
