@@ -83,7 +83,7 @@ function upToAMinute(name: string, text: string): number {
   return value;
 }
 
-/** Mutual TLS or HTTP Basic, never both. */
+/** Reads how the agent authenticates the controller: mutual TLS or HTTP Basic, never both. */
 function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEnv): AgentIdentity {
   const { "tls-dir": tlsDir, "tls-client-name": tlsClientName } = flags;
   const isTlsOff = flags["no-tls"];
@@ -142,7 +142,7 @@ Socket and state file paths are relative to the base directory.`,
     if (verb === "drain") {
       const asked =
         paths.drainSocket === undefined ? undefined : await requestAgent(paths.drainSocket, "GET", "/drain");
-      // Without an agent traffic still has to end before HAProxy does.
+      // If no agent responds, drain from this process, because traffic must still finish before HAProxy stops.
       const drained = asked ?? (await drain({ ...timing, ...paths }));
       process.stdout.write(`${JSON.stringify(drained)}\n`);
       return 0;

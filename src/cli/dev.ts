@@ -1,4 +1,4 @@
-/** `haptic dev`: the whole product on this machine. */
+/** `haptic dev`: runs the controller, HAProxy and an embedded Kubernetes API on this machine. */
 import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import {
@@ -46,7 +46,7 @@ const flagSpecs = {
   verbose: { help: "Print the output of all processes" },
 } as const;
 
-/** Leaves the smoke test time to shut down within its 50 s. */
+/** Leaves time to shut down within the smoke test's 50 s budget. */
 const ONCE_LIMIT_MS = 46_000;
 
 function manifestFolder(wanted: string | undefined): string {
@@ -57,7 +57,7 @@ function manifestFolder(wanted: string | undefined): string {
   return folder;
 }
 
-/** Milliseconds since this process began. */
+/** Milliseconds since this process started. */
 function age(): number {
   return performance.now();
 }

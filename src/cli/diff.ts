@@ -95,7 +95,7 @@ async function podOf(flags: Flags): Promise<PodSide | undefined> {
     throw new UsageError("--state and --agent cannot be combined");
   if (flags.state !== undefined) return stateSide(flags.state);
   if (flags.agent === undefined) return undefined;
-  // What stands before an @ could be a password.
+  // The part before an @ could be a password, so do not echo the URL.
   if (flags.agent.includes("@"))
     throw new UsageError(
       "--agent: the URL must not contain credentials",
@@ -161,7 +161,7 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
   return wanted.length > 0 ? wanted : own;
 }
 
-/** As in the controller, a worker that lags behind its pod's files needs a reload. */
+/** Compares two plans. As in the controller, a pod whose HAProxy worker is behind its files needs a reload. */
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
   const options = optionsOf(before, haproxy);
   let diff = diffPlans(now, old, options);

@@ -24,7 +24,7 @@ export const command = defineCommand({
   run: (flags) =>
     withCluster(flags, async (cluster) => {
       const signal = AbortSignal.timeout(flags.timeout);
-      // An unreachable cluster is one error, not one for each check.
+      // Test the connection first, so that an unreachable cluster gives one error instead of one per check.
       await cluster.kube.resources("v1", signal);
       const release = new Release(cluster, { configName: flags["crd-name"], releaseName: flags.release }, signal);
       const report = await diagnose(release);

@@ -1,4 +1,4 @@
-/** `haptic explain`: what HAProxy does with a request, and why. */
+/** `haptic explain`: shows what HAProxy does with a request, and why. */
 import { checkStructure, objectName } from "../config/index.ts";
 import { UsageError } from "../common/errors.ts";
 import { locateHaproxy } from "../haproxy/index.ts";

@@ -43,7 +43,9 @@ const flagSpecs = {
   strict: strictFlag,
 } as const;
 
-/** The Job has a small memory limit, but sees all CPUs of its node. */
+/**
+ * A fixed number of test workers, because the Helm hook's Job has a small memory limit but sees all CPUs of its node.
+ */
 const WORKERS = 4;
 
 function readRelease(flags: FlagValues<typeof flagSpecs>): LoadedFiles {

@@ -22,7 +22,7 @@ function parseStore(text: string): StoreOptions["connection"] {
     port: Number(url.port || 6379),
     db: Number(url.pathname.slice(1)),
     ...(url.username !== "" && { username: decodeURIComponent(url.username) }),
-    // TLS allows no address as a server name.
+    // TLS does not allow an IP address as the server name.
     ...(/^(redis|valkey)s:$/.test(url.protocol) && {
       tls: /^[\d.]+$|^\[/.test(url.hostname) ? {} : { servername: url.hostname },
     }),

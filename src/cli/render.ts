@@ -1,4 +1,4 @@
-/** `haptic render`: a whole configuration, rendered from files without a cluster. */
+/** `haptic render`: renders a whole configuration from files, without a cluster. */
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MAIN_TEMPLATE, PODS_ALIAS } from "../config/index.ts";

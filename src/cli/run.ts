@@ -1,4 +1,4 @@
-/** `haptic run`: the controller, in a cluster or beside one. */
+/** `haptic run`: runs the controller, inside or outside a cluster. */
 import { hostname } from "node:os";
 import { setFlagsFromString } from "node:v8";
 import { pino } from "pino";
@@ -116,7 +116,7 @@ function readLeaseTimes(name: string, text: string): LeaseTimes | undefined {
   return { leaseDuration, renewDeadline, retryPeriod };
 }
 
-/** HTTP Basic needs both of its flags and excludes the TLS flags. */
+/** The Secret for HTTP Basic authentication, if enabled. That needs both of its flags, and excludes the TLS flags. */
 function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boolean): string | undefined {
   if (!isTlsOff) {
     if (name === undefined || name === "") return undefined;
@@ -132,7 +132,7 @@ function chosenSecret(isTlsOff: boolean, name: string | undefined, hasTls: boole
   return name;
 }
 
-/** The API server waits 30 s at most. */
+/** The API server's webhook timeout is at most 30 s. */
 function readAdmissionTimeout(name: string, text: string): number {
   const ms = milliseconds(name, text);
   if (ms > 0 && ms <= 30_000) return ms;

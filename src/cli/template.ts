@@ -1,4 +1,4 @@
-/** `haptic template`: one expression or file of the template language, with values from YAML. For authors and for tests. */
+/** `haptic template`: evaluates one template expression or file, with values from YAML. */
 import { dirname, relative, resolve } from "node:path";
 import { toConfigProblem } from "../config/index.ts";
 import { isMap, readDocuments, readText } from "../manifest/index.ts";
@@ -44,7 +44,7 @@ const NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 interface Input {
   readonly sources: readonly TemplateSource[];
   readonly values: Readonly<Record<string, unknown>>;
-  /** Of the values that are resources, or lists of them. */
+  /** The types of the values that are resources or lists of resources. */
   readonly types: ReadonlyMap<string, { readonly type: ObjectType; readonly list: boolean }>;
 }
 
@@ -165,7 +165,7 @@ export const command = defineCommand({
     try {
       const output = render(set, input);
       if (form === "json") printJson({ ok: true, output });
-      // An expression has no line end of its own; a file's output is what it is.
+      // End an expression's output with a newline. A file's output is printed unchanged.
       else process.stdout.write(flags.expression === undefined || output.endsWith("\n") ? output : `${output}\n`);
       return 0;
     } catch (error) {

@@ -68,7 +68,7 @@ async function validate(flags: Flags, signal: AbortSignal): Promise<number> {
     onWarnings: (more) => warnings.push(...more),
     patterns: flags.test,
     haproxy: flags.haproxy,
-    // A profile follows one render at a time.
+    // Profiling measures one render at a time, so use one worker.
     workers: profile === undefined ? flags.workers : 1,
     keepOutput: flags["dump-rendered"],
     instrumentation: { coverage: executed, ...(profile && { profile }) },
@@ -113,7 +113,7 @@ export const command = defineCommand({
   epilog:
     "Exit codes: 0 no test failed; 1 a test failed, the input is invalid, it has no tests, or --strict found a warning; 2 usage error.",
   async run(flags) {
-    // Standard input blocks, so it is read while Ctrl-C still ends the process.
+    // Reading standard input blocks, so do it before the signal handlers are installed, while Ctrl-C still exits.
     if (flags.file.includes("-") && !flags.watch) readDocuments(["-"]);
     // From here on, a signal first removes the temporary files.
     const stop = new AbortController();

@@ -1,4 +1,4 @@
-/** `haptic version`: what is running, for bug reports. */
+/** `haptic version`: prints version information for bug reports. */
 import manifest from "../../package.json" with { type: "json" };
 import { defineCommand } from "./program/command.ts";
 

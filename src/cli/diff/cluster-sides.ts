@@ -50,7 +50,7 @@ export class ClusterSides {
     return new RenderedSide(name, await this.read(merged, files));
   }
 
-  /** Lists the resources that a configuration watches. */
+  /** Lists the resources that a configuration watches, and loads them into stores. */
   async read(merged: Assembled, files: readonly LoadedObject[] = []): Promise<SideContent> {
     const assembled = await this.#resolve(merged);
     const { spec } = assembled;
@@ -81,7 +81,7 @@ export class ClusterSides {
     }).assembled;
   }
 
-  /** The store applies `fieldSelector`: it may name fields that the API server cannot select by. */
+  /** `fieldSelector` is left to the store, because it may name fields that the API server cannot filter by. */
   async #list({ alias, target, labelSelector, namespaces }: WatchSpec): Promise<readonly KubeObject[]> {
     const { kube, namespace } = this.#cluster;
     const scoped = alias === PODS_ALIAS ? { ...target, namespace } : target;

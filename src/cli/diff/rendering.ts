@@ -1,6 +1,6 @@
 /**
- * Sides of `haptic diff` that are rendered. Where both have the same configuration, the second one is rendered as a controller
- * would: its objects replace those of the first, so that reasons name the objects that changed.
+ * Renders the sides of `haptic diff`. If both have the same configuration, the second is rendered incrementally from
+ * the first, as in the controller, so that reload reasons name the objects that changed.
  */
 import { PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
@@ -16,7 +16,7 @@ import { ofTemplate } from "../output/problems.ts";
 /** One side of the comparison. */
 export interface Side {
   readonly name: string;
-  /** `former` is the other side, already rendered for this version. */
+  /** Renders the plan for an HAProxy version. `former` is the other side, already rendered for that version. */
   readonly plan: (
     haproxy: string,
     external: Record<string, ExternalSource>,
@@ -31,7 +31,7 @@ export interface Side {
 export interface SideContent {
   readonly loaded: Pick<Loaded, "spec" | "sources" | "strippedSnippets">;
   readonly watches: readonly WatchSpec[];
-  /** Filled. */
+  /** Already filled with this side's objects. */
   readonly stores: StoreSet;
   readonly notes?: readonly string[];
   readonly schemas?: Schemas | undefined;
@@ -40,7 +40,7 @@ export interface SideContent {
 const never = new AbortController().signal;
 const idOf = ({ metadata: { namespace = "", name } }: KubeObject): string => `${namespace}/${name}`;
 
-/** A service that has rendered one side, and stores that can become the other's. */
+/** The render service and stores of one side, which the other side can reuse. */
 interface Rendering {
   readonly haproxy: string;
   readonly service: RenderService;

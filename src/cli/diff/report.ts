@@ -32,7 +32,7 @@ export function diffText(diffs: readonly VersionDiff[]): string {
 
 function bodyOf({ verdict, reloads, ops, inPlaceOps, changed, removed }: PlanDiff): string {
   const lines = [WORDS[verdict]];
-  // The words are those of statuses, Events and logs.
+  // Reload reasons use the same wording as in statuses, Events and logs.
   for (const reason of reloads) {
     const hint = describeHint(reason);
     lines.push(`  because ${describeCause(reason)}${hint === "" ? "" : ";"}`);
@@ -58,7 +58,7 @@ function cut(lines: readonly string[]): readonly string[] {
     : [...lines.slice(0, MOST_OPS), `and ${lines.length - MOST_OPS} more; -o json has all`];
 }
 
-/** `server_add      shop_web/web-1 10.0.0.1:80 check` */
+/** Formats an operation: `server_add      shop_web/web-1 10.0.0.1:80 check`. */
 export function opText(op: Op): string {
   const { kind, backend, server, profile, address, port, weight, state, keywords, path, key, value, cert } = op;
   const subject = path ?? (server === undefined ? backend : `${backend}/${server}`) ?? "";

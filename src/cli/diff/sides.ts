@@ -45,7 +45,7 @@ export async function agentSide(options: AgentClientOptions): Promise<PodSide> {
   }
 }
 
-/** The output of `haptic agent state --plan`; `-` = standard input. */
+/** Reads a side from the output of `haptic agent state --plan`. `-` is standard input. */
 export async function stateSide(file: string): Promise<PodSide> {
   let state: Partial<AgentState>;
   try {

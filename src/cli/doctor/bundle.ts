@@ -42,7 +42,7 @@ const describePod = (pod: Pod): object => ({
   }),
 });
 
-/** A part that cannot be read holds the error instead. */
+/** Writes the bundle. A part that cannot be read contains its error instead. */
 export async function writeBundle(path: string, release: Release, report: Report): Promise<void> {
   const parts: Record<string, () => Promise<unknown>> = {
     report: async () => report,

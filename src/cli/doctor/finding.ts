@@ -3,7 +3,7 @@ import type { KubeObject } from "../../stores/index.ts";
 
 export interface Finding {
   readonly severity: "error" | "warning";
-  /** Stable, for scripts. */
+  /** A stable identifier for scripts. */
   readonly code: string;
   readonly object: string;
   readonly message: string;

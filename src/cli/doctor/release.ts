@@ -51,7 +51,7 @@ export class Release {
     return (await ignoreNotFound(this.kube.get(target, name, this.signal))) as T | undefined;
   }
 
-  /** A resource that is not served has no objects. */
+  /** Lists objects by label. Returns none if the cluster does not serve the resource. */
   async list<T = KubeObject>(target: ResourceTarget, labels: Readonly<Record<string, string>> = {}): Promise<T[]> {
     const labelSelector = Object.entries(labels)
       .map(([key, value]) => `${key}=${value}`)
@@ -118,7 +118,7 @@ export class Release {
 
   readonly haproxyPods = once(async () => this.#pods((await this.resolved()).assembled.spec.podSelector?.matchLabels));
 
-  /** Without pods that are terminating or have ended, such as evicted ones. */
+  /** Lists pods, except those that are terminating or have finished, such as evicted ones. */
   async #pods(labels: Readonly<Record<string, string>> | undefined): Promise<Pod[]> {
     return (await this.list<Pod>(this.target("v1", "pods"), labels)).filter(
       ({ metadata, status }) =>

@@ -29,9 +29,9 @@ const CHECKS: Readonly<Record<string, (release: Release) => AsyncIterable<Findin
 const MAX_SHOWN = 10;
 
 export interface Report {
-  /** Complete, and without errors. */
+  /** True if every check finished and none found an error. */
   readonly healthy: boolean;
-  /** Every check ran to its end. */
+  /** True if every check finished. */
   readonly complete: boolean;
   readonly namespace: string;
   readonly checks: readonly string[];
@@ -61,7 +61,7 @@ export async function diagnose(release: Release): Promise<Report> {
   return { healthy, complete, namespace: release.namespace, checks: Object.keys(CHECKS), findings, incomplete };
 }
 
-/** Messages can quote tenants' objects, which must not control the terminal. */
+/** Removes control characters. Messages can quote tenants' objects, which must not inject terminal escapes. */
 const printable = (text: string): string => text.replaceAll(/[^\P{Cc}\n]/gu, " ").replaceAll("\n", "\n    ");
 
 const count = (amount: number, noun: string): string => `${amount} ${noun}${amount === 1 ? "" : "s"}`;

@@ -1,4 +1,4 @@
-/** Reads TLS Secrets. Nothing that is returned contains a key. */
+/** Reads TLS Secrets. The results never contain a private key. */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { Release } from "./release.ts";
 
@@ -7,7 +7,7 @@ export interface TlsSecret {
   /** The leaf first. Empty if the Secret is unusable. */
   readonly chain: readonly X509Certificate[];
   readonly cas: readonly X509Certificate[];
-  /** Why it is unusable. */
+  /** Why the Secret is unusable. */
   readonly problem?: string;
 }
 

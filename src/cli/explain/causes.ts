@@ -1,10 +1,10 @@
-/** Words the cause of a response that HAProxy sent itself, and its fix. */
+/** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
 import { STEP_DESCRIPTIONS } from "./step-descriptions.ts";
 
 export interface Cause {
-  /** Stable. The access log's `reason`, if the request has one. */
+  /** A stable identifier. It equals the access log's `reason`, if the request has one. */
   readonly reason: string;
   readonly message: string;
   readonly fix: string;
@@ -52,7 +52,7 @@ function describeReason(reason: string): Wording {
 }
 
 function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause | undefined {
-  // A stream that is passed through ends at the stub, which does not speak TLS.
+  // A TLS passthrough connection ends at the stub backend, which does not speak TLS. That is not a failure.
   if (log.server !== undefined && log.server !== "<NOSRV>") return undefined;
   if (tls && log.error !== undefined)
     return {
@@ -81,7 +81,7 @@ function withoutRoute({ log }: Observation, hasRules: boolean): Cause {
   };
 }
 
-/** Undefined if the request reaches a pod. */
+/** Returns why the request did not reach a pod, or undefined if it did. */
 export function findCause(
   observed: Observation,
   probe: Probe,
@@ -118,7 +118,7 @@ const CONDITIONS: readonly (readonly [RegExp, string])[] = [
   [/^(split|canary)/, "The route divides its traffic, so another request may get another backend."],
 ];
 
-/** The assumptions behind a result. */
+/** Lists the assumptions on which the result depends, such as a WAF that was not called. */
 export function listConditions({ steps, log }: Observation): string[] {
   const names = [...steps.keys()].map((text) => text.split(",")[0]!);
   const conditions = CONDITIONS.filter(([step]) => names.some((name) => step.test(name))).map(([, text]) => text);

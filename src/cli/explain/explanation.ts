@@ -1,4 +1,4 @@
-/** Sends a request to the private HAProxy, and combines what it did with the render that it runs. */
+/** Sends a request to the sandboxed HAProxy, and explains its behavior from the render that it runs. */
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
@@ -24,14 +24,20 @@ export interface Subject {
 
 interface ExplainedStep extends Omit<Step, "text"> {
   readonly description: string | undefined;
-  /** The status, if this step answered. */
+  /** The HTTP status, if this step sent the response. */
   readonly answered: number | undefined;
-  /** Annotations, filters and sections of policies. Empty for a step from elsewhere in the spec or from a default. */
+  /**
+   * The annotations, filters and policy sections that added the step. Empty if it comes from another field or a
+   * default.
+   */
   readonly sources: readonly string[];
 }
 
 export interface Explanation {
-  /** `forwarded`: a pod answers. `passthrough`: a pod gets the stream. `answered`, `closed`: HAProxy ends the request. */
+  /**
+   * `forwarded`: a pod gets the request. `passthrough`: a pod gets the raw stream. `answered`, `closed`: HAProxy ends
+   * it.
+   */
   readonly outcome: "forwarded" | "passthrough" | "answered" | "closed";
   /** Only for `answered`. */
   readonly status: number | undefined;
@@ -51,16 +57,16 @@ export interface Explanation {
   readonly events: readonly Warning[];
 }
 
-/** Looks past the backends that send the replies of steps or add error pages, which say nothing about the route. */
+/** The route's own backend. Skips the internal backends that only send fixed responses or error pages. */
 function routeBackendOf({ backend, backend_name: chosen, path_match: route }: Observation["log"]): string | undefined {
   if (backend === "annotation_response" || backend === "error_page_reply") return route?.split(":")[1];
   return backend === "error_pages" ? (chosen ?? backend) : backend;
 }
 
-/** Parsed maps are kept for further requests to the same render. */
+/** Caches the parsed maps for further requests to the same render. */
 const routeData = new WeakMap<RenderPlan, RouteData>();
 
-/** Prefers the listener that has a rule for the request, and then the one that knows its host. */
+/** Scores a listener's result: highest if it has a rule for the request, then if it knows the host. */
 function relevance({ log, forwarded }: Observation): number {
   if (log.route_id !== undefined) return log.route_id.endsWith("/default") ? 3 : 4;
   if (forwarded !== undefined) return 3;

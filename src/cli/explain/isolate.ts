@@ -1,4 +1,4 @@
-/** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on socket files in its folder. */
+/** Rewrites haproxy.cfg so that it routes as before, but listens and connects only on Unix sockets in its directory. */
 import { ConfigError } from "../../common/errors.ts";
 import { sectionKeyword } from "../../plan/index.ts";
 
@@ -6,7 +6,7 @@ export interface Bind {
   readonly frontend: string;
   readonly port: number;
   readonly tls: boolean;
-  /** Relative to the folder. */
+  /** Relative to the sandbox directory. */
   readonly socket: string;
 }
 
@@ -17,7 +17,7 @@ export interface Endpoint {
 }
 
 export interface BackendSection {
-  /** In the original haproxy.cfg. */
+  /** The section's line in the original haproxy.cfg. */
   readonly line: number;
   readonly endpoints: Endpoint[];
 }
@@ -32,7 +32,7 @@ export interface IsolatedConfig {
 
 export const PROBE_FILE = "explain-probe.lua";
 export const STUB_SOCKET = "stub.sock";
-/** The stub's response headers, which describe the request that it received. Routes may remove all that start with x-. */
+/** The stub backend's response headers, which echo the request. They avoid the `x-` prefix, which routes may remove. */
 export const STUB_HEADERS = { target: "haptic-explain-target", host: "haptic-explain-host" } as const;
 
 /** Transaction variables of the bundled libraries, which each log record carries. */
@@ -82,12 +82,12 @@ const DROPPED = new RegExp(
     "|load-server-state-from-file|filter (?!comp|decomp|cache|bwlim|fcgi-app)\\S+" +
     "|option (\\S*log\\S*|transparent|external-check)|tcp-request \\S+ (expect-\\S+|attach-srv)" +
     "|http-\\S+ (set-log-level|do-log)|(http-request|tcp-request content) do-resolve\\S*" +
-    // Without the lookup, a request takes the direct path to its pod.
+    // Without the cache lookup, a request goes directly to its pod.
     "|http-request lua.route_cache)( |$)",
 );
 const INTERNAL_SOCKET = /^unix@\$\{HAPTIC_WORKER_SOCKET-[^}]*\}\.[\w-]+$/;
 const WORD = /(?:\\.|"(?:\\.|[^"\\])*"|'[^']*'|[^\s"'\\#])+|#.*/g;
-/** It takes servers out of service until DNS answers. */
+/** This script is not loaded, because it disables servers until DNS responds. */
 const DNS_SCRIPT = /(^|\/)dns-servers\.lua$/;
 
 const unquote = (word: string): string => word.replaceAll(/["']/g, "");
@@ -160,7 +160,7 @@ class Rewriter {
     if (keyword === "lua-load" || keyword === "lua-load-per-thread") {
       if (DNS_SCRIPT.test(first)) return [];
       this.scripts.add(first);
-      // Any of these lines may be the first that a condition lets through.
+      // Load the probe before every script, because `.if` conditions decide which one is loaded first.
       return [`lua-load ${PROBE_FILE}`, `lua-load ${words.slice(1).join(" ")}`];
     }
     const movesSockets = keyword.endsWith("setenv") && !/^(?!HAPTIC_WORKER_SOCKET$)\w+$/.test(first);
@@ -171,7 +171,7 @@ class Rewriter {
     if (keyword === "bind") return this.#bind(words);
     if (keyword === "server" || keyword === "server-template") return [this.#server(keyword, words)];
     if (DROPPED.test(words.slice(0, 4).map(unquote).join(" "))) return [];
-    // The stub has no certificate to verify.
+    // Skip upstream certificate checks, because the stub backend has no certificate.
     if (keyword === "tcp-response" && /gateway_verif(y_san|ied)/.test(words.join(" "))) return [];
     return [
       words

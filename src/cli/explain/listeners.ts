@@ -1,4 +1,4 @@
-/** Finds the ports of the HAProxy pods that a URL's port leads to. */
+/** Finds the HAProxy binds that a URL's port leads to. */
 import { UsageError } from "../../common/errors.ts";
 import type { RenderResult } from "../../render/index.ts";
 import type { Bind } from "./isolate.ts";

@@ -1,4 +1,4 @@
-/** The Lua of the private HAProxy: which scripts may run, and the probe that reports their decisions. */
+/** Lua in the sandboxed HAProxy: decides which scripts may run, and defines the probe that reports their decisions. */
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { packagePath } from "../../common/package-path.ts";

@@ -49,7 +49,7 @@ export function formatExplanation(explanation: Explanation): string {
   return (
     Object.entries(rows)
       .flatMap(([label, value = []]) => [value].flat().map((line, i) => (i === 0 ? `${label}:` : "").padEnd(13) + line))
-      // Objects' text must not control the terminal.
+      // Remove control characters, so that objects cannot inject terminal escapes.
       .map((line) => `${line.replaceAll(/\p{Cc}/gu, " ")}\n`)
       .join("")
   );

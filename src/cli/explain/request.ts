@@ -10,7 +10,7 @@ export function parseHeader(flag: string, text: string): readonly [name: string,
     validateHeaderName(name);
     validateHeaderValue(name, value);
   } catch {
-    // The text may hold a credential.
+    // Do not echo the header, which may contain a credential.
     throw new UsageError(`${flag} requires "NAME: VALUE" without control characters`);
   }
   return [name.toLowerCase(), value];

@@ -1,4 +1,7 @@
-/** Describes the rules of a request's host. HAProxy has chosen the winner; this only words why the others lost. */
+/**
+ * Describes the rules of a request's host. HAProxy picks the matching rule; this file only explains why the others did
+ * not win.
+ */
 import { decodeRoute, patternOf, type RouteData, type Step } from "./route-data.ts";
 import type { Observation } from "./sandbox.ts";
 
@@ -6,7 +9,7 @@ export interface Rule {
   /** KIND/NAMESPACE/NAME/SUFFIX, as in the access log. */
   readonly id: string;
   readonly match: string;
-  /** Why it lost. Absent for the rule that matched. */
+  /** Why the rule was not chosen. Absent for the chosen rule. */
   readonly reason?: string;
 }
 
@@ -45,7 +48,7 @@ function describeCondition(step: Step): string {
 const OTHER_PATH = "the path does not match";
 const PRECEDED = "it matches too, but the chosen rule takes precedence";
 
-/** The rule that matched comes first, then those that nearly did. */
+/** Lists the chosen rule first, then those that nearly matched. */
 export function listRules(data: RouteData, { log, candidates }: Observation, isGateway: boolean): Rule[] {
   const { host = "", host_match: hostKey, path, path_match: winner, route_id: id } = log;
   if (path === undefined || (isGateway && log.gateway_listener_id === undefined)) return [];

@@ -1,4 +1,4 @@
-/** A private HAProxy that runs rendered files with stubbed backends, and reports what it does with a request. */
+/** A sandboxed HAProxy that runs rendered files with stub backends, and reports what it does with a request. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
@@ -23,7 +23,7 @@ export interface Probe {
   /** The server name of the TLS handshake. */
   readonly hostname: string;
   readonly method: string;
-  /** Sent as written. */
+  /** The request target, sent without normalization. */
   readonly target: string;
   /** Includes Host. */
   readonly headers: Readonly<Record<string, string | string[]>>;
@@ -40,15 +40,15 @@ export interface Observation {
   readonly forwarded: { readonly host: string; readonly target: string } | undefined;
   readonly certificate: Certificate | undefined;
   readonly log: Readonly<Partial<Record<LogField, string>>>;
-  /** Encoded steps that ran in Lua, with the status of their reply or 0. */
+  /** The encoded route steps that ran in Lua, each with the status of its response, or 0 if it sent none. */
   readonly steps: ReadonlyMap<string, number>;
-  /** Evaluated candidates by id, with the encoded condition that failed, if any. */
+  /** The candidate rules that were evaluated, by ID, each with the encoded condition that failed, if any. */
   readonly candidates: ReadonlyMap<string, string | undefined>;
 }
 
 export interface Sandbox {
   readonly config: IsolatedConfig;
-  /** One request at a time. */
+  /** Sends a request. Calls must not overlap. */
   send(bind: Bind, probe: Probe): Promise<Observation>;
   close(): Promise<void>;
 }
@@ -81,7 +81,7 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
     const forwarded = received === undefined ? undefined : { host: String(host), target: String(received) };
     return { status: response.statusCode, location: response.headers.location, forwarded, fingerprint };
   } catch {
-    // HAProxy's log record tells why.
+    // There was no response. HAProxy's log record has the reason.
     return { status: undefined, location: undefined, forwarded: undefined, fingerprint };
   } finally {
     socket.destroy();
@@ -165,7 +165,7 @@ export async function startSandbox(plan: RenderPlan, binary: string, runLua: boo
       "Check the configuration with `haptic render --check`.",
     );
   };
-  // The stub is the last listener.
+  // HAProxy binds the stub's socket last, so it is ready once that exists.
   while (!existsSync(join(directory, STUB_SOCKET))) await sleep(POLL_MS).then(assertRunning);
 
   let requests = 0;

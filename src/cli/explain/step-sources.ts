@@ -28,7 +28,7 @@ export interface RouteObjects {
   /** KIND/NAMESPACE/NAME/SUFFIX. For Gateway API, the suffix is the rule's position. */
   readonly id: string;
   readonly owner: KubeObject;
-  /** The objects whose annotations apply, including the owner. */
+  /** The objects whose annotations apply to the route, including its owner. */
   readonly layers: readonly KubeObject[];
   readonly policies: readonly KubeObject[];
 }
@@ -94,15 +94,15 @@ function sectionsOf(policy: KubeObject): Setting[] {
 }
 
 /**
- * Returns the sources by encoded step. Removing a required setting can close the route and change every step, so a step
- * belongs to the settings that change the fewest.
+ * Returns the settings behind each encoded step. Removing a required setting can disable the route and change every
+ * step, so a step is attributed to the settings whose removal changes the fewest.
  */
 export async function findStepSources(
   data: RouteData,
   { id, owner, layers, policies }: RouteObjects,
   renderWith: RenderWith,
 ): Promise<Map<string, string[]>> {
-  // Two sources can add equal steps, so they are counted.
+  // Two settings can add identical steps, so compare how often each step occurs.
   const group = (each: RouteData) => Map.groupBy(each.stepsOfRoute(id), ({ text }) => text);
   const steps = group(data);
   if (steps.size === 0) return new Map();

@@ -10,7 +10,7 @@ import { ofTemplate } from "../output/problems.ts";
 import { shortenPath } from "../render/explain-lines.ts";
 import type { Subject } from "./explanation.ts";
 
-/** Throws InputError. */
+/** Throws InputError if the configuration does not render. */
 export async function renderSubject(
   { loaded, watches, stores: filled, schemas }: SideContent,
   haproxy: LocatedHaproxy,

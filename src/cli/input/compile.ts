@@ -3,7 +3,7 @@ import { compileConfiguration, type RenderProgram, type RenderServiceOptions } f
 import { InputError } from "../output/errors.ts";
 import { ofTemplate } from "../output/problems.ts";
 
-/** Throws InputError. */
+/** Throws InputError if the templates do not compile. */
 export async function compile(
   templates: Parameters<typeof compileConfiguration>[0] & Pick<RenderServiceOptions, "locateSetting">,
   options: Partial<RenderServiceOptions> = {},

@@ -64,7 +64,7 @@ export interface Loaded extends Templates {
 
 const isMember = ({ object }: LoadedObject): boolean => object.kind === CONFIG_KIND || object.kind === LIBRARY_KIND;
 
-/** `owner` is an object name as `objectName` prints it. */
+/** Finds the file position of an object's field. `owner` is the object's name as `objectName` prints it. */
 export function locateField(
   members: readonly LoadedObject[],
   owner: string | undefined,
@@ -113,7 +113,9 @@ function findConfig(objects: readonly LoadedObject[]): LoadedObject | undefined 
   throw new InputError([ofFile(second.position.file, message, second.position.line)]);
 }
 
-/** Runs before defaulting, because defaults would override the libraries' watch settings. */
+/**
+ * Merges the bundled libraries. This must run before defaulting, because defaults would override their watch settings.
+ */
 function addBundled(
   members: readonly LoadedObject[],
   names: readonly string[],

@@ -15,7 +15,7 @@ import { guessPlurals, type OfflineApi } from "./schemas.ts";
 
 export interface FilledStores {
   readonly stores: StoreSet;
-  /** Objects that no store holds: one line per reason. */
+  /** Describes the objects that were not put into any store, one line per reason. */
   readonly notes: readonly string[];
 }
 
@@ -67,7 +67,7 @@ function withScope(object: KubeObject, watches: readonly WatchSpec[], options: F
   return { ...object, metadata: namespaced ? { ...metadata, namespace: namespace ?? options.namespace } : metadata };
 }
 
-/** Returns the reason if the store does not take the object. */
+/** Adds an object to a watch's store. Returns the reason if the watch does not match it or cannot index it. */
 function insert(object: KubeObject, watch: WatchSpec, store: ObjectStore): string | undefined {
   const entry = `spec.watchedResources.${watch.alias}`;
   if (object.apiVersion !== watch.target.apiVersion)

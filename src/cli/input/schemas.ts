@@ -1,4 +1,4 @@
-/** What is known about resources without a cluster: built-in kinds, CRDs among the input files, and `--schema-dir`. */
+/** Resource schemas for commands without a cluster: built-in kinds, CRDs among the input files, and `--schema-dir`. */
 import {
   type ApiCatalog,
   candidateVersions,
@@ -30,7 +30,7 @@ export function guessPlurals(kind: string): string[] {
   return [name, `${name}s`, `${name}es`, `${name.slice(0, -1)}ies`];
 }
 
-/** Throws InputError. */
+/** Throws InputError if a schema file is invalid. */
 export function loadOfflineApi(
   { schemaDirs = [], clusterSchemas }: SchemaSources,
   objects: readonly KubeObject[] = [],
@@ -57,7 +57,7 @@ export function loadOfflineApi(
       const assumed = Object.values(
         schemaDirs.length > 0 || clusterSchemas !== undefined ? {} : (spec.watchedResources ?? {}),
       ).filter((entry) => !candidateVersions(entry).some((version) => schemas.serves(version, entry.resources)));
-      // It is served in the candidate versions that the files use, or else in all of them.
+      // Assume that it is served in the versions that the input objects use, or else in all candidate versions.
       const versionsOf = (entry: WatchedResource): readonly string[] => {
         const used = candidateVersions(entry).filter((version) =>
           objects.some(

@@ -15,7 +15,7 @@ import type { SettingOrigin } from "../../render/index.ts";
 const settingsOf = (spec: Pick<HAProxyTemplateConfigSpec, "templatingSettings"> | undefined): JsonMap =>
   (spec?.templatingSettings?.extraContext ?? {}) as JsonMap;
 
-/** `path` is dotted. The user may have written the setting under another name. */
+/** `path` is dotted. The user may have written the setting under a former name. */
 export function locateSetting(
   members: readonly LoadedObject[],
   merged: HAProxyTemplateConfigSpec,

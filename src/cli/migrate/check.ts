@@ -39,11 +39,13 @@ function loadWithRules(
 interface Rendered {
   readonly result: RenderResult;
   readonly warnings: readonly string[];
-  /** Why a subject failed to render, by subject. */
+  /** The render errors of the checked objects, by object. */
   readonly failures: ReadonlyMap<string, string>;
 }
 
-/** Throws if anything but a subject fails to render: the lack of its Events would look like a pass. */
+/**
+ * Throws if anything other than a checked object fails to render, because its missing Events would look like a pass.
+ */
 async function render(loaded: Loaded, { subject }: Rules): Promise<Rendered> {
   const { stores, warnings } = loadStores(loaded);
   const snapshot = stores.snapshot();

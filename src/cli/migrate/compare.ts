@@ -16,7 +16,7 @@ interface Result {
 }
 
 export interface Comparison {
-  /** The worst come first. */
+  /** Sorted with the worst first. */
   readonly differences: readonly Result[];
   /** The number of requests with each verdict. */
   readonly summary: Readonly<Record<string, number>>;
@@ -34,9 +34,9 @@ const differingFields = (a: Outcome, b: Outcome): string[] =>
 
 function classify(before: Outcome, after: Outcome, url: string, fields: readonly string[]): Verdict {
   if (before.status === "timeout") return "unverified";
-  // A redirect counts as a refusal, because it may lead to a sign-in page or to HTTPS.
+  // A redirect counts as a denial, because it may lead to a sign-in page or to HTTPS.
   if (/^([34]|closed)/.test(before.status) && after.status.startsWith("2")) return "exposed";
-  // These may come from the application, which the old proxy did not let the request reach.
+  // A redirect, 404 or 405 may come from the application, which the old proxy did not let the request reach.
   const isUpgrade = after["location"] === url.replace(/^http:/, "https:");
   if (/^(40[13]|closed)/.test(before.status) && /^(3|40[45])/.test(after.status) && !isUpgrade) return "exposed";
   if (/^[23]/.test(before.status) && !/^[23]/.test(after.status)) return "blocked";
@@ -46,7 +46,9 @@ function classify(before: Outcome, after: Outcome, url: string, fields: readonly
   return /^[234]/.test(before.status) ? "same" : "unverified";
 }
 
-/** Sign-in redirects carry a new state or nonce each time. */
+/**
+ * Ignores fields that differ between two requests to the old proxy, such as the state or nonce of a sign-in redirect.
+ */
 function withoutVaryingFields(fields: readonly string[], first: Outcome, second: Outcome, after: Outcome): string[] {
   const stablePart = (text: string | undefined): string | undefined => text?.replace(/(\?|nonce).*/s, "");
   return fields.filter(

@@ -55,7 +55,10 @@ export function applyEvents(
   return [...new Map(findings.map((finding) => [JSON.stringify(finding), finding])).values()];
 }
 
-/** The controller would reject the subject. It cannot be accepted, because its other findings are incomplete. */
+/**
+ * The finding for an object that fails to render. `--accept` cannot waive it, because the object's other findings are
+ * incomplete.
+ */
 export const renderFailure = (subject: Subject, problem: string): Finding => ({
   object: describeObject(subject),
   key: "RenderFailed",
@@ -65,7 +68,10 @@ export const renderFailure = (subject: Subject, problem: string): Finding => ({
   message: `It cannot be rendered, so its values were not checked. Split it into smaller objects. Cause: ${problem}`,
 });
 
-/** A disabled library reads nothing, so it cannot fail closed either. */
+/**
+ * Marks a finding as lost if its library is disabled. A disabled library ignores the annotation, so it cannot fail
+ * closed.
+ */
 export function applyLibraries(finding: Finding, enabled: readonly string[]): Finding {
   const { library, security } = finding;
   if (library === undefined || enabled.includes(library)) return finding;

@@ -22,7 +22,9 @@ function formatValues(title: string, values: object): string[] {
   return Object.keys(values).length === 0 ? [] : [`# ${title}`, ...formatYaml(values).split("\n")];
 }
 
-/** The Helm values, below comments that name the controller settings that they do not carry over. */
+/**
+ * Formats the Helm values, preceded by comments that list the old controller's settings that they cannot carry over.
+ */
 export function formatHelmValues({ objects, helmValues, notes }: Report): string {
   const omitted = objects
     .filter((subject) => subject.class === undefined)

@@ -17,13 +17,13 @@ export function loadRules(): Rules {
   return { ...rules, spec: mergeAll([rules.spec, ...rules.include.map(read)]) };
 }
 
-/** `namespace` applies to objects that have none. Throws InputError for a subject that could not be checked. */
+/** `namespace` applies to objects that have none. Throws InputError for an object that cannot be checked. */
 export function fromFiles(files: LoadedFiles, { subject, references }: Rules, namespace = "default"): Input {
   const known = [subject, ...references];
   const objects = files.objects.filter(({ object }) => known.some(({ kind }) => kind === object.kind));
   const misspelled = files.objects.flatMap((loaded) => {
     const { apiVersion, kind } = loaded.object;
-    // The same API version has other kinds too, so only a near miss counts.
+    // An API version has other valid kinds too, so only a near miss counts as a typo.
     const isMeant = (other: Rules["subject"]): boolean =>
       other.kind !== kind &&
       (other.kind.toLowerCase() === kind.toLowerCase() ||
@@ -53,7 +53,7 @@ export function fromFiles(files: LoadedFiles, { subject, references }: Rules, na
   };
 }
 
-/** Lists one namespace, or all. Only the permission to list the subjects is required. */
+/** Reads one namespace, or all. Only listing the checked objects must be permitted; referenced kinds are optional. */
 export async function fromCluster(
   kube: KubeClient,
   { subject, references }: Rules,

@@ -55,7 +55,7 @@ export async function assertReachable({ host, ports }: Address, scheme: Scheme):
 
 function summarize({ statusCode, headers, socket }: IncomingMessage, host: string): Outcome {
   const fields = Object.entries(headers).filter(([name]) => COMPARED_HEADERS.test(name));
-  // The proxies' own error pages differ in type.
+  // Compare the content type only for 200, because the two proxies' error pages have different types.
   if (statusCode === 200) fields.push(["content-type", headers["content-type"] ?? ""]);
   if (socket instanceof TLSSocket) {
     const coversHost = socket.getPeerX509Certificate()?.checkHost(host) !== undefined;
@@ -73,7 +73,7 @@ export async function replay(address: Address, scheme: Scheme, probe: Probe): Pr
     host: address.host,
     port: address.ports[scheme],
     servername: isIP(probe.host) === 0 ? probe.host : "",
-    // The certificate is compared instead, and the request carries no credentials.
+    // Skipping verification is safe: the certificates are compared, and the request carries no credentials.
     rejectUnauthorized: false,
     agent: false,
     method: probe.method,

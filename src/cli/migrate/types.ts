@@ -31,7 +31,7 @@ export interface Input extends LoadedFiles {
 }
 
 export interface Finding {
-  /** `KIND NAMESPACE/NAME` of the subject, or of an object that it refers to. */
+  /** `KIND NAMESPACE/NAME` of the checked object, or of an object that it refers to. */
   readonly object: string;
   /** An annotation, a field or an Event reason. */
   readonly key: string;
@@ -43,7 +43,7 @@ export interface Finding {
   readonly impact?: "exposed" | "blocked";
   /** The paths of the suggested Helm values that carry a controller setting over. */
   readonly helmValues?: readonly string[];
-  /** Named by `--accept`. */
+  /** Set if `--accept` names this finding. */
   readonly accepted?: true;
 }
 
@@ -65,13 +65,13 @@ export interface Translation {
 
 /** A request that `--compare` sends to both proxies. */
 export interface Probe {
-  /** The subject that it was derived from. */
+  /** The object that the request was derived from. */
   readonly object: string;
   readonly host: string;
   readonly method: "GET" | "HEAD" | "OPTIONS";
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** An unusual spelling of a path. It is reported only if it gets past a guard. */
+  /** An unusual spelling of a path. It is reported only if it bypasses access control. */
   readonly guardOnly?: true;
 }
 

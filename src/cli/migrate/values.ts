@@ -50,7 +50,7 @@ export function extraContextOf(values: object): object {
 export const nestValues = ({ values }: Translation): object =>
   mergeAll(Object.entries(values).map(([path, value]) => nest(path, value)));
 
-/** A controller setting is carried over only if the user's values keep what was suggested for it. */
+/** Downgrades a finding about a controller setting if the user's Helm values differ from the suggested ones. */
 export function applyValues(finding: Finding, suggested: Translation, settings: Settings): Finding {
   const values = settings.values ?? nest(CONTEXT, settings.extraContext);
   const changed = finding.helmValues?.filter((path) => !includes(get(values, path), suggested.values[path])) ?? [];
@@ -64,7 +64,9 @@ export function applyValues(finding: Finding, suggested: Translation, settings: 
   };
 }
 
-/** Lists of objects, such as manifests and ports, may have further items. */
+/**
+ * Whether `actual` contains `expected`. Maps, and lists of objects such as manifests and ports, may have extra entries.
+ */
 function includes(actual: unknown, expected: unknown): boolean {
   if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isMap))
     return expected.every((item) => actual.some((other) => includes(other, item)));

@@ -2,7 +2,7 @@
 import { HapticError } from "../../common/errors.ts";
 import { printJson } from "./print.ts";
 
-/** Invalid input files or templates. Each problem has its text for terminals and more members for `-o json`. */
+/** Invalid input files or templates. Each problem has a `text` for terminals, and more fields for `-o json`. */
 export class InputError extends Error {
   readonly problems: readonly { readonly text: string }[];
 

@@ -9,7 +9,10 @@ import { isMap } from "../../manifest/index.ts";
 import { sameJson } from "../../stores/index.ts";
 import { mergeContext } from "../../validation/index.ts";
 
-/** An inlined test no longer belongs to a library, so it states the defaults and the mock that isolation gave it. */
+/**
+ * Inlines the libraries' isolated tests. Each gets explicit copies of the defaults and the HTTP mock that it had in its
+ * library.
+ */
 function inlineIsolatedTests({ spec, isolatedTests: { names, defaults } }: Assembled): Record<string, ValidationTest> {
   const { extraContext = {}, testExtraContext } = spec.templatingSettings ?? {};
   const overridden = Object.keys(defaults).filter(

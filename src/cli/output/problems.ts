@@ -17,9 +17,9 @@ export interface ReportedProblem {
   readonly column?: number;
   readonly file?: string;
   readonly fileLine?: number;
-  /** The template's line, whole. */
+  /** The full text of the template line. */
   readonly sourceLine?: string;
-  /** The object whose text of the same name this one overrides. */
+  /** The object whose template of the same name this one overrides. */
   readonly overrode?: string;
   readonly chain?: readonly string[];
   readonly text: string;

@@ -4,7 +4,7 @@ import { say } from "./print.ts";
 
 const MAX_LISTED = 20;
 
-/** Names the other files in an output directory, two levels deep. They may be the user's, so they are not deleted. */
+/** Warns about other files in an output directory, two levels deep. They may be the user's, so they are not deleted. */
 export function warnAboutStaleFiles(directory: string, written: readonly string[]): void {
   const current = new Set(written);
   const stale = globSync(["*", "*/*"], { cwd: directory, withFileTypes: true })

@@ -9,7 +9,7 @@ import { packagePath } from "../../common/package-path.ts";
 const readFolder = (folder: string): Map<string, Buffer> =>
   new Map(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name))]));
 
-/** The package has the page bundled. A checkout bundles it at each start, which takes a fraction of a second. */
+/** Reads the bundled page. In a source checkout it is bundled at each start, which takes a fraction of a second. */
 export async function readPage(): Promise<ReadonlyMap<string, Buffer>> {
   if (!import.meta.filename.endsWith(".ts")) return readFolder(packagePath("dist/playground"));
   const folder = mkdtempSync(join(tmpdir(), "haptic-playground-"));

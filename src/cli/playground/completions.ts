@@ -51,7 +51,7 @@ function shapeOfValues(values: readonly unknown[]): Shape {
   };
 }
 
-/** Without a schema, the fields are those of the objects in the files. */
+/** The fields of a watched resource: from its schema, or else from the objects in the files. */
 function shapeOfResource({ spec, schemas, resources }: Loaded, alias: string): Shape | undefined {
   const type = resourceTypes(spec, schemas).get(alias);
   if (type !== undefined) return shapeOfType(type);
@@ -77,7 +77,7 @@ function shapeOfName(name: string, before: string, loaded: Loaded, depth: number
   const declared = [...before.matchAll(declarations)].at(-1);
   if (declared !== undefined) return shapeOfChain(declared[1]!, before.slice(0, declared.index), loaded, depth + 1);
   if (name === "item") return shapeOfResource(loaded, [...before.matchAll(/\bsource: *(\w+)/g)].at(-1)?.[1] ?? "");
-  // Extension points pass objects under the singular of their store's name.
+  // Extension points pass an object in a variable named after its store's singular, such as `ingress`.
   const alias = guessPlurals(name).find((plural) => Object.hasOwn(loaded.spec.watchedResources ?? {}, plural));
   return alias === undefined ? undefined : shapeOfResource(loaded, alias);
 }

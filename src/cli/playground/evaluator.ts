@@ -106,10 +106,10 @@ export class Evaluator {
   readonly #version: string;
   readonly #spawner = createSpawner();
   readonly #checker: Checker | undefined;
-  /** By the watched resources and their schemas. */
+  /** Compile caches, keyed by the watched resources and their schemas. */
   readonly #caches = new LRUCache<string, CompileCache>({ max: 4 });
   readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
-  /** A checker runs one check at a time. */
+  /** Serializes checks, because a checker runs only one at a time. */
   #lastCheck: Promise<unknown> = Promise.resolve();
   #lastLoaded: Loaded | undefined;
 

@@ -4,7 +4,7 @@ import { InputError } from "../output/errors.ts";
 import type { ReportedProblem } from "../output/problems.ts";
 import type { Position, Problem, SourceFile } from "./protocol.ts";
 
-/** A mistake in the user's call of a library is reported inside the library, so the user's own call is preferred. */
+/** An error in a call to a library is located inside the library, so find the call in the user's own files. */
 function findCall(chain: readonly string[], files: readonly SourceFile[]): Position | undefined {
   const calls = chain.flatMap((step) => {
     const [, file, line] = /\((.+):(\d+)\)$/.exec(step) ?? [];
@@ -30,7 +30,7 @@ export function toProblem(
   return { severity, message, text, position, excerpt: sourceLine && [...sourceLine].slice(column - 1).join("") };
 }
 
-/** Throws the error again unless the user's input caused it. */
+/** Converts an error in the user's input to problems. Any other error is rethrown. */
 export function problemsOf(error: unknown, files: readonly SourceFile[]): Problem[] {
   if (error instanceof InputError)
     return error.problems.map((each) => toProblem(each as ReportedProblem, "error", files));

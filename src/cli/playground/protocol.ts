@@ -22,7 +22,7 @@ export interface Problem {
   /** The message with its context, as the command line prints it. */
   readonly text: string;
   readonly position?: Position | undefined;
-  /** The template's text from the mistake to the end of its line. */
+  /** The template's text from the error to the end of its line. */
   readonly excerpt?: string | undefined;
 }
 

@@ -102,7 +102,7 @@ async function streamEvaluation(
   const input = { files: toFiles(files), baseline: toFiles(baseline), withBundledTests: withBundledTests === true };
   for await (const update of evaluator.evaluate(input, closed.signal)) {
     if (!response.headersSent) response.writeHead(200, { ...HEADERS, "content-type": "application/x-ndjson" });
-    // Waiting lets the update leave before the next step takes the event loop.
+    // Wait for the write, so that the update is sent before the next step blocks the event loop.
     await new Promise((done) => response.write(`${JSON.stringify(update)}\n`, done));
   }
   response.end();

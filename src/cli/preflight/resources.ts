@@ -34,7 +34,7 @@ export async function checkResources(
     outcome,
     verdict: result && (await check([...result.plan.files.values()], haproxy)),
     warnings: warnings.filter((warning) => !loaded.warnings.includes(warning)),
-    // The release's own Deployments and roles are among the objects.
+    // The input includes the release's own Deployments and roles, so omit the notes about unwatched objects.
     notes: [...notes.filter((note) => !note.includes("not watched by the configuration")), ...httpNotes],
     files: [],
     objects: [],

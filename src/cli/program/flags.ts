@@ -34,7 +34,7 @@ export const libraryFlag = {
   help: "Add the default bundled libraries and this one; `default` adds only the default set",
 } as const;
 
-/** The relay's own default port is 8080 on all addresses, which HAProxy needs under `haptic dev`. */
+/** Not the relay's default port 8080, which HAProxy needs under `haptic dev`. */
 const RELAY_URL = "ws://localhost:8090";
 
 export const inspectFlag = {

@@ -13,7 +13,7 @@ export function endAtSignals(): void {
   for (const name of NAMES) process.on(name, endAtOnce);
 }
 
-/** Resolves with the name of the first signal that asks this process to end; later ones change nothing. */
+/** Resolves with the name of the first stop signal. Later signals are ignored. */
 export function stopSignal(): Promise<NodeJS.Signals> {
   return new Promise((resolve) => {
     for (const name of NAMES) {

@@ -4,7 +4,7 @@ import { packagePath } from "../../common/package-path.ts";
 import type { ExplainedFile } from "../../render/index.ts";
 import type { ExplainedLine } from "../../templating/index.ts";
 
-/** Files of the bundled libraries are shown from the library's folder on. */
+/** Shortens a bundled library file's path to `libraries/…`. */
 export function shortenPath(file: string): string {
   const inside = relative(packagePath("charts/haptic/charts"), file);
   return isAbsolute(file) && inside.startsWith("libraries/") ? inside : file;

@@ -1,4 +1,7 @@
-/** Reduces an explanation to what the debug port may show: the status, and facts that the route table has too. */
+/**
+ * Reduces an explanation to the fields that the debug port may show: the status, and facts that the route table also
+ * shows.
+ */
 import type { RenderPlan } from "../../plan/index.ts";
 import type { Cause } from "../explain/causes.ts";
 import type { Explanation } from "../explain/explanation.ts";
@@ -9,7 +12,7 @@ import type { ObjectWarnings } from "./warnings.ts";
 const MAX_OTHER_RULES = 10;
 
 function describeCause({ reason, message, fix }: Cause): Cause {
-  // The location can hold a token, and the route's guards may keep it from clients.
+  // Hide the redirect location. It can contain a token that the route's access control keeps from clients.
   if (message.startsWith("HAProxy redirects"))
     return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
   if (reason === "address_denied")

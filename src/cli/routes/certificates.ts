@@ -14,7 +14,7 @@ interface Details {
   readonly notAfter: string;
 }
 
-/** An unchanged file is the same object in the next plan. */
+/** Caches parsed certificates. An unchanged file is the same object in the next plan, so it stays cached. */
 const parsed = new WeakMap<PlanFile, Details | undefined>();
 
 function parse(file: PlanFile): Details | undefined {
@@ -43,7 +43,7 @@ export async function indexCertificates(plan: RenderPlan): Promise<FindCertifica
     if (file.kind === "crtlist") lists.push(file);
     else files.set(baseName(file.path), file);
   });
-  /** By `POD PORT|FILTER`. */
+  /** Certificate files by `POD_PORT|SNI_FILTER`. */
   const offered = new Map<string, PlanFile | undefined>();
   for (const list of lists) {
     const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(list.path))?.[1] ?? "";

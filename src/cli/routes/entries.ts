@@ -21,7 +21,9 @@ type Listeners = ReadonlyMap<string, RouteEntry["listener"]>;
 
 const toHost = (key: string): string => key.replace(/^\./, "*.");
 
-/** Keys are HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH. Undefined for the copy that gRPC calls look up. */
+/**
+ * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH. Returns undefined for the duplicate entries for gRPC.
+ */
 function locate(key: string, match: Location["match"], listeners: Listeners): Location | undefined {
   const [, copy, mark, scope, id, rest = ""] = /^(grpc\|)?([=~]?)([^|/]*)\|([\da-f]{24})(\/.*)?$/.exec(key) ?? [];
   if (copy !== undefined) return undefined;

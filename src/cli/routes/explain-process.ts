@@ -41,7 +41,7 @@ function describeFailure(error: unknown): JobResult {
   };
 }
 
-// Exiting ends the private HAProxy too.
+// Exiting also stops the sandboxed HAProxy.
 process.once("disconnect", () => process.exit());
 process.on("message", async (message: FilePart | Job) => {
   if ("bytes" in message) parts.push(message);

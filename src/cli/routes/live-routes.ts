@@ -1,4 +1,7 @@
-/** The data of the live page's Routes view. Both kinds of request are computed on demand, within a share of the time. */
+/**
+ * Serves the live page's Routes view. The table and explanations are computed on demand, and limited to a fraction of
+ * the time.
+ */
 import type { DeployedRender } from "../../controller/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "../../observe/index.ts";
@@ -25,14 +28,14 @@ interface Snapshot {
   readonly effects: RenderEffects | undefined;
   readonly table: RouteTable;
   readonly key: string;
-  /** It serves until then even if it is outdated. */
+  /** Until this time, the snapshot is served even if it is outdated. */
   readonly keptUntil: number;
 }
 
 const TIME_LIMIT_MS = 30_000;
-/** On average, explanations run for at most this share of the time. One time limit's worth can be used at once. */
+/** On average, explanations run for at most this fraction of the time. A burst may use one full time limit. */
 const EXPLAIN_SHARE = 0.2;
-/** The same for rebuilding the table while plans keep changing. */
+/** While plans keep changing, rebuilding the table takes at most this fraction of the time. */
 const TABLE_SHARE = 0.1;
 const MAX_STALE_MS = 30_000;
 const IDLE_MS = 60_000;
@@ -43,7 +46,9 @@ const CLIENT = "192.0.2.1";
 
 const NO_PLAN = failure(503, "This controller has not rendered a configuration yet.", "The overview shows its faults.");
 
-/** A request without headers, query or a choice of client, since each of them can be a credential. */
+/**
+ * Builds the request to explain. It has no headers, query or chosen client address, because each can be a credential.
+ */
 function toProbe({ url, method }: ExplainQuery): Job["probe"] {
   if (url.length > MAX_URL_LENGTH) throw new UsageError(`the URL has more than ${MAX_URL_LENGTH} characters`);
   if (!METHODS.includes(method)) throw new UsageError(`the method must be one of ${METHODS.join(", ")}`);
@@ -52,7 +57,7 @@ function toProbe({ url, method }: ExplainQuery): Job["probe"] {
   return parseRequest(text, { request: method, header: [], client: CLIENT });
 }
 
-/** Only the ports and owners of rendered objects, which may be Secrets. */
+/** Keeps only the ports and metadata of rendered objects, because the objects may be Secrets. */
 function listPortOwners(effects: RenderEffects | undefined): Job["resources"] {
   return (effects?.resources.values() ?? []).flatMap(({ object: { apiVersion, kind, metadata, spec }, ...rest }) => {
     const { ports } = (spec ?? {}) as { ports?: unknown };
@@ -67,7 +72,7 @@ export class LiveRoutes implements RouteSource {
   #building: Promise<Snapshot> | undefined;
   #release: NodeJS.Timeout | undefined;
   #explaining: Promise<RouteReply> | undefined;
-  /** When the time that explanations have used is earned back. */
+  /** The time at which the rate limit has recovered from all explanations so far. */
   #repaidAt = 0;
 
   constructor(options: LiveRoutesOptions) {
@@ -130,10 +135,10 @@ export class LiveRoutes implements RouteSource {
     const { current, now } = this.#options;
     const render = current();
     if (render === undefined) return undefined;
-    // The snapshot would keep an old plan in memory.
+    // Drop an idle snapshot, which would otherwise keep an old plan in memory.
     this.#release ??= setTimeout(() => (this.#snapshot = undefined), IDLE_MS).unref();
     this.#release.refresh();
-    // The hour, because certificates age.
+    // The key includes the hour, so that the certificates' remaining days are refreshed.
     const key = [render.plan.id, render.state, render.faults.length, Math.floor(now() / HOUR_MS)].join();
     const known = this.#snapshot;
     const isCurrent = known?.key === key && known.render.inputs === render.inputs;

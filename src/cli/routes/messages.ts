@@ -1,4 +1,4 @@
-/** What the controller and the process that explains one request send each other. */
+/** The IPC messages between the controller and the process that explains one request. */
 import type { FileKind } from "../../plan/index.ts";
 import type { RenderedResource } from "../../render/types.ts";
 import type { Explanation } from "../explain/explanation.ts";
@@ -12,7 +12,7 @@ export interface FilePart {
   readonly bytes: Uint8Array;
 }
 
-/** Follows the last part. */
+/** Sent after the last FilePart. */
 export interface Job {
   readonly probe: Probe & { readonly port: number };
   readonly haproxy: string;

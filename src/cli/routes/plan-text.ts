@@ -1,10 +1,10 @@
-/** Reads a plan's files inside the controller, without holding up its event loop. */
+/** Reads a plan's files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
 import type { PlanFile } from "../../plan/index.ts";
 
 const SLICE_MS = 4;
 
-/** Iterates in slices, between which other work runs. The time that the loop's body takes counts. */
+/** Calls `visit` for each item, and yields to the event loop after each time slice. */
 export async function forEachSliced<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
   let began = performance.now();
   for (const item of items) {
@@ -17,10 +17,10 @@ export async function forEachSliced<T>(items: Iterable<T>, visit: (item: T) => v
 
 export const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
 
-/** The first word and the rest of each line of a map or crt-list. A secret file has none. */
+/** Splits each line of a map or crt-list into its first word and the rest. A secret file yields nothing. */
 export function* entriesOf(file: PlanFile | undefined): Generator<readonly [key: string, value: string]> {
   if (file === undefined || file.secret) return;
-  // A block ends at the end of a line.
+  // Blocks end at line boundaries, so each can be parsed on its own.
   for (const { bytes } of file.blocks) {
     const text = Buffer.from(bytes).toString();
     for (const [, key, value] of text.matchAll(/^[ \t]*([^#\s]\S*)[ \t]*(.*)/gm)) yield [key!, value!];

@@ -1,7 +1,7 @@
 /** Names a route's steps for operators. Their settings are never shown, because they can hold credentials. */
 import type { Step } from "../explain/route-data.ts";
 
-/** Other steps are named by their words. An empty label hides a step that is only plumbing. */
+/** A step without a label is shown by its name. An empty label hides an internal step. */
 const LABELS: readonly (readonly [RegExp, string])[] = [
   [/^(backend|service|groups|authorize|require_endpoints|count_body|nginx_(access|allow|proxy))$/, ""],
   [/^(header|(set|add|remove)_(request|response)_header)$/, "headers"],
@@ -31,7 +31,7 @@ export function labelStep(name: string): string {
   return pattern === undefined ? name.replaceAll("_", " ") : name.match(pattern)![0].replace(pattern, label!);
 }
 
-/** `flags` is the field of an encoded route. */
+/** Lists the labels of a route's policies. `flags` is the flags field of the encoded route. */
 export function listPolicies(flags: string, steps: readonly Step[]): string[] {
   const labels = [
     ...flags.split(",").map((flag) => FLAG_LABELS.get(flag.split("=", 1)[0]!) ?? ""),

@@ -1,4 +1,4 @@
-/** A plan's files without its secrets. A private HAProxy that runs them has no credential that could be tested. */
+/** Strips the secrets from a plan's files, so that the sandboxed HAProxy cannot be used to test guessed credentials. */
 import { generateKeyPairSync } from "node:crypto";
 import { joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
 import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
@@ -39,7 +39,10 @@ async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
   return chunks;
 }
 
-/** Certificates that `host` cannot get are left out, because each would need a new key. */
+/**
+ * Returns the plan's files without secrets. Certificates for other hosts are omitted, because each would need a new
+ * key.
+ */
 export async function listPublicFiles(plan: RenderPlan, host: string): Promise<PublicFile[]> {
   const all = [...plan.files.values()];
   const wanted = new Set([...filtersFor(host), "*"]);

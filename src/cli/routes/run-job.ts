@@ -25,16 +25,16 @@ async function sendAll(child: ChildProcess, files: readonly PublicFile[], job: J
   await send(job);
 }
 
-/** The group includes the private HAProxy. */
+/** Kills the child's process group, which includes the sandboxed HAProxy. */
 function killGroup({ pid }: ChildProcess): void {
   try {
     if (pid !== undefined) process.kill(-pid, "SIGKILL");
   } catch {
-    // It has ended.
+    // The group has already exited.
   }
 }
 
-/** Settles when the processes and their files are gone. Undefined if it was aborted or the process died. */
+/** Resolves after the processes and their files are gone. Undefined if the job was aborted or the process died. */
 export async function runJob(
   files: readonly PublicFile[],
   job: Job,
@@ -59,7 +59,7 @@ export async function runJob(
     try {
       if (child.pid !== undefined) setPriority(child.pid, NICENESS);
     } catch {
-      // The controller's own priority is lower already.
+      // This fails if the controller already runs at a lower priority.
     }
     await sendAll(child, files, job).catch(() => killGroup(child));
     await ended;

@@ -39,7 +39,7 @@ export interface RouteTable {
 const PAGE_SIZE = 50;
 const MAX_WORDS = 8;
 const DAY_MS = 86_400_000;
-/** route-rows.js marks a certificate from the same day on. */
+/** Must match the threshold in route-rows.js. */
 const EXPIRY_WARNING_DAYS = 14;
 const ERROR_BACKENDS = new Map([
   ["service_unavailable", 503],
@@ -148,7 +148,7 @@ export async function buildTable(
 
 /** One page of the rows that match. An offset beyond the end gives the last page. */
 export function searchTable({ rows, isCustom }: RouteTable, { search, onlyProblems, offset: wanted }: RouteQuery) {
-  // A pasted URL finds its routes.
+  // Strip the scheme, so that a pasted URL finds its routes.
   const words = (search.toLowerCase().match(/\S+/g) ?? [])
     .slice(0, MAX_WORDS)
     .map((w) => w.replace(/^https?:\/\//, ""));

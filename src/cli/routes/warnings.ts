@@ -8,7 +8,7 @@ import { forEachSliced } from "./plan-text.ts";
 export interface ObjectWarnings {
   /** By `Kind namespace/name`. */
   readonly byObject: ReadonlyMap<string, readonly Omit<Warning, "object">[]>;
-  /** Route ids have the kind in lower case. This maps it back. */
+  /** Maps the lowercase kinds in route IDs back to their proper spelling. */
   readonly kinds: ReadonlyMap<string, string>;
 }
 
@@ -38,7 +38,7 @@ export async function collectWarnings(
     const [kind = ""] = origin.split(" ", 1);
     kinds.set(kind.toLowerCase(), kind);
   });
-  // Faults of pods, watches and the configuration belong to the overview.
+  // Skip faults of pods, watches and the configuration, which the overview shows.
   await forEachSliced(faults, (fault) => {
     const [kind = "", name] = fault.object.split(" ", 2);
     if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);

@@ -56,7 +56,7 @@ function objectSchema(kind: string, spec: JsonSchema): JsonSchema {
   };
 }
 
-/** By file name. */
+/** Returns the schemas by file name. */
 export function buildJsonSchemas(): Record<string, JsonSchema> {
   const settings = buildSettingsSchema();
   const config = specSchema("haproxytemplateconfigs", true, settings);

@@ -19,9 +19,9 @@ import { editDistance } from "../../common/spelling.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
-/** Deeper levels are catalogs, not settings. */
+/** Deeper levels of `extraContext` are data tables, not settings. */
 const MAX_DEPTH = 3;
-/** A shorter name is too likely to resemble a setting of the user's own. */
+/** Shorter names get no typo rule, because they too easily resemble a setting of the user's own. */
 const MIN_TYPO_LENGTH = 7;
 
 function readCommentAbove(library: LoadedObject, path: readonly string[]): string {
@@ -44,7 +44,7 @@ function describeType(value: unknown): JsonSchema {
   if (typeof value === "boolean") return { type: "boolean" };
   if (Array.isArray(value)) return { type: "array" };
   if (isMap(value)) return { type: "object" };
-  // Templates print both alike.
+  // Accept both numbers and strings, because templates print them the same way.
   if (typeof value === "number") return { type: ["integer", "string"], pattern: String.raw`^\d+$` };
   return typeof value === "string" ? { type: ["string", "number"] } : {};
 }
@@ -65,12 +65,12 @@ function rejectTypos(names: readonly string[]): JsonSchema {
   return rules.length === 0 ? {} : { patternProperties: Object.fromEntries(rules) };
 }
 
-/** The types, keys and values that `haptic validate --strict` accepts. */
+/** Builds the constraints on types, keys and values that match `haptic validate --strict`. */
 function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): JsonSchema {
   const { fields, open, values, keyOf, orOwn } = findSettingRule(defaults, path);
   const constrainChild = (key: string, child: unknown): JsonSchema => constrain(defaults, child, [...path, key]);
   if (values !== undefined) return { enum: values };
-  // Users may add keys to that map, so only typos are certain to be wrong.
+  // The value names a key of a map that users may extend, so reject only likely typos.
   if (keyOf !== undefined && orOwn !== true) {
     const names = Object.keys(settingAt(defaults, keyOf) ?? {});
     const typos = Object.keys(rejectTypos(names)["patternProperties"] ?? {});
@@ -90,12 +90,12 @@ function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): 
   };
 }
 
-/** Descriptions and defaults. */
+/** Builds the schema's descriptions and defaults. */
 function describe(library: LoadedObject, all: JsonMap, value: unknown, path: readonly string[]): JsonSchema {
   const description = path.length === 0 ? "" : readCommentAbove(library, path);
   const common = description === "" ? {} : { description };
   if (!isMap(value)) return { ...common, default: value };
-  // A named property would be exempt from the rule for all entries.
+  // Do not list the entries: a named property would be exempt from the `additionalProperties` rule.
   if (path.length >= MAX_DEPTH || findSettingRule(all, [...path, "*"]).fields !== undefined) return common;
   const properties = Object.entries(value)
     .filter(([key]) => !DECLARATIONS.has(key))

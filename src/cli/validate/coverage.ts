@@ -1,4 +1,4 @@
-/** Which snippets the tests ran. */
+/** Measures which snippets the tests ran. */
 import type { Templates } from "../input/loading.ts";
 
 export interface Coverage {

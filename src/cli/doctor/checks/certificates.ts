@@ -1,4 +1,4 @@
-/** The certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
+/** Checks the certificates of the controller, the agents and the webhook, and those that HAProxy serves. */
 import type { X509Certificate } from "node:crypto";
 import { readPublishedCertificates } from "../../../publish/index.ts";
 import { error, type Finding, warning } from "../finding.ts";
@@ -20,7 +20,7 @@ function* checkValidity(
   const { validFromDate: from, validToDate: to } = certificate;
   const names = certificate.subjectAltName ?? certificate.subject;
   const left = to.getTime() - Date.now();
-  // A short-lived certificate is due only in the last quarter of its lifetime.
+  // Warn about a short-lived certificate only in the last quarter of its lifetime.
   const threshold = Math.min(WARNING_MS, (to.getTime() - from.getTime()) / 4);
   if (left < 0)
     yield onInvalid("CertificateExpired", object, `The certificate for ${names} expired at ${to.toISOString()}.`, fix);

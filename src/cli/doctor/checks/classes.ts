@@ -1,4 +1,7 @@
-/** Whether classes select this controller. The kinds and fields are data of the chart, in files/doctor.yaml. */
+/**
+ * Checks that IngressClasses and GatewayClasses select this controller. The chart's files/doctor.yaml lists the kinds
+ * and fields.
+ */
 import { readFileSync } from "node:fs";
 import { type JsonMap, settingAt, watchSpecs } from "../../../config/index.ts";
 import { parseYaml } from "../../../manifest/index.ts";

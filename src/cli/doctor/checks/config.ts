@@ -1,4 +1,4 @@
-/** The configuration, and the objects that it could not accept. */
+/** Checks the configuration, and reports the objects that the controller quarantined. */
 import { assemble, CONFIG_KIND } from "../../../config/index.ts";
 import { QuarantineStore } from "../../../controller/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";

@@ -1,4 +1,4 @@
-/** HAPTIC's own CRDs, and those of the watched resources. */
+/** Checks HAPTIC's own CRDs, and those of the watched resources. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { candidateVersions, type Condition } from "../../../config/index.ts";

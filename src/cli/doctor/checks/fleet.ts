@@ -1,4 +1,4 @@
-/** Whether every HAProxy pod runs the published configuration. */
+/** Checks that every HAProxy pod runs the published configuration. */
 import { CONFIG_KIND, type HAProxyCfg } from "../../../config/index.ts";
 import { PLAN_ANNOTATION } from "../../../publish/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";
@@ -6,7 +6,7 @@ import type { Release } from "../release.ts";
 import { isReady, type Pod } from "../workloads.ts";
 import { checkReadiness } from "./pods.ts";
 
-/** A deployment in progress or a rate-limited reload is not a finding. */
+/** A pod may lag this long, so that a deployment in progress or a rate-limited reload is not reported. */
 const GRACE_MS = 60_000;
 
 const isOverdue = (since: unknown): boolean => Date.now() - Date.parse(String(since)) > GRACE_MS;

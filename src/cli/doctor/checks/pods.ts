@@ -1,11 +1,11 @@
-/** The controller's pods, its leader and the versions of all pods. */
+/** Checks the controller's pods, leader election, and the versions of all pods. */
 import { leaseNameOf } from "../../../config/index.ts";
 import { readLease } from "../../../kube/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";
 import type { Release } from "../release.ts";
 import { describeUnready, findContainer, isReady, type Pod } from "../workloads.ts";
 
-/** An unready pod is a warning while another one is ready. */
+/** An unready pod is a warning if another pod is ready, and an error otherwise. */
 export function* checkReadiness(pods: readonly Pod[], code: string): Generator<Finding> {
   const report = pods.some(isReady) ? warning : error;
   for (const pod of pods.filter((each) => !isReady(each))) {

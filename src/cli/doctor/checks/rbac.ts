@@ -10,13 +10,13 @@ interface Permission {
   /** May name a subresource, as in `haproxycfgs/status`. */
   readonly resource: string;
   readonly verbs: readonly string[];
-  /** "" is all namespaces. */
+  /** "" means all namespaces. */
   readonly namespace: string;
 }
 
 const FILES = ["haproxymapfiles", "haproxygeneralfiles", "haproxycrtlistfiles"];
 
-/** In the release's namespace. */
+/** The permissions that the controller needs in the release's namespace. */
 const OWN: readonly (readonly [apiVersion: string, resources: readonly string[], verbs: readonly string[]])[] = [
   [API_VERSION, ["haproxytemplateconfigs", "haproxytemplatelibraries"], ["list", "watch"]],
   [API_VERSION, ["haproxycfgs"], ["get", "create", "patch"]],

@@ -1,4 +1,4 @@
-/** Whether the API server can call the admission webhook. */
+/** Checks that the API server can call the admission webhook. */
 import type { KubeObject } from "../../../stores/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";
 import { INSTANCE_LABEL, type Release } from "../release.ts";

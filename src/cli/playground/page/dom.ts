@@ -12,5 +12,5 @@ export function createRow(text: string, className = "", onClick?: () => void): H
   return row;
 }
 
-/** A library's file is shown from its library's folder on. */
+/** Shortens a bundled library file's path to the part below the libraries directory. */
 export const shortName = (file: string): string => file.replace(/^.*\/charts\/haptic\/charts\/libraries\//, "");

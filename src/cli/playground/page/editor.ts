@@ -18,7 +18,7 @@ import { createRow, element, shortName } from "./dom.ts";
 const lineOf = (doc: Text, number: number): ReturnType<Text["line"]> =>
   doc.line(Math.min(Math.max(number, 1), doc.lines));
 
-/** Marks the word at the mistake if it can be found, and otherwise the line. */
+/** Underlines the word at the error if it can be found, and otherwise the whole line. */
 function toDiagnostic({ severity, message, position, excerpt = "" }: Problem, doc: Text): Diagnostic {
   const { from, to, text } = lineOf(doc, position!.line);
   if (excerpt === "" || !text.endsWith(excerpt)) return { from: from + text.search(/\S|$/), to, severity, message };
@@ -35,7 +35,7 @@ const keepIndentation = indentService.of((context, position) => {
 export class Editor {
   readonly #view = new EditorView({ parent: element("editor") });
   readonly #onChange: () => void;
-  /** The state of the current file is in the view. */
+  /** Editor states by file name. For the current file, the view has the latest state. */
   #states = new Map<string, EditorState>();
   #current = "";
   #problems: readonly Problem[] = [];

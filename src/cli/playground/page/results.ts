@@ -29,7 +29,7 @@ function selectPanel(name: string): void {
 }
 
 export class Results {
-  /** Of all steps of the current evaluation. */
+  /** The problems from all steps of the current evaluation. */
   problems: readonly Problem[] = [];
   readonly #reveal: (position: Position) => void;
 
