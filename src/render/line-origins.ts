@@ -42,7 +42,7 @@ function matchLines(text: string, unprocessed: readonly ExplainedLine[]): Explai
     const equal = unprocessed[next]?.text === line ? [next] : (whole.get(line) ?? trimmed.get(line.trim()));
     const at = equal?.find((index) => index >= next) ?? equal?.[0];
     if (at === undefined) return { text: line, origin: undefined };
-    // A blank line that is out of sequence says nothing about the position.
+    // A blank line that is out of sequence could match anywhere, so it does not advance the position.
     if (line.trim() !== "" || at === next) next = Math.max(next, at + 1);
     return { text: line, origin: unprocessed[at]!.origin };
   });

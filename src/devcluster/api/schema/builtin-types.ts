@@ -1,15 +1,13 @@
 /**
- * The built-in types of Kubernetes 1.37 that the embedded API serves, in a compact notation that compact-types.ts
- * parses.
+ * The built-in types of Kubernetes 1.37 that the embedded API serves, in a notation that compact-types.ts parses.
  *
- * A line `Name field=NUMBER:TYPE…` defines a struct, and indented lines continue it. NUMBER is the protobuf field
- * number.
- * TYPE is s string, b bool, i int32, l int64, f double, y bytes, t Time, u MicroTime, q Quantity, o IntOrString, x any,
- * [T] list, {T} map, or a struct's name. `~Name` is an inlined struct.
- * Merge suffixes: `()` set, `(a,b)` list map with these keys, `@key` strategic merge key (`@` alone merges as a set),
- * `!` atomic, `^` retainKeys.
- * The last suffix says when Go serializes the field: `*` always, `?` unless it is empty, neither when its pointer is
- * set.
+ * - A line `Name field=NUMBER:TYPE…` defines a struct. Indented lines continue it.
+ * - NUMBER is the protobuf field number.
+ * - TYPE is s string, b bool, i int32, l int64, f double, y bytes, t Time, u MicroTime, q Quantity, o IntOrString,
+ *   x any, [T] list, {T} map, or a struct's name. `~Name` is an inlined struct.
+ * - Merge suffixes: `()` set, `(a,b)` list map with these keys, `@key` strategic merge key (`@` alone merges as a
+ *   set), `!` atomic, `^` retainKeys.
+ * - The last suffix says when Go serializes the field: `*` always, `?` unless empty, neither if its pointer is set.
  */
 export const builtinTypes = `
 OwnerReference apiVersion=5:s* kind=1:s* name=3:s* uid=4:s* controller=6:b blockOwnerDeletion=7:b
