@@ -31,7 +31,7 @@ function describeMismatch(value: Json, standard: Json | undefined, isStrict: boo
   if (Array.isArray(standard)) return Array.isArray(value) ? undefined : "should be a list, such as [a, b]";
   if (typeof standard === "boolean") return typeof value === "boolean" ? undefined : "should be true or false";
   if (typeof standard === "number")
-    return /^"?\d+"?$/.test(JSON.stringify(value)) ? undefined : `should be a whole number, such as ${standard}`;
+    return /^"?\d+(\.\d+)?"?$/.test(JSON.stringify(value)) ? undefined : `should be a number, such as ${standard}`;
   return typeof standard === "string" && typeof value === "object" ? "should be text" : undefined;
 }
 

@@ -27,6 +27,11 @@ test("a misspelled setting or one of the wrong type gets a warning", () => {
   );
 });
 
+test("a numeric setting may have decimals, but no unit", () => {
+  assert.equal(warnings({ tracing: { sampleRate: 0.25 } }), []);
+  assert.equal(warnings({ tracing: { sampleRate: "5%" } }), ["tracing.sampleRate: should be a number, such as 100"]);
+});
+
 test("a snippet outside every extension point gets a warning", () => {
   assert.equal(warnings({}, { "frontend-filter-300-a": { template: "#" }, mine: { template: "#" } }), [
     'frontend-filter-300-a: no template refers to this snippet; should its name start with "frontend-filters-"?',
@@ -148,7 +153,7 @@ test("settings under Go HAPTIC's names are checked too", () => {
     [{ ingressPermissions: { allowRawHAProxyConfig: "false" } }, "without quotes"],
     [{ tls: { sessionTickets: true } }, "should be a map"],
     [{ tls: { lowest: "TLSv1.3" } }, "use one of minVersion"],
-    [{ tune: { bufsize: "big" } }, "whole number"],
+    [{ tune: { bufsize: "big" } }, "a number"],
     [{ statusAddresses: "192.0.2.1" }, "should be a list"],
     [{ hsts: { enabled: 0 } }, "true or false"],
   ])
