@@ -72,18 +72,18 @@ export const agentMachine = setup({
     reconcile: missing<boolean, undefined>(),
     apply: agentApplyMachine,
     /** Accepts the new files but postpones their reload. Runs the operations that work without it, and responds. */
-    schedule: missing<void, ById>(),
+    acceptApplyAndPostponeReload: missing<void, ById>(),
     reload: agentReloadMachine,
     /** Verifies the effect of runtime operations on the worker, then writes the journaled changes to the files. */
-    fold: missing<FoldEnd, undefined>(),
+    verifyWorkerAndWriteFiles: missing<FoldEnd, undefined>(),
     /** Writes the journaled changes, restores the last good files if requested, and responds to the start wrapper. */
-    prepareStart: missing<void, ById>(),
+    writeFilesForHAProxyStart: missing<void, ById>(),
     removals: agentRemovalsMachine,
     /**
      * Inspects the old workers of earlier reloads. Resolves to the time that the next reload must still wait, in
      * milliseconds.
      */
-    weigh: missing<number, undefined>(),
+    computeReloadDelayForOldWorkers: missing<number, undefined>(),
   },
   actions: {
     enqueueApply: assign({
@@ -107,18 +107,18 @@ export const agentMachine = setup({
     /** Responds with 500 to one request. */
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
     /** Records that the old worker's connection closed during a reload. */
-    recordWorkerHandover: () => {},
+    logOldWorkerDisconnected: () => {},
     /** The agent accepts applies once this has run for the first time. */
     markReady: () => {},
     /** Frees the memory of recent applies while no request is waiting, to make room for the next one. */
-    releaseMemory: () => {},
+    freeMemoryOfRecentApplies: () => {},
     logFailure: (_args, _params: { readonly what: string; readonly error: unknown }) => {},
   },
   guards: {
     isApplyQueueFull: ({ context }) => context.applies.length >= context.maxWaiting,
     hasQueuedApply: ({ context }) => context.applies.length > 0,
     hasQueuedStart: ({ context }) => context.starts.length > 0,
-    hasWorkerDiverged: (_args, params: { end: FoldEnd }) => params.end === "diverged",
+    doesWorkerDifferFromAppliedPlan: (_args, params: { end: FoldEnd }) => params.end === "diverged",
     hasUnwrittenChanges: (_args, params: { end: FoldEnd }) => params.end === "more",
     isReloadPending: (_args, params: { end: FoldEnd }) => params.end === "owed",
     workerNeedsReload: (_args, params: { value: boolean }) => params.value,
@@ -127,7 +127,7 @@ export const agentMachine = setup({
     isReloadAllowedNow: stateIn({ ready: { pacing: "open" } }),
     isReloadDue: stateIn({ ready: { pacing: "due" } }),
     wasReloadRequested: stateIn({ ready: { pacing: { quiet: { wish: "pending" } } } }),
-    mustWaitForOldWorkers: (_args, params: { restMs: number }) => params.restMs > 0,
+    mustDelayReloadForOldWorkerMemory: (_args, params: { restMs: number }) => params.restMs > 0,
   },
   delays: {
     reloadInterval: ({ context }) => context.reloadIntervalMs,
@@ -192,7 +192,7 @@ export const agentMachine = setup({
           entry: "dequeueStart",
           invoke: {
             id: "prepareStart",
-            src: "prepareStart",
+            src: "writeFilesForHAProxyStart",
             input: ({ context }) => ({ id: context.current ?? 0 }),
             onDone: { target: "pausing", actions: "clearCurrentRequest" },
             onError: {
@@ -284,7 +284,7 @@ export const agentMachine = setup({
               exit: raise({ type: "FILES.CHANGED" }),
               invoke: {
                 id: "schedule",
-                src: "schedule",
+                src: "acceptApplyAndPostponeReload",
                 input: ({ context }) => ({ id: context.current ?? 0 }),
                 onDone: "idle",
                 onError: {
@@ -300,7 +300,7 @@ export const agentMachine = setup({
               entry: raise({ type: "RELOAD.STARTED" }),
               exit: raise({ type: "FILES.CHANGED" }),
               // The reload itself ends the connection to the old worker.
-              on: { "WORKER.LOST": { actions: "recordWorkerHandover" } },
+              on: { "WORKER.LOST": { actions: "logOldWorkerDisconnected" } },
               invoke: {
                 id: "reload",
                 src: "reload",
@@ -322,7 +322,7 @@ export const agentMachine = setup({
               entry: "dequeueStart",
               invoke: {
                 id: "prepareStart",
-                src: "prepareStart",
+                src: "writeFilesForHAProxyStart",
                 input: ({ context }) => ({ id: context.current ?? 0 }),
                 onDone: "idle",
                 onError: {
@@ -343,13 +343,13 @@ export const agentMachine = setup({
             dirty: { after: { foldDelay: "folding" } },
             folding: {
               description: "Runtime changes are verified first; a reload repairs any difference.",
-              exit: "releaseMemory",
+              exit: "freeMemoryOfRecentApplies",
               invoke: {
                 id: "fold",
-                src: "fold",
+                src: "verifyWorkerAndWriteFiles",
                 onDone: [
                   {
-                    guard: { type: "hasWorkerDiverged", params: ({ event }) => ({ end: event.output }) },
+                    guard: { type: "doesWorkerDifferFromAppliedPlan", params: ({ event }) => ({ end: event.output }) },
                     target: "dirty",
                     actions: raise({ type: "RELOAD.WANTED" }),
                   },
@@ -378,7 +378,7 @@ export const agentMachine = setup({
               description: "Retries the write. A reload may still be pending.",
               invoke: {
                 id: "fold",
-                src: "fold",
+                src: "verifyWorkerAndWriteFiles",
                 onDone: [
                   {
                     guard: { type: "hasUnwrittenChanges", params: ({ event }) => ({ end: event.output }) },
@@ -415,10 +415,13 @@ export const agentMachine = setup({
                     weighing: {
                       invoke: {
                         id: "weigh",
-                        src: "weigh",
+                        src: "computeReloadDelayForOldWorkers",
                         onDone: [
                           {
-                            guard: { type: "mustWaitForOldWorkers", params: ({ event }) => ({ restMs: event.output }) },
+                            guard: {
+                              type: "mustDelayReloadForOldWorkerMemory",
+                              params: ({ event }) => ({ restMs: event.output }),
+                            },
                             target: "stretched",
                             actions: {
                               type: "storeExtraReloadDelay",

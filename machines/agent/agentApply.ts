@@ -52,7 +52,7 @@ export const agentApplyMachine = setup({
     /** Writes the journal's `done` record, makes the new files the current set, and responds. */
     commit: missing<void>(),
     /** Makes the new files the current set although an operation failed, and marks a reload as pending. */
-    owe: missing<void>(),
+    acceptFilesAndRequireReload: missing<void>(),
   },
   actions: {
     /** Responds with the error. The previous files stay in place. */
@@ -150,7 +150,7 @@ export const agentApplyMachine = setup({
     owing: {
       invoke: {
         id: "owe",
-        src: "owe",
+        src: "acceptFilesAndRequireReload",
         input: ({ context }) => ({ id: context.id }),
         onDone: { target: "done", actions: "requestReload" },
         onError: {

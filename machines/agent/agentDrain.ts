@@ -34,7 +34,9 @@ export const agentDrainMachine = setup({
   types: { context: {} as DrainContext, input: {} as DrainInput },
   actors: {
     /** Makes HAProxy report "not ready", and reads its count of accepted connections. */
-    look: fromPromise<DrainReading>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
+    setNotReadyAndCountConnections: fromPromise<DrainReading>(() =>
+      Promise.reject(new Error("this actor is provided by the wiring")),
+    ),
     /** Makes every response close its connection, and counts the idle ones. */
     countIdle: fromPromise<number>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
@@ -90,7 +92,7 @@ export const agentDrainMachine = setup({
             looking: {
               invoke: {
                 id: "look",
-                src: "look",
+                src: "setNotReadyAndCountConnections",
                 onDone: [
                   {
                     guard: { type: "hasNewConnections", params: ({ event }) => ({ reading: event.output }) },
@@ -147,7 +149,7 @@ export const agentDrainMachine = setup({
         watching: {
           invoke: {
             id: "watch",
-            src: "look",
+            src: "setNotReadyAndCountConnections",
             onDone: "waiting",
             onError: { target: "#agentDrain.ended", actions: "disconnectFromWorker" },
           },

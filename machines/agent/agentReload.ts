@@ -46,7 +46,7 @@ export const agentReloadMachine = setup({
      * Writes the new files and keeps the previous ones for a rollback. Resolves to false if no reload is pending any
      * more.
      */
-    take: missing<boolean>(),
+    writeFilesKeepingPrevious: missing<boolean>(),
     /** Sends `reload` to the master. Resolves to true if HAProxy accepted the files. */
     load: missing<boolean>(),
     /** Connects to the new worker. Rejects while the old one still responds. */
@@ -59,7 +59,7 @@ export const agentReloadMachine = setup({
   actions: {
     countAttempt: assign({ attempts: ({ context }) => context.attempts + 1 }),
     resetAttempts: assign({ attempts: 0 }),
-    setResultLoadedUnlessRolledBack: assign({
+    setResultRejectedIfRolledBackElseLoaded: assign({
       end: ({ context }) => (context.restored ? ("refused" as const) : ("loaded" as const)),
     }),
     setResultRejected: assign({ end: "refused" }),
@@ -85,11 +85,11 @@ export const agentReloadMachine = setup({
     taking: {
       invoke: {
         id: "take",
-        src: "take",
+        src: "writeFilesKeepingPrevious",
         input: ({ context }) => ({ id: context.id }),
         onDone: [
           { guard: { type: "isReloadPending", params: ({ event }) => ({ owed: event.output }) }, target: "loading" },
-          { target: "answering", actions: "setResultLoadedUnlessRolledBack" },
+          { target: "answering", actions: "setResultRejectedIfRolledBackElseLoaded" },
         ],
         onError: {
           target: "answering",
@@ -126,7 +126,7 @@ export const agentReloadMachine = setup({
         id: "adopt",
         src: "adopt",
         input: ({ context }) => ({ id: context.id }),
-        onDone: { target: "answering", actions: "setResultLoadedUnlessRolledBack" },
+        onDone: { target: "answering", actions: "setResultRejectedIfRolledBackElseLoaded" },
         onError: [
           { guard: "hasAttemptsLeft", target: "adoptPausing", actions: "countAttempt" },
           { target: "answering" },

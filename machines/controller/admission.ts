@@ -34,7 +34,9 @@ export const admissionMachine = setup({
   actors: {
     requests: fromCallback<AdmissionEvent>(() => {}),
     review: fromPromise<void, Batch>(() => Promise.reject(new Error("the review actor is provided by the wiring"))),
-    isolate: fromPromise<void>(() => Promise.reject(new Error("the isolate actor is provided by the wiring"))),
+    quarantineInvalidStoredObjects: fromPromise<void>(() =>
+      Promise.reject(new Error("the quarantineInvalidStoredObjects actor is provided by the wiring")),
+    ),
   },
   actions: {
     enqueue: assign(({ context }, { id }: { id: number }) => ({ queue: [...context.queue, id] })),
@@ -98,7 +100,7 @@ export const admissionMachine = setup({
             searching: {
               invoke: {
                 id: "isolate",
-                src: "isolate",
+                src: "quarantineInvalidStoredObjects",
                 onDone: "idle",
                 onError: {
                   target: "idle",

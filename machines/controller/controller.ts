@@ -162,7 +162,7 @@ export const controllerMachine = setup({
   },
   guards: {
     isConfigAccepted: (_, params: { reply: TrialReply }) => params.reply.kind === "accepted",
-    rejectionDependsOnInputs: ({ context }) => context.refusalDependsOnInputs,
+    canResourcesOrHttpContentFixRejection: ({ context }) => context.refusalDependsOnInputs,
   },
   delays: { retrial: 2_000, trialRetry: 5_000, componentRestart: 1_000 },
 }).createMachine({
@@ -297,8 +297,8 @@ export const controllerMachine = setup({
         accepted: {},
         refused: {
           on: {
-            "RESOURCES.CHANGED": { guard: "rejectionDependsOnInputs", target: "stale" },
-            "HTTP.OFFERED": { guard: "rejectionDependsOnInputs", target: "stale" },
+            "RESOURCES.CHANGED": { guard: "canResourcesOrHttpContentFixRejection", target: "stale" },
+            "HTTP.OFFERED": { guard: "canResourcesOrHttpContentFixRejection", target: "stale" },
           },
         },
         stale: { after: { retrial: "trying" } },

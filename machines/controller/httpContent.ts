@@ -34,7 +34,7 @@ export const httpContentMachine = setup({
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    isValidationDue: ({ context }) => context.isPromotionDue(),
+    hasUnvalidatedContent: ({ context }) => context.isPromotionDue(),
     isFetchScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
   },
   delays: {
@@ -74,7 +74,7 @@ export const httpContentMachine = setup({
       initial: "idle",
       states: {
         idle: { on: { "SOURCES.CHANGED": "deciding", "PLAN.RENDERED": "deciding", "GRAPH.WARMED": "deciding" } },
-        deciding: { always: [{ guard: "isValidationDue", target: "validating" }, { target: "idle" }] },
+        deciding: { always: [{ guard: "hasUnvalidatedContent", target: "validating" }, { target: "idle" }] },
         validating: {
           invoke: {
             id: "promote",

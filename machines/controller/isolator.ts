@@ -1,5 +1,7 @@
 /**
- * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after changes.
+ * Keeps one bad object from blocking the others: searches for it after a failure, and retries quarantined objects after
+ * changes. A sweep retries all quarantined objects, not only those that changed. An alert is a pod's failure whose
+ * message contains `[ALERT]`, HAProxy's mark for a fatal error.
  *
  * Runs as long as the process.
  * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, HTTP.CHANGED, ITERATION.ACCEPTED.
@@ -69,13 +71,13 @@ export const isolatorMachine = setup({
     requestSweep: assign({ isSweepDue: true }),
     clearSearchRequest: assign({ isSearchDue: false }),
     clearRetryRequest: assign({ isRetryDue: false }),
-    clearSweepRequest: assign({ isSweepDue: false, isRetryDue: false }),
+    clearSweepAndRetryRequests: assign({ isSweepDue: false, isRetryDue: false }),
     // Only the first can have been deployed: the render gate holds later ones back.
     storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
       refused: [...new Set([...context.refused, planId])].slice(0, 2),
     })),
     clearRejectedPlans: assign({ refused: [] }),
-    abandonRejectedPlans: enqueueActions(({ context, enqueue }) => {
+    requestRevertOfRejectedPlans: enqueueActions(({ context, enqueue }) => {
       for (const planId of context.refused) enqueue.emit({ type: "PLAN.ABANDONED", planId });
       enqueue.assign({ refused: [] });
     }),
@@ -145,7 +147,7 @@ export const isolatorMachine = setup({
               },
             },
             sweeping: {
-              entry: "clearSweepRequest",
+              entry: "clearSweepAndRetryRequests",
               invoke: {
                 id: "sweep",
                 src: "retry",
@@ -159,7 +161,7 @@ export const isolatorMachine = setup({
         },
         searching: {
           entry: "clearSearchRequest",
-          after: { revertDeadline: { actions: "abandonRejectedPlans" } },
+          after: { revertDeadline: { actions: "requestRevertOfRejectedPlans" } },
           invoke: {
             id: "isolate",
             src: "isolate",
@@ -169,9 +171,9 @@ export const isolatorMachine = setup({
                 target: "background",
                 actions: ["clearRejectedPlans", "requestRetry"],
               },
-              { target: "backingOff", actions: [noteDuration, "abandonRejectedPlans", "announceFailure"] },
+              { target: "backingOff", actions: [noteDuration, "requestRevertOfRejectedPlans", "announceFailure"] },
             ],
-            onError: { target: "backingOff", actions: [logError, "abandonRejectedPlans", "requestSearch"] },
+            onError: { target: "backingOff", actions: [logError, "requestRevertOfRejectedPlans", "requestSearch"] },
           },
         },
         backingOff: { after: { backoff: "background" } },

@@ -152,7 +152,7 @@ export const leaderElectionMachine = setup({
       ...(context.settings.leaseName !== settings.leaseName && { lease: undefined, expired: false, looked: false }),
     })),
     markConfigChecked: assign({ judged: true }),
-    markServing: assign({ judged: true, isServing: true }),
+    markConfigAccepted: assign({ judged: true, isServing: true }),
     markStopping: assign({ stopping: true }),
     storeLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
@@ -182,7 +182,7 @@ export const leaderElectionMachine = setup({
       if (context.deposals > 1) enqueue.emit({ type: "TERM.UNDISPUTED" });
       enqueue.assign({ deposals: 0 });
     }),
-    announceIfContested: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
+    announceIfDeposedRepeatedly: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
       // Being deposed once is normal: another replica took over before this one noticed.
       if (deposals > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: deposals });
     }),
@@ -197,7 +197,7 @@ export const leaderElectionMachine = setup({
   guards: {
     isElectionEnabled: ({ context }) => context.settings.enabled,
     /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
-    isReadyForElection: ({ context }) =>
+    isLeaseNamedAndConfigWaitOver: ({ context }) =>
       context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
     isFirstAttempt: ({ context }) => !context.looked && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
@@ -208,7 +208,7 @@ export const leaderElectionMachine = setup({
     wasLeaseRenewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
     isLeaseAvailable: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && isFree(lease, context.isServing),
-    isLeaseOfferedToOthers: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
+    doesLeaseSayHolderHasNoConfig: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
     hasLeaseChanged: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && lease.version !== context.lease?.version,
     isLeaseLost: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
@@ -254,13 +254,13 @@ export const leaderElectionMachine = setup({
       },
       { actions: { type: "storeSettings", params: ({ event }) => event } },
     ],
-    "ITERATION.ACCEPTED": { actions: "markServing" },
+    "ITERATION.ACCEPTED": { actions: "markConfigAccepted" },
     "ITERATION.REFUSED": { actions: "markConfigChecked" },
     "CONTROLLER.STOPPING": ".stopped",
   },
   states: {
     joining: {
-      always: { guard: "isReadyForElection", target: "electing" },
+      always: { guard: "isLeaseNamedAndConfigWaitOver", target: "electing" },
       after: { warmUp: { guard: "hasLeaseName", target: "electing" } },
     },
     electing: {
@@ -385,9 +385,9 @@ export const leaderElectionMachine = setup({
                     "LEASE.SEEN": { guard: { type: "isLeaseLost", params: ({ event }) => event }, target: "renewing" },
                     // This replica now has a configuration, so renew at once to clear the Lease's yielding mark.
                     "ITERATION.ACCEPTED": {
-                      guard: "isLeaseOfferedToOthers",
+                      guard: "doesLeaseSayHolderHasNoConfig",
                       target: "renewing",
-                      actions: "markServing",
+                      actions: "markConfigAccepted",
                     },
                   },
                 },
@@ -425,7 +425,7 @@ export const leaderElectionMachine = setup({
           },
         },
         standingDown: {
-          entry: "announceIfContested",
+          entry: "announceIfDeposedRepeatedly",
           after: { contestBackoff: "#leaderElection.electing.following.claiming" },
         },
       },

@@ -1,5 +1,6 @@
 /**
- * Turns events, such as resource and pod changes, into render triggers.
+ * Turns events, such as resource and pod changes, into render triggers. An iteration is an accepted configuration; only
+ * changes to the resources that it watches trigger a render.
  *
  * Runs as long as one iteration (an accepted configuration).
  * Reads: RESOURCES.CHANGED, WATCH.SYNCED, PODS.CHANGED, TERM.BEGAN, QUARANTINE.CHANGED, HTTP.CHANGED,

@@ -23,7 +23,7 @@ const health = ({ event }: { event: { output: ValidatorHealth } }) => ({ health:
 
 export const validatorMonitorMachine = setup({
   types: {
-    context: {} as MonitorInput & { readonly isRenderDue: boolean },
+    context: {} as MonitorInput & { readonly isRenderWaitingForValidators: boolean },
     events: {} as BusEventOf<(typeof validatorMonitorReads)[number]>,
     input: {} as MonitorInput,
     emitted: {} as ValidatorMonitorEmitted,
@@ -32,20 +32,20 @@ export const validatorMonitorMachine = setup({
     probe: fromPromise<ValidatorHealth>(() => Promise.reject(new Error("the probe actor is provided by the wiring"))),
   },
   actions: {
-    requestRender: assign({ isRenderDue: true }),
-    clearRenderRequest: assign({ isRenderDue: false }),
+    requestRender: assign({ isRenderWaitingForValidators: true }),
+    clearRenderRequest: assign({ isRenderWaitingForValidators: false }),
     announceRecovered: emit({ type: "VALIDATORS.RECOVERED" }),
   },
   guards: {
     wasValidationInterrupted: ({ context }) => context.wasInterrupted(),
     hasNoValidators: (_, params: { health: ValidatorHealth }) => params.health === "none",
     isValidatorUnreachable: (_, params: { health: ValidatorHealth }) => params.health === "unreachable",
-    isRenderDue: ({ context }) => context.isRenderDue,
+    isRenderWaitingForValidators: ({ context }) => context.isRenderWaitingForValidators,
   },
   delays: { interval: 5_000, retry: 1_000 },
 }).createMachine({
   id: "validatorMonitor",
-  context: ({ input }) => ({ ...input, isRenderDue: false }),
+  context: ({ input }) => ({ ...input, isRenderWaitingForValidators: false }),
   initial: "probing",
   on: {
     "ITERATION.ACCEPTED": ".probing",
@@ -60,14 +60,18 @@ export const validatorMonitorMachine = setup({
         onDone: [
           { guard: { type: "hasNoValidators", params: health }, target: "off" },
           { guard: { type: "isValidatorUnreachable", params: health }, target: "unhealthy" },
-          { guard: "isRenderDue", target: "healthy", actions: ["clearRenderRequest", "announceRecovered"] },
+          {
+            guard: "isRenderWaitingForValidators",
+            target: "healthy",
+            actions: ["clearRenderRequest", "announceRecovered"],
+          },
           { target: "healthy" },
         ],
         onError: "unhealthy",
       },
     },
     off: {},
-    healthy: { always: { guard: "isRenderDue", target: "unhealthy" }, after: { interval: "probing" } },
+    healthy: { always: { guard: "isRenderWaitingForValidators", target: "unhealthy" }, after: { interval: "probing" } },
     unhealthy: { after: { retry: "probing" } },
   },
 });

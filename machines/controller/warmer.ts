@@ -1,6 +1,7 @@
 /**
  * Runs the same renders on a standby replica as the leader does, without deploying them, so that its render cache is
- * warm at a failover.
+ * warm at a failover. The graph is that cache. It is stale if a render was triggered after the last one began and no
+ * configuration has been accepted since.
  *
  * Runs while this replica is not the leader.
  * Reads: RECONCILE.TRIGGERED, ITERATION.ACCEPTED.

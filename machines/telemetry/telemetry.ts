@@ -14,7 +14,7 @@ export const telemetryMachine = setup({
     /** Opens the record and metrics ports, or neither. */
     listen: provided(),
     /** Removes the series of deleted routes. */
-    sweep: provided(),
+    removeMetricsOfDeletedRoutes: provided(),
     /** Closes the ports and exports the remaining spans. */
     flush: provided(),
   },
@@ -48,7 +48,7 @@ export const telemetryMachine = setup({
           description: "Records are still received.",
           invoke: {
             id: "sweep",
-            src: "sweep",
+            src: "removeMetricsOfDeletedRoutes",
             onDone: "receiving",
             onError: {
               target: "receiving",

@@ -48,7 +48,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       write: fromPromise(({ input }: { input: ById }) => handler.write(input.id)),
       operate: fromPromise(({ input }: { input: ById }) => handler.operate(input.id)),
       commit: fromPromise(({ input }: { input: ById }) => handler.commit(input.id)),
-      owe: fromPromise(({ input }: { input: ById }) => handler.requireReload(input.id)),
+      acceptFilesAndRequireReload: fromPromise(({ input }: { input: ById }) => handler.requireReload(input.id)),
     },
     actions: {
       respondWithError: (_, { id, error }) => handler.fail(id, error),
@@ -60,7 +60,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
   });
   const reload = agentReloadMachine.provide({
     actors: {
-      take: fromPromise(({ input }: { input: ByReload }) => {
+      writeFilesKeepingPrevious: fromPromise(({ input }: { input: ByReload }) => {
         deps.onReloadStarted();
         return handler.takeForReload(input.id);
       }),
@@ -101,9 +101,9 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       }),
       reconcile: fromPromise(() => reconcile(store)),
       apply,
-      schedule: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
+      acceptApplyAndPostponeReload: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
-      fold: fromPromise(async ({ signal }): Promise<FoldEnd> => {
+      verifyWorkerAndWriteFiles: fromPromise(async ({ signal }): Promise<FoldEnd> => {
         // Detect an external reload before the checkpoint drops operations that the new worker may lack. Checking right
         // after the operations would compete for HAProxy with clients that wait for the change.
         await store.checkWorker();
@@ -117,9 +117,9 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         if (isOther) return "diverged";
         return store.dirty ? "more" : store.model.pendingReload === null ? "whole" : "owed";
       }),
-      prepareStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
+      writeFilesForHAProxyStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,
-      weigh: fromPromise(() => deps.weigh()),
+      computeReloadDelayForOldWorkers: fromPromise(() => deps.weigh()),
     },
     guards: { isWorkerLost: (_, { end }) => end === "lost" || store.session?.closed !== false },
     actions: {
@@ -129,8 +129,8 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         handler.fail(id, error);
         if (id !== undefined) starts.fail(id, error);
       },
-      recordWorkerHandover: () => deps.onHandover(),
-      releaseMemory: () => deps.tidyMemory(),
+      logOldWorkerDisconnected: () => deps.onHandover(),
+      freeMemoryOfRecentApplies: () => deps.tidyMemory(),
       markReady: () => deps.onReady(),
       logFailure: (_, { what, error }) => deps.onFailure(what, error),
     },

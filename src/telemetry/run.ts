@@ -77,7 +77,7 @@ export async function runTelemetry(options: TelemetryOptions): Promise<{ close()
   const machine = telemetryMachine.provide({
     actors: {
       listen: fromPromise(({ signal }) => listen(signal)),
-      sweep: fromPromise(async () => routes.sweep(await readDeployedRoutes(options.mapsDir))),
+      removeMetricsOfDeletedRoutes: fromPromise(async () => routes.sweep(await readDeployedRoutes(options.mapsDir))),
       flush: fromPromise(async () => {
         await closePorts();
         await spans?.close();

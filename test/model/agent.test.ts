@@ -141,7 +141,7 @@ modelTests({
       [apply, "ready.work.applying", "starts apply id=1"],
       [done("apply", { next: "done" }), "ready.files.dirty"],
       [200, "ready.files.folding", "starts fold"],
-      [failed("fold"), "ready.files.unfoldable", "does releaseMemory", "does logFailure"],
+      [failed("fold"), "ready.files.unfoldable", "does freeMemoryOfRecentApplies", "does logFailure"],
       [2_000, "ready.files.refolding", "starts fold"],
       [done("fold", "whole"), "ready.files.clean", "starts reload"],
     ],
@@ -149,7 +149,7 @@ modelTests({
       ...begun,
       apply,
       [done("apply", { next: "reload" }), "ready.work.reloading", "starts reload id=1", "waits 5000"],
-      [lost, "ready.work.reloading", "does recordWorkerHandover"],
+      [lost, "ready.work.reloading", "does logOldWorkerDisconnected"],
       [done("reload", { end: "loaded" }), "ready.work.idle"],
       another,
       [done("apply", { next: "reload" }), "ready.work.scheduling", "starts schedule id=3"],
@@ -167,7 +167,7 @@ const actions = [
   "rejectAsUnavailable",
   "respondWithError",
   "markReady",
-  "recordWorkerHandover",
+  "logOldWorkerDisconnected",
   "logFailure",
 ];
 const heard = (...events: { readonly type: string }[]): string[] =>
@@ -226,7 +226,7 @@ test("a step of nobody's that fails is logged by its name", () => {
   assert.equal(afterBeginning(failed("removals")), [logged("removals")]);
   const reload = [apply, done("apply", { id: 1, next: "reload" })];
   assert.equal(afterBeginning(...reload, failed("reload")).slice(0, 1), [logged("reload")]);
-  assert.equal(afterBeginning(...reload, lost), ["recordWorkerHandover"]);
+  assert.equal(afterBeginning(...reload, lost), ["logOldWorkerDisconnected"]);
   const folding = [
     apply,
     done("apply", { id: 1, next: "done" }),

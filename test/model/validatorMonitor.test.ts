@@ -5,7 +5,7 @@ modelTests({
   machine: validatorMonitorMachine,
   input: { wasInterrupted: () => true },
   variants: { outage: {}, "other failure": { input: { wasInterrupted: () => false } } },
-  key: ({ isRenderDue }) => isRenderDue,
+  key: ({ isRenderWaitingForValidators }) => isRenderWaitingForValidators,
   events: [
     ...["none", "reachable", "unreachable"].map((health) => done("probe", health)),
     failed("probe"),

@@ -1,6 +1,7 @@
 /**
- * While the newest render is not deployed, because it failed or waits for a check, deploys its endpoint and map changes on the
- * structure that the pods run.
+ * While the newest render is not deployed, because it failed or waits for a check, deploys its endpoint and map changes
+ * on the structure that the pods run. An alert is a pod's failure whose message contains `[ALERT]`, HAProxy's mark for
+ * a fatal error.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, RENDER.FAILED, PLAN.RELEASED, PLAN.REFUSED, POD.FAILED, POD.REVERTED.
@@ -52,7 +53,7 @@ export const fastLaneMachine = setup({
     markRenderFailing: assign({ isRenderFailing: true }),
     requestExpedite: assign({ isDue: true }),
     clearExpediteRequest: assign({ isDue: false }),
-    continueIfIncomplete: enqueueActions(({ enqueue }, { hasMore }: FastLaneResult) => {
+    requestExpediteIfChangesRemain: enqueueActions(({ enqueue }, { hasMore }: FastLaneResult) => {
       if (hasMore) enqueue.assign({ isDue: true });
     }),
     announceExpedited: emit(({ context }, { planId }: FastLaneResult) => ({
@@ -100,10 +101,10 @@ export const fastLaneMachine = setup({
             target: "idle",
             actions: [
               { type: "announceExpedited", params: ({ event }) => event.output },
-              { type: "continueIfIncomplete", params: ({ event }) => event.output },
+              { type: "requestExpediteIfChangesRemain", params: ({ event }) => event.output },
             ],
           },
-          { target: "idle", actions: { type: "continueIfIncomplete", params: ({ event }) => event.output } },
+          { target: "idle", actions: { type: "requestExpediteIfChangesRemain", params: ({ event }) => event.output } },
         ],
         onError: { target: "idle", actions: { type: "logError", params: ({ event }) => ({ error: event.error }) } },
       },

@@ -231,7 +231,7 @@ export const podApplyMachine = setup({
     hasNewerLeader: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
     isConflictWithRereadsLeft: ({ context }, params: { reply: ApplyReply }) =>
       params.reply.kind === "moved" && context.rereads < 3,
-    needsFullApply: ({ context }, params: { reply: ApplyReply }) =>
+    isDeltaBaselineUnknownToPod: ({ context }, params: { reply: ApplyReply }) =>
       params.reply.kind === "baseline_unknown" && context.form === "delta",
   },
   delays: {
@@ -347,7 +347,7 @@ export const podApplyMachine = setup({
                 actions: ["clearPodState", "countReread"],
               },
               {
-                guard: { type: "needsFullApply", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isDeltaBaselineUnknownToPod", params: ({ event }) => ({ reply: event.output }) },
                 target: "deciding",
                 actions: ["clearPodState", "switchToFullApply"],
               },

@@ -1,6 +1,8 @@
 /**
  * Validates plans with `haproxy -c`. While checks pass (`open`), plans are deployed at once and checked in the
- * background. In all other states a plan must pass before it is deployed.
+ * background. In all other states a plan must pass before it is deployed. The candidate is the newest rendered plan.
+ * The gate is pinned once two different plans in a row were rejected: no new plan is released until one passes. An
+ * alert is a pod's failure whose message contains `[ALERT]`, HAProxy's mark for a fatal error.
  *
  * Runs during a leadership term.
  * Reads: PLAN.RENDERED, POD.FAILED.
@@ -123,9 +125,9 @@ const gate = setup({
       verdictFor(context, params.planId) !== undefined,
     hasNewPlanPassed: ({ context }, params: { planId: string }) => verdictFor(context, params.planId)?.passed === true,
     isNewPlanBeingChecked: ({ context }, params: { planId: string }) => context.checking === params.planId,
-    newPlanNeedsCheckFirst: ({ context }, params: { planId: string; reasons: readonly TriggerReason[] }) =>
+    isNewPlanConfigChangeOrCrashRisk: ({ context }, params: { planId: string; reasons: readonly TriggerReason[] }) =>
       params.reasons.includes("configuration") || context.isRisky(params.planId),
-    candidateNeedsCheckFirst: ({ context: { candidate, isRisky } }) =>
+    isCandidateConfigChangeOrCrashRisk: ({ context: { candidate, isRisky } }) =>
       candidate.reasons.includes("configuration") || isRisky(candidate.planId),
     isAlertWhileCandidateUnchecked: ({ context }, { message }: { message: string }) =>
       message.includes("[ALERT]") && verdictFor(context, context.candidate.planId) === undefined,
@@ -177,7 +179,7 @@ const hasPassed = {
 /** For the `open` state: releases a new plan at once, unless it must be checked first or already has a result. */
 const releaseBeside = [
   {
-    guard: { type: "newPlanNeedsCheckFirst", params: ({ event }: { event: Rendered }) => event },
+    guard: { type: "isNewPlanConfigChangeOrCrashRisk", params: ({ event }: { event: Rendered }) => event },
     target: "deciding",
     actions: propose,
   },
@@ -260,7 +262,7 @@ export const renderGateMachine = gate.createMachine({
               actions: ["selectCandidateForCheck", "releaseCandidate", "announcePassed"],
             },
             // The candidate arrived while an older plan was being checked, and that plan has passed.
-            { guard: "candidateNeedsCheckFirst", target: "#renderGate.closed.deciding" },
+            { guard: "isCandidateConfigChangeOrCrashRisk", target: "#renderGate.closed.deciding" },
             { target: "settling", actions: "releaseCandidate" },
           ],
         },

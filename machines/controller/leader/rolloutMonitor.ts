@@ -41,7 +41,7 @@ export const rolloutMonitorMachine = setup({
   guards: {
     isAnyPodBehind: ({ context }) => context.isBehind(),
     hasRolloutChanged: ({ context }) => JSON.stringify(context.read()) !== JSON.stringify(context.announced),
-    isAnyPodStuck: ({ context }) => context.announced.lagging.length > 0,
+    hasAnyReadyPodStoppedProgressing: ({ context }) => context.announced.lagging.length > 0,
   },
   delays: { interval: 200, slowInterval: 1_000, probeTimeout: 5_000 },
 }).createMachine({
@@ -51,7 +51,7 @@ export const rolloutMonitorMachine = setup({
   states: {
     deciding: {
       always: [
-        { guard: "isAnyPodStuck", target: "lagging" },
+        { guard: "hasAnyReadyPodStoppedProgressing", target: "lagging" },
         { guard: "isAnyPodBehind", target: "rollingOut" },
         { target: "converged" },
       ],

@@ -50,7 +50,10 @@ export function startDrain(options: DrainOptions, letGo: () => void): Drain {
   const { promise, resolve } = Promise.withResolvers<Drained>();
   const actor = createActor(
     agentDrainMachine.provide({
-      actors: { look: fromPromise(() => lookAt(options)), countIdle: fromPromise(() => countIdle(options)) },
+      actors: {
+        setNotReadyAndCountConnections: fromPromise(() => lookAt(options)),
+        countIdle: fromPromise(() => countIdle(options)),
+      },
       actions: { reportDrainResult: (_, drained) => resolve(drained), disconnectFromWorker: letGo },
     }),
     { input: { quietMs: options.quietMs, limitMs: options.limitMs } },

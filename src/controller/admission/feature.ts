@@ -89,7 +89,7 @@ export function admissionFeature(services: ControllerServices): Feature {
           { ...scope, isolate: awaitIsolation },
         );
       }),
-      isolate: fromPromise<void>(async ({ signal }) => currentScope()?.isolate(signal)),
+      quarantineInvalidStoredObjects: fromPromise<void>(async ({ signal }) => currentScope()?.isolate(signal)),
     },
     actions: {
       rejectAsOverloaded: (_, { id }) => decide([id], OVERLOADED),
