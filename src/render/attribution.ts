@@ -1,4 +1,9 @@
-/** Traces output lines and failures back to watched objects. Used only after an error, so it keeps no index. */
+/**
+ * Traces output lines and failures back to watched objects. Used only after an error, so it keeps no index.
+ *
+ * A node is the cached result of one template: a root template, which produces a whole file, or an instance, which is
+ * an incremental snippet rendered for one watched object.
+ */
 import { joinBlocks, sectionKeyword } from "../plan/index.ts";
 import { objectId, type ObjectKey } from "../stores/index.ts";
 import type { Assembly } from "./assembly/assembler.ts";
@@ -65,8 +70,8 @@ export function findWriters(graph: Graph, assembly: Assembly, path: string, line
   if (owners === undefined) return [];
   const mounted = owners.filter((owner) => owner !== document.owner);
   if (mounted.length > 0) return mounted;
-  // Profiles, and backends of a snippet that the root template used as a string, belong to the nodes that declared
-  // them.
+  // A `defaults` section is attributed to the nodes that declared it. So is a backend that became part of the root
+  // template's own text because that template used a snippet's output as a string.
   const header = lines.slice(0, index + 1).findLast(({ text }) => sectionKeyword(text) !== undefined);
   const [keyword, name = ""] = header?.text.split(/\s+/) ?? [];
   if (keyword === "backend") return [assembly.backends.first(name)?.owner ?? document.owner];

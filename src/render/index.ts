@@ -1,4 +1,7 @@
-/** The render service: turns templates and store snapshots into a plan with its files. */
+/**
+ * The render service: turns templates and a snapshot of the watched objects into a plan, which holds haproxy.cfg, its
+ * other files, and their structure.
+ */
 export { compileProgram, createRenderService, type RenderServiceOptions } from "./service.ts";
 export type { RenderSpec, SettingOrigin } from "./compile/spec.ts";
 export { providedFamilies } from "./globals/reference.ts";

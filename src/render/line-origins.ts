@@ -1,4 +1,7 @@
-/** Finds the template line behind each output line, by rendering again with provenance marks. */
+/**
+ * Finds the template line behind each output line, by rendering again with markers in the output that name their
+ * source.
+ */
 import { findLocations, joinBlocks } from "../plan/index.ts";
 import type { PlanFile } from "../plan/types.ts";
 import type { ExplainedLine, LineOrigin } from "../templating/index.ts";
@@ -29,8 +32,8 @@ function indexLines(lines: readonly ExplainedLine[], key: (text: string) => stri
 }
 
 /**
- * Post-processors may drop, indent, change or move lines, but mostly keep their order. Each line gets the origin of the next
- * equal one in the unprocessed output. A line that a processor wrote has no origin.
+ * Post-processors may drop, indent, change or move lines, but mostly keep their order. Each line gets the origin of the
+ * next equal one in the unprocessed output. A line that a processor wrote has no origin.
  */
 function matchLines(text: string, unprocessed: readonly ExplainedLine[]): ExplainedLine[] {
   const whole = indexLines(unprocessed, (line) => line);

@@ -1,6 +1,7 @@
 /**
- * Improves line origins. A directive that code builds from strings has no provenance marks, so it seems to come from
- * the statement that prints it. Matching its start against string literals finds the code that built it.
+ * Improves the mapping from output lines to template lines. A directive that template code builds from strings seems to
+ * come from the statement that prints it. Matching the directive's start against the string literals in the templates
+ * finds the code that built it.
  */
 import type { ExplainedLine, LineOrigin, TemplateSource } from "../templating/index.ts";
 

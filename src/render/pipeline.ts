@@ -5,22 +5,22 @@ import type { CompileOptions } from "./compile/spec.ts";
 import { compileProgram, type CreatedRenderService, type RenderServiceOptions } from "./service.ts";
 import type { RenderContext, RenderTransaction, TransactionSource } from "./types.ts";
 
-/** Validates a plan, usually with `haproxy -c`. Rejects when the check could not run. */
+/** Validates the rendered files, usually with `haproxy -c`. Rejects when the check could not run. */
 export type CheckPlan = (
   plan: RenderPlan,
   signal: AbortSignal,
 ) => Promise<{
   readonly passed: boolean;
   readonly message: string;
-  /** Set when the verdict is a validator sidecar's instead of HAProxy's. */
+  /** Set when a validator sidecar, not HAProxy, rejected the output. */
   readonly reason?: "OutputValidationFailed";
   readonly warnings?: readonly string[];
 }>;
 
 export interface DryRun {
-  /** Not committed. */
+  /** The finished render. It is not committed, so later renders do not build on it. */
   readonly transaction: RenderTransaction;
-  /** Failed component instances are not a failure; see `transaction.outcome.isolated`. */
+  /** A snippet that fails for a single object does not count as a failure; see `transaction.outcome.isolated`. */
   readonly failure?: {
     readonly reason: "RenderFailed" | "HAProxyValidationFailed" | "OutputValidationFailed";
     readonly message: string;
@@ -35,7 +35,7 @@ export function compileConfiguration(
   return compileProgram({ spec, strippedSnippets, sources, schemas, dataplane: dataplaneOf(spec), ...options });
 }
 
-/** Renders in a transaction and, if `check` is given, checks the plan. */
+/** Renders without committing the result and, if `check` is given, validates the output. */
 export async function dryRun(
   base: TransactionSource,
   context: RenderContext,

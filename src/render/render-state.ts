@@ -1,4 +1,8 @@
-/** Everything derived from one set of inputs. It is written only by the transaction that creates it, and immutable afterwards. */
+/**
+ * Everything that one render computed from its inputs. Only that render writes it; afterwards it is immutable. A root
+ * template produces a whole file or Kubernetes objects. An incremental snippet is a template that runs once per watched
+ * object; each such run is cached as an instance.
+ */
 import { joinBlocks } from "../plan/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { Provenance } from "../templating/index.ts";
@@ -15,14 +19,17 @@ import { Graph } from "./state/graph.ts";
 import { type Failure, outputOf } from "./state/nodes.ts";
 import type { ExternalRead, RenderContext, RenderOutcome, RenderResult } from "./types.ts";
 
-/** Limits the reported documents, because tracing each to its object scans the template's whole output. */
+/**
+ * Limits how many invalid YAML documents of `k8sResources` templates are reported, because tracing each one to its
+ * watched object scans the template's whole output.
+ */
 const MAX_INVALID_DOCUMENTS = 16;
 
 export class RenderState {
   readonly context: RenderContext;
   readonly graph: Graph;
   readonly assembly: Assembly;
-  /** Problems that prevent a plan. Failed instances are not among them. */
+  /** Problems that prevent any output. A snippet instance that failed for one object is not among them. */
   failures: readonly Failure[];
   readonly #program: Program;
   readonly #effects: EffectIndex;
@@ -43,7 +50,9 @@ export class RenderState {
     this.failures = from?.failures ?? [];
   }
 
-  /** Updates the plan and the effects after `graph` was evaluated. */
+  /**
+   * Updates the output files and the effects (Events, status patches, Kubernetes objects) after the templates have run.
+   */
   async assemble(changes: GraphChanges, slices: Slices, provenance: Provenance | undefined): Promise<void> {
     for (const [root, blocks] of await this.assembly.update(changes, slices)) {
       const text = joinBlocks(blocks).toString();
@@ -51,7 +60,7 @@ export class RenderState {
     }
     await this.#effects.update(changes.nodes, slices);
     if (changes.nodes.some(({ id }) => id.kind !== "instance")) this.#graphFailures = this.#checkGraph();
-    // The output of a failed root is out of date, so problems found in it would mislead.
+    // The output of a failed root template is out of date, so problems found in it would mislead.
     this.failures = this.#graphFailures.length > 0 ? this.#graphFailures : this.#checkOutput();
     this.#plan = this.failures.length === 0 ? this.assembly.plan() : undefined;
   }
@@ -86,12 +95,12 @@ export class RenderState {
     return this.graph.failed().flatMap(({ externalReads }) => externalReads);
   }
 
-  /** Checks roots and binding templates. */
+  /** Collects the failures of root templates and `bindingsTemplate`s. */
   #checkGraph(): readonly Failure[] {
     const { roots, types, components } = this.#program;
     const failed = this.graph.failed().filter(({ id }) => id.kind !== "instance");
     const failures: Failure[] = failed.map(({ id, problem }) => ({ problem: problem!, owners: [id] }));
-    // Other roots may have failed only because haproxy.cfg did not render the groups they consume.
+    // Other root templates may have failed only because haproxy.cfg did not render the snippets whose values they read.
     if (failed[0]?.id === roots[0]!.id)
       return failures.filter((_, i) => !failed[i]!.reads.includes(Dependency.mainGroups));
     if (failures.length > 0) return failures;

@@ -1,4 +1,7 @@
-/** The render service: holds the committed render state of one program, and runs transactions on forks of it. */
+/**
+ * The render service of one compiled configuration (a program). It keeps the state of the last committed render. Each
+ * new render is a transaction on a copy-on-write fork of that state.
+ */
 import { randomBytes } from "node:crypto";
 import { settingsMapName } from "../plan/index.ts";
 import { createEngine, createEngineInSlices, Profile, Provenance } from "../templating/index.ts";
@@ -30,8 +33,8 @@ export interface RenderServiceOptions extends CompileOptions, Partial<SliceOptio
   /** Profiles templates from the start. Otherwise profiling starts with the first call of `profile()`. */
   readonly profile?: Profile;
   /**
-   * The secret in placeholder tokens, which keeps watched objects from forging them. Random by default; never in the
-   * output.
+   * The secret in the placeholders that `planRegistry` returns to templates. It keeps text in watched objects from
+   * forging one. It is random by default, and never appears in the output.
    */
   readonly nonce?: string;
 }
@@ -41,7 +44,10 @@ export interface CreatedRenderService extends RenderProgram {
   readonly service: RenderService;
 }
 
-/** Far longer than a slice, so that a busy machine does not stop templates. */
+/**
+ * A time slice that runs this long is killed. The limit is far longer than a normal slice, so that a busy host does not
+ * cause templates to fail.
+ */
 const WATCHDOG_MS = 1000;
 /** The number of attempts for a render that is starved of CPU. The watchdog waits 1 s, 4 s and 16 s. */
 const ATTEMPTS = 3;

@@ -1,4 +1,11 @@
-/** The public types of the render service. */
+/**
+ * The public types of the render service.
+ *
+ * A plan is the structured result of a render: its sections, backends, servers and files. A root template produces a
+ * whole file or Kubernetes objects. An incremental snippet is a template that runs once per watched object; each such
+ * run is cached as an instance. An alias is the name of a watched resource type, as in `resources.ALIAS`. A transaction
+ * is one render, done on a copy-on-write fork of the previous state.
+ */
 import type { AliasView, EntryChange, KubeObject, ObjectKey, StoreSnapshot } from "../stores/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
 import type { ProfileRow, Provenance } from "../templating/index.ts";
@@ -60,7 +67,7 @@ export type StatusVariant = "rendered" | "deployed" | "enforced" | "lagging" | "
 /** The merged `statusPatch` calls for one object. */
 export interface StatusPatch {
   readonly object: ObjectReference;
-  /** Content below `.status`, by outcome. */
+  /** The fields to write below `.status`, for each outcome of the rollout, such as `deployed`. */
   readonly variants: Readonly<Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>>>;
   /** The third argument of `statusPatch`: which list entries this controller owns. */
   readonly ownership?: Readonly<Record<string, unknown>>;
@@ -86,7 +93,10 @@ export interface ExternalRead {
   readonly template: string;
 }
 
-/** An immutable table of effects. Keys are opaque and stable across renders and configurations. */
+/**
+ * An immutable table of effects, such as Events or status patches. Keys are opaque and stable across renders and
+ * configurations.
+ */
 export interface EffectTable<T> {
   readonly size: number;
   get(key: string): T | undefined;
@@ -111,8 +121,8 @@ export interface RenderResult {
   /** `effects.events` in call order; the same array while none changes. */
   readonly events: readonly TemplateEvent[];
   /**
-   * cold: all instances ran. warm: only the affected ones ran. replay: nothing changed, so the result is the previous
-   * one.
+   * How much was reused. "cold": all snippet instances ran. "warm": only the affected ones ran. "replay": nothing
+   * changed, so the result is the previous one.
    */
   readonly cacheState: "cold" | "warm" | "replay";
   readonly stats: {
@@ -153,8 +163,8 @@ export interface Attribution {
 
 export interface TransactionSource {
   /**
-   * Renders on a fork of this state, rerunning only what `context` changes. Transactions may overlap. Rejects when it is
-   * aborted or an input cannot be loaded; template errors are part of the outcome.
+   * Renders on a fork of this state, rerunning only what `context` changes. Transactions may overlap. Rejects when it
+   * is aborted or an input cannot be loaded; template errors are part of the outcome.
    */
   begin(context: RenderContext, signal: AbortSignal): Promise<RenderTransaction>;
 }
@@ -180,7 +190,7 @@ export interface RenderProgram {
   readonly problems: readonly TemplateProblem[];
   readonly warnings: readonly TemplateProblem[];
   readonly sources: readonly TemplateSource[];
-  /** Present when compiled with `provenance`. */
+  /** Maps output back to template lines. Present only when compiled with the `provenance` option. */
   readonly provenance: Provenance | undefined;
   /** The same templates with `provenance` and without post-processors. They are compiled on first use. */
   readonly compileTraced: () => Promise<RenderProgram>;

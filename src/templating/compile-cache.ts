@@ -1,4 +1,7 @@
-/** Lets a compilation reuse the units that an edit did not affect. Editing tools use it; the controller does not. */
+/**
+ * Lets a compilation reuse the units (templates compiled to JavaScript) that an edit did not affect. Editing tools use
+ * it; the controller does not.
+ */
 import type { Symbol_ } from "./check/scope.ts";
 import type { UnitHost } from "./check/unit.ts";
 import type { Unit } from "./runtime/runtime.ts";

@@ -1,6 +1,6 @@
 /**
- * Compiles every template that the entry points reach. Eta serves only as the registry: it calls our `compile` for a
- * unit and caches the result by key.
+ * Compiles every template that the entry points reach. The Eta template library serves only as the registry: it calls
+ * our `compile` for a unit and caches the result by key.
  *
  * A unit is one template compiled for one kind of entry point, because the kinds see different globals. Keys are
  * `root:NAME` and `component:NAME` for rendered templates, and `root+NAME` and `component+NAME` for imported ones.
@@ -85,7 +85,10 @@ export class Compiler extends Eta {
   readonly warnings = new Map<string, TemplateProblem>();
   /** Source maps by unit number. Unit N appears in stack traces as the file `haptic-unit-N`. */
   readonly maps: UnitMap[];
-  /** For provenance: the location of each piece of output. Emitted code refers to them by index. */
+  /**
+   * For tracing output to its source: the template location of each piece of output. Emitted code refers to them by
+   * index.
+   */
   readonly pieces: SourceLocation[];
   readonly #sources = new Map<string, TemplateSource>();
   readonly #trees = new Map<string, readonly Statement[]>();
@@ -407,8 +410,8 @@ export class Compiler extends Eta {
       const [problem] = this.problems.splice(before.problems);
       if (problem === undefined) continue;
       this.#broken.set(key, problem);
-      // Forget the trial. If a template also renders the snippet by a literal name, it is compiled again and its errors
-      // count.
+      // Discard the state that this failed attempt to compile the snippet left behind. If a template also renders the
+      // snippet by a literal name, it is compiled again and its errors count.
       for (const requested of this.#requested) if (!before.requested.has(requested)) this.#forget(requested);
       for (const seen of this.#seen) if (!before.seen.has(seen)) this.#seen.delete(seen);
       this.#trees.clear();

@@ -23,18 +23,23 @@ export interface EngineOptions {
   readonly sources: readonly TemplateSource[];
   /** The templates that can be started directly. A snippet is checked only if an entry point reaches it. */
   readonly entries: readonly EntryPoint[];
-  /** Whether a snippet is incremental. Root templates insert such a snippet's cached output instead of running it. */
+  /**
+   * Whether a snippet is incremental: it runs separately, once per watched object. A template that renders such a
+   * snippet inserts its cached output instead of running it.
+   */
   readonly incremental: (name: string) => boolean;
   /** The globals that each kind of entry point sees, with their types. */
   readonly globals: {
     readonly root: Readonly<Record<string, GlobalDeclaration>>;
     readonly component: Readonly<Record<string, GlobalDeclaration>>;
   };
-  /** The types of host objects, by the type name that is passed to `hostObject`. */
+  /**
+   * The types of the TypeScript objects that are passed to templates, by the type name that is given to `hostObject`.
+   */
   readonly hostTypes: Readonly<Record<string, HostTypeDeclaration>>;
   /**
-   * Watched resources by alias, with their types where schemas are known (see schema/). `resources.ALIAS.T` is then a type,
-   * and the bare alias the list `resources.ALIAS.List()`. Without this option every such type is `any`.
+   * Watched resources by alias, with their types where schemas are known (see schema/). `resources.ALIAS.T` is then a
+   * type, and the bare alias the list `resources.ALIAS.List()`. Without this option every such type is `any`.
    */
   readonly resources?: ReadonlyMap<string, ObjectType | undefined>;
   /** Emits slower code that records the template location of each piece of output (see provenance.ts). */
@@ -76,7 +81,7 @@ function compilerOf(options: EngineOptions): Compiler {
   });
 }
 
-/** Everything that each unit may depend on, besides the templates that it reads. */
+/** Everything that each compiled template may depend on, besides the templates that it reads. */
 function signatureOf({ sources, entries, incremental, globals, hostTypes, provenance }: EngineOptions): string {
   return JSON.stringify([
     sources.map(({ name }) => [name, incremental(name)]),

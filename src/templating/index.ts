@@ -1,13 +1,15 @@
 /**
- * The template engine: the language of docs/reference/template-language.md, compiled to suspendable JavaScript in a bare realm.
+ * The template engine: the language of docs/reference/template-language.md, compiled to suspendable JavaScript that
+ * runs in a VM context without globals.
  *
  *     const set = createEngine({ sources, entries, incremental, globals, hostTypes });
  *     if (set.problems.length > 0) …                       // every problem of everything the entry points reach
  *     const run = set.start("haproxy.cfg", { globals, sink, due: clock.due });
  *     runSync(run);                                        // or call run.next() once per time slice
  *
- * `hostObject` creates values of host types. Methods declared `suspends` are generator functions and call template functions
- * with `yield* callFunction(fn, args)`. Hosts report template mistakes with `TemplateFault`; a run throws `TemplateError`.
+ * The host is the program that uses this engine; `hostObject` creates the objects that it passes to templates. Methods
+ * declared `suspends` are generator functions and call template functions with `yield* callFunction(fn, args)`. Hosts
+ * report template mistakes with `TemplateFault`; a run throws `TemplateError`.
  */
 export { createEngine, createEngineInSlices, type EngineOptions } from "./engine.ts";
 export { CompileCache } from "./compile-cache.ts";

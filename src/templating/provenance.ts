@@ -1,7 +1,8 @@
 /**
- * Traces each output line to a template location and a watched object. Templates compiled with `provenance` put marks into
- * their output, which `linesOf` reads and removes. Text that a template handles as a value has no marks, so its origins are
- * remembered by content: as a whole, and line by line for text that is trimmed, joined or passed to a registry.
+ * Traces each output line to a template location and a watched object. Templates compiled with `provenance` put marks
+ * into their output, which `linesOf` reads and removes. Text that a template handles as a value has no marks, so its
+ * origins are remembered by content: as a whole, and line by line for text that is trimmed, joined or passed to a
+ * registry.
  */
 import { lineColumn, type SourceLocation } from "./syntax/problems.ts";
 

@@ -1,4 +1,10 @@
-/** The public types of the template engine. docs/reference/template-language.md describes the language. */
+/**
+ * The public types of the template engine. docs/reference/template-language.md describes the language.
+ *
+ * An incremental snippet is a template that runs once per watched object; each such run is cached as an instance. A
+ * host object, such as `resources`, is one that the program using this engine passes to templates. Provenance is the
+ * optional record of which template line wrote each piece of output.
+ */
 
 import type { Profile } from "./profile.ts";
 import type { Provenance } from "./provenance.ts";
@@ -60,7 +66,7 @@ export type TemplateRun = Generator<Suspension, void, unknown>;
 export interface CompiledSet {
   /** The errors in all templates that the entry points reach. The set can run only if there are none. */
   readonly problems: readonly TemplateProblem[];
-  /** Constructs that compile here but are invalid in Scriggo and are probably mistakes. */
+  /** Probable mistakes that compile here, although Scriggo, the Go engine for this language, rejects them. */
   readonly warnings: readonly TemplateProblem[];
   /** Starts one entry point. Throws when it was not compiled or has problems. */
   start(template: string, environment: RunEnvironment): TemplateRun;

@@ -1,6 +1,11 @@
 /**
  * Turns template results into a plan: picks the winning backends, inserts snippet output, and builds the files and the
  * configuration structure. Each Assembly is a fork of the previous one and applies one set of changes.
+ *
+ * A plan is the structured result of a render: its sections, backends, servers and files. A node is the cached result
+ * of one template: a root template, which produces a whole file, or an instance, which is an incremental snippet
+ * rendered for one watched object. If several nodes declare a backend of the same name, one declaration wins. A slot is
+ * a place in a template's output that is filled in here, and a fragment is a slot for strings that snippets published.
  */
 import {
   assemblePlan,
@@ -46,7 +51,10 @@ import { SettingsMaps } from "./settings-maps.ts";
 import type { MountTree } from "./snippet-output.ts";
 import { ConfigStructure, type StructureChanges } from "./structure.ts";
 
-/** The agent's limits. An apply request may have 256 MiB, including the manifest and the plan. */
+/**
+ * The limits of the agent, which applies plans in each HAProxy pod. A request to it may have 256 MiB in total,
+ * including the manifest and the plan.
+ */
 const MAX_FILES = 32_768;
 const MAX_MIB = 224;
 
@@ -266,12 +274,13 @@ export class Assembly {
       const { template, source } = id;
       if (source === undefined) continue;
       const { segments } = outputOf(this.#graph.node(id));
-      // These keys affect the plan's ID. Only a snippet with a bindings template needs the alias to keep them unique.
+      // These keys affect the plan's ID, so they include the resource's alias only where it is needed to keep them
+      // unique: for a snippet whose `bindingsTemplate` can select several resources.
       const prefix = this.#program.components.get(template)!.source === undefined ? `${source.alias} ` : "";
       const key = prefix + source.id.replace("/", "\0");
       const text = resolveText(segments, this.slotText);
       if (!texts.has(template)) texts.set(template, new Map());
-      // Empty text has no entry, so that such an instance does not move block boundaries.
+      // An instance without text gets no entry, so that it does not affect where the file is cut into hashed blocks.
       texts.get(template)!.set(key, text === "" ? undefined : text);
       for (const part of this.#structure.setResidue(
         template,
@@ -285,7 +294,7 @@ export class Assembly {
     for (const [snippet, own] of texts) await this.#mounts.update(snippet, own, slices);
   }
 
-  /** Returns whether any root changed. */
+  /** Resolves the text of the root templates whose output or backends changed. Returns whether there were any. */
   #updateRootTexts(stale: ReadonlyMap<string, NodeId>, rivals: ReadonlySet<BackendDeclaration>): boolean {
     const { roots } = this.#program;
     let changed = false;
@@ -310,7 +319,10 @@ export class Assembly {
     return changed;
   }
 
-  /** Fragments count as haproxy.cfg's own text, so that the same lines from another publisher cause no reload. */
+  /**
+   * Updates the digests that decide whether haproxy.cfg needs a reload. Published strings count as the file's own text,
+   * so that the same lines cause no reload when a different object publishes them.
+   */
   #updateMainStructure(structure: StructureChanges): void {
     const { id, processing } = this.#main;
     const segments = outputOf(this.#graph.node(id)).segments.map((segment) =>

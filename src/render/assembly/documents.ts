@@ -1,6 +1,9 @@
 /**
  * A document is a file made of a template's own text and inserted parts, such as snippet output. It is rebuilt when
  * either changes.
+ *
+ * A profile is a named `defaults` section that backends share. The profile group is the place in haproxy.cfg where all
+ * of them are printed.
  */
 import { cutBytes } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
@@ -25,12 +28,12 @@ type Part = { readonly kind: "text"; readonly blocks: readonly Block[] } | Mount
 
 export interface Document {
   readonly owner: NodeId;
-  /** The root whose output this is, or the file that `owner` registered. */
+  /** The root template that produces this document, or the file that the template `owner` registered. */
   readonly target: Root | OutputFile;
   readonly parts: readonly Part[];
   /** Backend declarations in the text. */
   readonly backends?: ReadonlySet<BackendDeclaration>;
-  /** The `partVersion`s that the file was last built from. */
+  /** The result of `partVersion` for each part when the file was last built. */
   readonly built?: readonly unknown[];
 }
 

@@ -1,4 +1,7 @@
-/** The files of a plan: the output of root templates, and the files that roots and components register. */
+/**
+ * The output files of a render. Each is either the output of a root template, such as haproxy.cfg or a map, or a file
+ * that a template added with `fileRegistry.Register`.
+ */
 import { TemplateError } from "../../common/errors.ts";
 import { cutBytes, emptyTrees, isSettingsMap, planFile, type PlanMap, type PlanTrees } from "../../plan/index.ts";
 import type { Block, PlanFile } from "../../plan/types.ts";
@@ -27,14 +30,14 @@ import type { Profiles } from "./profiles.ts";
 import type { ProvenanceIndex } from "./provenance.ts";
 import { resolveText } from "./segments.ts";
 
-/** File properties that roots declare, by path. */
+/** File properties that root templates declare, by path. */
 type FileMeta = Pick<Declared, "mapOrder" | "crtLists" | "sensitive">;
 
 const blocksOf = ({ blob, content }: OutputFile): readonly Block[] =>
   blob === undefined ? wholeLines(cutBytes(bytesOfText(content))) : cutBytes(Buffer.from(blob.data, "latin1"));
 
 export class FileSet {
-  /** By path. */
+  /** The files that are assembled from template text and inserted snippet output, by path. */
   readonly documents: Map<string, Document>;
   readonly registered: MultiMap<Contribution<OutputFile>>;
   readonly failures: Map<string, Failure>;
@@ -135,7 +138,8 @@ export class FileSet {
   set(path: string, file: PlanFile | undefined, cause = ""): void {
     const was = this.#trees.files.get(path);
     const kind = (file ?? was)?.kind;
-    // Record the cause for reload reasons. Maps and haproxy.cfg need none, because their changes are traced by content.
+    // Record which object changed the file, so that the reason for a reload can name it. Maps and haproxy.cfg need no
+    // such record, because their changes are traced by content.
     if (kind !== "map" && kind !== "config" && was?.digest !== file?.digest) this.#origins.note(`file ${path}`, cause);
     this.#pending.set(path, file);
   }
@@ -180,7 +184,10 @@ export class FileSet {
   }
 }
 
-/** Tokens are numbered per run, so content with placeholders is compared by the fragments they stand for. */
+/**
+ * Compares two registered files. Placeholders are numbered separately in each template run, so they are compared by the
+ * published text that they refer to.
+ */
 function sameOutput(a: OutputFile, b: OutputFile): boolean {
   const comparable = (file: OutputFile): OutputFile =>
     file.segments === undefined

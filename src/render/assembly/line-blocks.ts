@@ -1,4 +1,4 @@
-/** Aligns a file's blocks to line boundaries. */
+/** Makes each block of a file end at the end of a line. A block is a hashed piece of a file, about 16 KiB long. */
 import { blockOf } from "../../plan/index.ts";
 import type { Block } from "../../plan/types.ts";
 

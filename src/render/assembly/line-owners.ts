@@ -1,4 +1,4 @@
-/** The lines of a document, each with the nodes that wrote it. */
+/** Lists the lines of an output file, each with the root templates or snippet instances that wrote it. */
 import { joinBlocks } from "../../plan/index.ts";
 import type { TreeChunk } from "../../plan/types.ts";
 import type { Graph } from "../state/graph.ts";
@@ -20,8 +20,8 @@ function countLines(chunk: TreeChunk<string>): number {
 }
 
 /**
- * With a 1-based `wanted` line, stops there and skips most snippet output before it. `skipped` counts the skipped
- * lines.
+ * Reads the document's lines. If the 1-based line number `wanted` is given, reading stops there and skips most snippet
+ * output before it; `skipped` is the number of lines left out.
  */
 export function readLines(
   graph: Graph,

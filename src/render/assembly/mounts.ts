@@ -1,6 +1,7 @@
 /**
- * Mounts are text that is inserted into a root template's output after it ran: snippet output, and fragments of
- * published strings.
+ * A mount is text that is inserted into a file after the file's template has run. It is either the output of an
+ * incremental snippet for all its objects, or a fragment: the joined strings that snippets published in one cell (a
+ * named key-value table).
  */
 import type { EntryChange } from "../../stores/index.ts";
 import type { Slices } from "../graph/time-slicer.ts";
@@ -12,7 +13,7 @@ import { emptyMount, type MountBlocks, mountBlocks, type MountTree } from "./sni
 
 interface Mount {
   readonly tree: MountTree;
-  /** The blocks of `tree`, or of an earlier tree if `stale` is set. */
+  /** The text of `tree`, cut into hashed blocks. If `stale` is set, it is the text of an earlier tree. */
   readonly blocks?: MountBlocks | undefined;
   readonly stale: boolean;
 }

@@ -9,8 +9,8 @@ interface Entry {
   readonly profile: PlanProfile;
   readonly declared: number;
   /**
-   * The number of `planRegistry.Section` declarations, which print the profile themselves instead of in the profile
-   * group.
+   * The number of times that templates declare this profile with `planRegistry.Section`. Those templates print it
+   * themselves, so `planRegistry.ProfileGroup()` leaves it out.
    */
   readonly placed: number;
 }

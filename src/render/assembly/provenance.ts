@@ -1,4 +1,7 @@
-/** Records which watched objects last changed each part of a plan, so that reload reasons can name them. */
+/**
+ * Records which watched objects last changed each backend, file or section, so that the reason given for an HAProxy
+ * reload can name them.
+ */
 import type { PlanConfiguration, PlanOrigins } from "../../plan/types.ts";
 
 /** The maximum number of recorded parts. The oldest are evicted first. */

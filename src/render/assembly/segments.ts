@@ -1,12 +1,12 @@
 /**
- * A run's output as segments: text, and slots that assembly fills with snippet output or declared sections. While a
- * template runs, a placeholder token stands for each declaration. Tokens become slots when the run ends, so cached
- * output has none.
+ * Represents a template's output as segments: literal text, and slots that are filled later with snippet output or
+ * declared sections. While a template runs, a placeholder token stands for each declaration. Tokens become slots when
+ * the run ends, so cached output contains no tokens.
  */
 import { TemplateFault } from "../../templating/index.ts";
 import type { BackendDeclaration } from "../registry/backend-declaration.ts";
 
-/** The slot for the `defaults` sections of all profiles. */
+/** The slot where all shared `defaults` sections (profiles) are printed. */
 export interface ProfileGroupSlot {
   readonly kind: "profiles";
 }
@@ -17,7 +17,7 @@ export interface BackendSlot {
   readonly backend: BackendDeclaration;
 }
 
-/** The slot for a profile that was declared with `planRegistry.Section`. */
+/** The slot for a `defaults` section that was declared with `planRegistry.Section`. */
 export interface SectionSlot {
   readonly kind: "section";
   readonly text: string;
@@ -28,7 +28,10 @@ export interface MountSlot {
   readonly snippet: string;
 }
 
-/** The slot for the strings published in one cell: the winner of each key, in rank order. */
+/**
+ * The slot for the strings that snippets published in one cell, which is a named key-value table. It is filled with one
+ * string per key, sorted by the rank that the publisher gave it.
+ */
 export interface FragmentSlot {
   readonly kind: "fragment";
   /** Identifies the cell and the separator. */

@@ -1,4 +1,7 @@
-/** Builds one map file for each per-backend setting that a profile reads. It maps backend names to values. */
+/**
+ * Builds one map file for each per-backend setting, such as a timeout, that a shared `defaults` section looks up at run
+ * time. The file maps backend names to values.
+ */
 import { planFile, settingsMapName } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import { updateInSlices } from "./batch-update.ts";
@@ -32,7 +35,7 @@ export class SettingsMaps {
     for (const name of after.settings) this.#of(name).runs++;
   }
 
-  /** Updates a backend's map entries when its winning declaration changes. */
+  /** Updates a backend's map entries when the declaration that is used for it changes. */
   turn(name: string, before: BackendDeclaration | undefined, after: BackendDeclaration | undefined): void {
     for (const [setting, value] of before?.settings ?? []) if (value !== "") this.#change(setting, name, undefined);
     for (const [setting, value] of after?.settings ?? [])

@@ -1,6 +1,9 @@
 /**
  * The output of one incremental snippet, sorted by the namespace and name of each instance. It is stored in a chunked
  * tree whose chunks become the file's blocks, so that a changed instance rebuilds only one chunk.
+ *
+ * An incremental snippet is a template that runs once per watched object; each such run is cached as an instance. A
+ * block is a hashed piece of a file, about 16 KiB long.
  */
 import { bytesOfText } from "../../templating/index.ts";
 import { ChunkedTree, commonEnds, cutBytes } from "../../plan/index.ts";

@@ -1,4 +1,9 @@
-/** Validates the declarations of incremental snippets (components), and orders their groups by dependency. */
+/**
+ * Validates the declarations of incremental snippets (components), and orders their groups by dependency.
+ *
+ * An incremental snippet is a template that runs once per watched object and whose output is cached. A group is a set
+ * of incremental snippets that publish values together, for other templates to read.
+ */
 import { type JsonPath, parseJsonPath } from "../../stores/index.ts";
 import type { NodeId } from "../state/nodes.ts";
 import type { IncrementalSpec, RenderSpec } from "./spec.ts";
@@ -6,18 +11,21 @@ import type { IncrementalSpec, RenderSpec } from "./spec.ts";
 export interface Component {
   readonly name: string;
   readonly group: string;
-  /** Undefined when a binding template selects the sources. */
+  /**
+   * The watched resource whose objects the snippet runs for. Undefined if its `bindingsTemplate` selects the resources.
+   */
   readonly source: string | undefined;
-  /** The node of the binding template, if there is one. */
+  /** Identifies the snippet's `bindingsTemplate`, if it has one. */
   readonly bindings: NodeId | undefined;
   readonly projection: boolean;
   readonly effects: ReadonlySet<string>;
-  /** `consumes` and `optionalConsumes`. */
+  /** The groups whose published values the snippet may read: `consumes` plus `optionalConsumes`. */
   readonly consumes: ReadonlySet<string>;
   /** The paths of `whenAnyPathExists`. If there are none, the snippet runs for every object. */
   readonly triggers: readonly JsonPath[];
   /**
-   * The snippet also runs for the closed form of a rejected object: the stand-in that keeps its routes failing closed.
+   * Whether the snippet also runs for the stand-in that replaces a rejected object, so that the object's routes fail
+   * closed.
    */
   readonly runsWhenRejected: boolean;
 }
@@ -34,8 +42,8 @@ export const publishes = (members: readonly Component[] | undefined): boolean =>
   members?.some(({ effects }) => effects.has("publishValue")) === true;
 
 /**
- * Validates the declarations of all snippets, including the `stripped` ones, so that an unavailable resource cannot hide
- * a misspelled group or a cycle. Returns the groups of the snippets that remain.
+ * Validates the declarations of all snippets, including the `stripped` ones, so that an unavailable resource cannot
+ * hide a misspelled group or a cycle. Returns the groups of the snippets that remain.
  */
 export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Reject): Groups {
   const specs = new Map<string, IncrementalSpec>();
@@ -67,7 +75,10 @@ export function declareGroups(snippets: Snippets, stripped: Snippets, reject: Re
   );
 }
 
-/** Keeps the groups that a root can render. Each set holds the incremental snippets that one root reaches. */
+/**
+ * Keeps the groups that a file's template can render. `reached` has one set per such root template, with the
+ * incremental snippets that it renders directly or indirectly.
+ */
 export function selectRenderedGroups(groups: Groups, reached: readonly ReadonlySet<string>[], reject: Reject): Groups {
   const used = new Map(
     [...groups].filter(([, members]) => members.some(({ name }) => reached.some((names) => names.has(name)))),
@@ -104,7 +115,8 @@ function parseComponent(name: string, spec: IncrementalSpec, reject: Reject): Co
     if (effects.size !== 1 || !effects.has("publishValue"))
       reject(name, "effects", "a resource projection has exactly one effect", "set effects: [publishValue]");
   }
-  // Predicates and publishers see derived objects, so derivation cannot depend on them.
+  // `deriveResource` modifies objects before `whenAnyPathExists` is tested and before values are published, so a
+  // snippet that uses it cannot depend on either.
   if (effects.has("deriveResource"))
     forbid(["whenAnyPathExists", "consumes", "optionalConsumes"], "the deriveResource effect");
   // Rejected objects are hidden from other templates, but a derived copy of one would be visible to all of them.

@@ -1,4 +1,4 @@
-/** The root templates of a configuration. */
+/** Lists the root templates of a configuration: those that produce a whole file or Kubernetes objects. */
 import type { FileKind } from "../../plan/types.ts";
 import type { PathResolver } from "../globals/path-resolver.ts";
 import { PostProcessing } from "../postprocess/pipeline.ts";
@@ -8,11 +8,11 @@ import type { CompileOptions, RenderSource, RootEntry } from "./spec.ts";
 export const MAIN = "haproxy.cfg";
 
 export interface Root {
-  /** Its `template` is the registry name: `haproxy.cfg`, `map:host.map`. */
+  /** Its `template` field is the name under which the template is compiled, such as `haproxy.cfg` or `map:host.map`. */
   readonly id: NodeId;
-  /** The key in the spec. */
+  /** The template's key in the configuration, such as `host.map` in `spec.maps`. */
   readonly name: string;
-  /** The output file; the registry name for a `k8sResources` template, which writes none. */
+  /** The path of the output file. A `k8sResources` template writes no file, so this is its compiled name. */
   readonly path: string;
   readonly kind: FileKind | "resources";
   readonly entry: RootEntry;

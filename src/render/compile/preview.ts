@@ -1,8 +1,11 @@
-/** Builds a root template that previews one snippet. */
+/** Builds a template that prints the output of a single snippet, for previewing it. */
 import { declareGroups, publishes } from "./components.ts";
 import type { RenderSpec } from "./spec.ts";
 
-/** The snippet's own group and the groups that it may read are rendered too, with their text discarded. */
+/**
+ * Incremental snippets that the previewed one may depend on, because they publish values or modify objects, are
+ * rendered too, and so is the rest of its own group. Their text is discarded.
+ */
 export function previewTemplate(spec: RenderSpec, snippet: string): string {
   // Invalid declarations are reported when the result is compiled.
   const groups = [...declareGroups(spec.templateSnippets, undefined, () => undefined).values()];

@@ -1,4 +1,10 @@
-/** Compiles a configuration. The result is immutable and shared by every render state of that configuration. */
+/**
+ * Compiles a configuration. The result is immutable and shared by every render state of that configuration.
+ *
+ * A root template produces a whole file or Kubernetes objects. An incremental snippet is a template that runs once per
+ * watched object and whose output is cached. The code calls it a component. A group is a set of incremental snippets
+ * that publish values together, for other templates to read.
+ */
 import { findRenamedResources } from "../../config/index.ts";
 import type { CompiledSet, EngineOptions, TemplateProblem, TemplateSource } from "../../templating/index.ts";
 import { BINDING_GLOBALS, GLOBALS, hostTypes } from "../globals/declarations.ts";
@@ -15,15 +21,18 @@ export interface Program {
   readonly problems: readonly TemplateProblem[];
   readonly warnings: readonly TemplateProblem[];
   readonly templates: CompiledSet;
-  /** Compiled separately, because binding templates see fewer globals. */
+  /**
+   * The `bindingsTemplate`s, which select the resources that a snippet runs for. They are compiled separately, because
+   * they see fewer globals.
+   */
   readonly bindingTemplates: CompiledSet | undefined;
   readonly paths: PathResolver;
-  /** haproxy.cfg is first. */
+  /** The root templates, with haproxy.cfg first. */
   readonly roots: readonly Root[];
   /** The groups that a root can render, and their members by name. */
   readonly groups: Groups;
   readonly components: ReadonlyMap<string, Component>;
-  /** Includes the groups that no root renders. */
+  /** All snippet groups, including those that no root template renders. */
   readonly declaredGroups: Groups;
   readonly types: ReturnType<typeof resourceTypes>;
   readonly configuration: ConfigurationSource;
@@ -75,10 +84,11 @@ export function* buildProgram(options: CompileOptions): Generator<EngineOptions,
   const components = membersByName(groups);
   // As with ordinary snippets, an error in a component that nothing renders does not count.
   if (components.size < declared.size && templates.problems.length > 0) templates = yield engineOptions(components);
-  // Report missing renders only if everything compiled, because the renders of an invalid template are incomplete.
+  // Report snippets that are not rendered only if everything compiled, because the list of snippets that an invalid
+  // template renders is incomplete.
   if (templates.problems.length === 0) for (const problem of renderingProblems) reject(...problem);
   warnings.push(...templates.warnings);
-  // Not an error: existing configurations may declare the effect without using it.
+  // An unused `backendPlan` effect is only a warning, because existing configurations may declare it without using it.
   for (const { name, effects } of templates.problems.length === 0 ? components.values() : [])
     if (effects.has("backendPlan") && !reached[0]!.has(name))
       reportTo(warnings)(

@@ -3,8 +3,8 @@ import type { ObjectType, Schemas } from "../../templating/index.ts";
 import type { RenderSpec } from "./spec.ts";
 
 /**
- * Maps each alias, in sorted order, to its object type. Undefined without a schema, or if the alias is not an
- * identifier.
+ * Maps each key of `watchedResources`, in sorted order, to the type of its objects. The type is undefined if there is
+ * no schema, or if the key is not an identifier.
  */
 export function resourceTypes(
   spec: RenderSpec,

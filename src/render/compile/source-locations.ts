@@ -1,6 +1,6 @@
 /**
- * Finds the template line that wrote a line of haproxy.cfg by comparing their text. Unlike `traceOrigins` it needs no second
- * render, so the controller can afford it for reload reasons.
+ * Finds the template line that wrote a line of haproxy.cfg by comparing their text. Unlike `traceOrigins`, it needs no
+ * second render, so the controller can afford to use it whenever it explains a reload.
  */
 import { canonicalJson, sectionKeyword, sha256 } from "../../plan/index.ts";
 import type { Digest, PlanConfiguration, TemplateLocation } from "../../plan/types.ts";

@@ -5,11 +5,11 @@ import type { ProcessorSpec } from "../postprocess/pipeline.ts";
 
 export interface RootEntry {
   readonly postProcessing?: readonly ProcessorSpec[];
-  /** Maps only. */
+  /** For maps: whether the order of the entries matters. */
   readonly ordered?: boolean;
-  /** Files only. */
+  /** For general files: whether a change to the file reloads HAProxy. */
   readonly reloadOnPush?: boolean;
-  /** Kubernetes resources only. */
+  /** For Kubernetes resources: the fields that are set only when the object is created. */
   readonly createOnlyFields?: readonly string[];
 }
 
@@ -58,13 +58,13 @@ export interface CompileOptions {
   readonly spec: RenderSpec;
   /** Snippets removed from `spec` because an optional resource is unavailable. */
   readonly strippedSnippets?: RenderSpec["templateSnippets"];
-  /** Every template of the spec, by registry name (see `toTemplateSources`). */
+  /** Every template of the spec, under the name that it is compiled as, such as `map:host.map`. */
   readonly sources: readonly RenderSource[];
   /** The `dataplane` block with its defaults. */
   readonly dataplane: Folders & Readonly<Record<string, unknown>>;
   /** Gives watched objects static types. */
   readonly schemas?: Schemas | undefined;
-  /** Marks all output with its origin (see `Provenance`). Such output explains a render and must not be deployed. */
+  /** Marks all output with the template line that wrote it. Such output explains a render and must not be deployed. */
   readonly provenance?: boolean;
   readonly cache?: CompileCache | undefined;
   /** Finds the user's value of a setting, by its dotted path below `extraContext`. */

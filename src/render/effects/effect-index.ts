@@ -1,6 +1,6 @@
 /**
- * Merges the effects (Events, status patches, external reads) of all nodes. They are stored by node, so an update costs
- * only the changed node's effects.
+ * Merges the effects (Events, status patches, reads of external content) of all template runs. They are stored by node,
+ * which is one cached run, so an update processes only the effects of the nodes that changed.
  */
 import { compareKeys } from "../../plan/index.ts";
 import { sameJson } from "../../stores/index.ts";
@@ -17,8 +17,8 @@ interface EffectKind<T> {
   readonly of: (node: GraphNode) => readonly T[];
   readonly key: (effect: T) => string;
   /**
-   * Merges two effects with the same key; those of snippets come before those of root templates. Without it, the first
-   * wins.
+   * Merges two effects with the same key; those of snippets come before those of root templates. Without this function,
+   * the first wins.
    */
   readonly merge?: (earlier: T, later: T) => T;
 }
@@ -38,8 +38,8 @@ const STATUS_PATCHES: EffectKind<StatusPatch> = {
   key: ({ object }) => resourceKey(object),
   merge(earlier, later) {
     const variants = { ...earlier.variants };
-    // `enforced` normally overrides `deployed`. Drop earlier `enforced` fields that a later call sets in `deployed`, so
-    // that it wins.
+    // A status patch has one variant per rollout outcome, and `enforced` normally overrides `deployed`. Drop the
+    // earlier call's `enforced` fields that the later call sets in `deployed`, so that the later call wins.
     const isReplaced = ([field]: [string, unknown]): boolean => Object.hasOwn(later.variants.deployed ?? {}, field);
     if (variants.enforced !== undefined)
       variants.enforced = Object.fromEntries(Object.entries(variants.enforced).filter((entry) => !isReplaced(entry)));
@@ -73,7 +73,7 @@ class OwnedEffects<T> {
   table: TreeTable<T>;
   readonly #kind: EffectKind<T>;
   readonly #calls: MultiMap<{ readonly order: string; readonly value: T }>;
-  /** Shared with earlier forks while nothing changes. */
+  /** Caches the result of `list`. Copies of this index share the cache until one of them changes. */
   #cache: { list?: readonly T[] };
 
   constructor(kind: EffectKind<T>, from: OwnedEffects<T> | undefined) {

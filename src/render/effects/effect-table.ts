@@ -1,4 +1,6 @@
-/** An immutable table of effects that shares structure with the tables it was derived from. */
+/**
+ * An immutable table of render effects, such as Events or status patches. Updated copies share their unchanged parts.
+ */
 import { type EntryChange, OrderedTree, sameJson } from "../../stores/index.ts";
 import type { EffectTable } from "../types.ts";
 

@@ -1,4 +1,6 @@
-/** Collects the declarations and effects of one run. */
+/**
+ * Collects what one template run produces besides text: backends, files, Events, status patches and published values.
+ */
 import { encodePart, type OverlayEntry } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Segment, Tokens } from "../assembly/segments.ts";
@@ -54,7 +56,10 @@ export class Recorder {
     return (this.#requests ??= new HttpRequests());
   }
 
-  /** `cell` is a `cellKey`, `rank` is "" for an unranked value, and `value` must be frozen. */
+  /**
+   * Publishes a value for other templates to read. `cell` identifies the key-value table and comes from `cellKey`.
+   * `rank` is "" for an unranked value, and `value` must be frozen.
+   */
   publish(cell: string, key: string, rank: string, value: unknown): Publication {
     const index = this.#callsByCell?.get(cell) ?? 0;
     (this.#callsByCell ??= new Map()).set(cell, index + 1);
@@ -65,7 +70,10 @@ export class Recorder {
     return publication;
   }
 
-  /** Declares a backend that is used only while this node's published value wins at least one of the keys. */
+  /**
+   * Declares a backend that is used only while this run's published value is the one chosen for at least one of `keys`.
+   * Other runs may publish the same keys.
+   */
   conditionalBackend(record: unknown, text: string, keys: readonly string[]): string {
     const token = this.plan.backend(record, text);
     const [slot] = this.tokens.split(token);

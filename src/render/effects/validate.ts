@@ -7,7 +7,7 @@ const text = (value: unknown): string => (typeof value === "string" ? value : ""
 export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The identity of a resource as the store returned it. */
+/** Reads the identifying fields of a Kubernetes object that a template passed to the function named `call`. */
 export function referenceOf(resource: unknown, call: string): ObjectReference {
   const object = isMap(resource) ? resource : {};
   const metadata = isMap(object["metadata"]) ? object["metadata"] : {};
@@ -42,7 +42,7 @@ const VARIANTS: readonly StatusVariant[] = [
   "lagging",
 ];
 
-/** `statusPatch(resource, variants[, ownership[, gracePeriods]])`. */
+/** Parses the arguments of `statusPatch(resource, variants[, ownership[, gracePeriods]])`. */
 export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
   if (!isMap(variants) || Object.keys(variants).length === 0)

@@ -1,4 +1,7 @@
-/** The type declarations of the host objects and globals that templates can use. */
+/**
+ * Declares the types of the globals that templates can use. A host type describes an object that is implemented in
+ * TypeScript and passed to templates, such as `resources.ALIAS`, the store of one watched resource.
+ */
 import type { GlobalDeclaration, HostTypeDeclaration, ObjectType } from "../../templating/index.ts";
 
 /** The host type name of a store whose objects have a schema. */

@@ -25,7 +25,10 @@ export interface DeployedState {
 
 export const NOTHING_DEPLOYED: DeployedState = { currentConfig: null, currentFiles: Object.freeze({}) };
 
-/** Takes constant time, so configurations that read neither global pay nothing. */
+/**
+ * Exposes a deployed render to templates. Nothing is parsed until a template reads it, so this call takes constant
+ * time.
+ */
 export function deployedStateFromPlan(plan: RenderPlan): DeployedState {
   const read = (file: PlanFile | undefined): string => textOfBytes(joinBlocks(file?.blocks ?? []));
   const filesOf = (secret: boolean): Readonly<Record<string, string>> =>
@@ -59,7 +62,10 @@ function lazyConfig(read: () => string): DeployedState["currentConfig"] {
 /** `server` lines and the headers of the sections that may contain them. */
 const SERVER_OR_SECTION = /^[ \t]*(server|backend|listen|peers|ring)[ \t]+([^\s#]+)(?:[ \t]+([^\s#]+))?/gm;
 
-/** Reads the text rather than the plan's records, because templates may write `server` lines without declaring them. */
+/**
+ * Indexes the servers by backend. It parses the text, because templates may write `server` lines without declaring them
+ * to `planRegistry`.
+ */
 function indexServers(config: string): Map<string, () => ServerIndex[string]> {
   const index = new Map<string, () => ServerIndex[string]>();
   let current: [string, CurrentServer][] = [];

@@ -1,10 +1,13 @@
-/** `extraContext.haproxyVersion`: the series of the fleet's oldest HAProxy, unless the configuration sets the key. */
+/**
+ * Provides `extraContext.haproxyVersion`: the major and minor version of the oldest HAProxy among the pods, unless the
+ * configuration sets that key itself.
+ */
 import type { Program } from "../compile/program.ts";
 import type { RenderContext } from "../types.ts";
 
 type Settings = Readonly<Record<string, unknown>>;
 
-/** The first capability of each series, newest first. */
+/** For each HAProxy version, newest first, a capability that first appeared in it. */
 const SERIES = [
   ["supports_dynamic_backends", "3.4"],
   ["supports_automatic_sni", "3.3"],

@@ -1,4 +1,7 @@
-/** The globals of templates. Host objects are created once and act on the run that is executing. */
+/**
+ * Builds the globals of templates. Objects such as `resources` are created once, and act on whichever template run is
+ * executing. A root template produces a whole file or Kubernetes objects.
+ */
 import { deepFreeze, isClosedForm, originalOf } from "../../stores/index.ts";
 import { type HostMethod, hostObject } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";
@@ -28,7 +31,7 @@ export class Host {
     const shared = sharedMethods(() => current().shared);
     const plans = planRegistries(program, current);
     const common = {
-      // Frozen, because a write would leak into other runs and transactions.
+      // Frozen, because a write would leak into other template runs and later renders.
       ...deepFreeze({
         dataplane: options.dataplane,
         templateSnippets: Object.keys(options.spec.templateSnippets ?? {}).sort(),
@@ -74,7 +77,7 @@ export class Host {
       return { ...this.#forComponents, capabilities, extraContext, ...subject };
     }
     let ownExtraContext: unknown;
-    // The getters make a root template depend only on the context fields that it mentions.
+    // With getters, a root template reruns only when a field of the render context that it mentions changes.
     return {
       ...this.#forRoots,
       capabilities,
@@ -97,7 +100,10 @@ export class Host {
   }
 }
 
-/** Depends on each file separately, so that deploying one map does not rerun the readers of another. */
+/**
+ * Exposes the deployed files to a template. Each read is tracked separately, so that deploying one map does not rerun
+ * the templates that read another.
+ */
 function trackedFiles(run: Run, field: "file" | "sensitiveFile"): Globals {
   const has = (name: string | symbol): boolean => typeof name === "string" && run.context(field, name) !== null;
   return lazyRecord(() => ({

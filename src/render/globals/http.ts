@@ -10,10 +10,11 @@ function read(run: Run, call: HttpRequest["call"], url: string, rest: readonly u
   const isAdmission = run.scope.inputs.context.renderMode === "admission";
   const request = parseRequest({ call, url, isAdmission, reader: run.job.id.order }, rest);
   run.recorder.requests.add(request);
-  // The run read an on-demand object that is not loaded yet, so the request may be wrong. The run will be repeated.
+  // This run has read a Kubernetes object whose content is not loaded yet, so the request may be wrong. The run will be
+  // repeated after loading.
   if (run.suspended) return null;
   const body = run.external("http", request.key, request) as HttpBody | null;
-  // Admission does not fetch, so failing there would deny the first user of a source forever.
+  // The admission webhook never fetches, so failing there would forever deny the first object that uses a new URL.
   if (body === null && request.critical && !isAdmission)
     throw new TemplateFault(
       `${call}: ${redactUrl(url)} is critical and has no content yet`,

@@ -1,6 +1,9 @@
 /**
  * The template functions that publish and read values: `shared.*` in incremental snippets, `incremental_*` in root
  * templates. A cell is a named key-value table in a snippet group.
+ *
+ * A group is a set of incremental snippets that publish values together, for other templates to read. A root template
+ * produces a whole file or Kubernetes objects.
  */
 import { deepFreeze } from "../../stores/index.ts";
 import { bytesOfText, type HostMethod, plainJson, TemplateFault } from "../../templating/index.ts";
@@ -16,7 +19,7 @@ function checkedCell(group: string, cell: string, unique = false): string {
   return cellKey(group, cell, unique);
 }
 
-/** The key of a cell in the running component's own group. */
+/** The key of a cell in the running snippet's own group. */
 export function ownCell(run: Run, cell: string, unique = false): string {
   return checkedCell(run.job.component!.group, cell, unique);
 }

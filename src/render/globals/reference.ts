@@ -2,7 +2,10 @@
 import { type FunctionPageFamily, type HostTypeDeclaration } from "../../templating/index.ts";
 import { GLOBALS, hostTypes } from "./declarations.ts";
 
-/** The templates in which a name is available: root templates, incremental snippets, or both. */
+/**
+ * The templates in which a name is available: those that produce a whole file ("root"), incremental snippets
+ * ("component"), or both.
+ */
 type Where = "both" | "root" | "component";
 
 interface Provided {

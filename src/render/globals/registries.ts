@@ -16,7 +16,10 @@ export function fileRegistry(current: () => Run): HostObject {
   });
 }
 
-/** The run's plan recorder, after checking that the run may declare a section with this text. */
+/**
+ * Returns the recorder of the current template run, after checking that the run may declare an haproxy.cfg section with
+ * this text.
+ */
 function sections(run: Run, method: string, text = ""): PlanRecorder {
   run.require("backendPlan", method);
   if (run.job.id.kind === "root" && !run.isMain)

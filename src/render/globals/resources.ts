@@ -8,7 +8,7 @@ import { findDerivers } from "../graph/bindings.ts";
 import type { Run } from "../graph/run.ts";
 import { storeTypeName } from "./declarations.ts";
 
-/** The internal alias of the HAProxy pods. No watched resource can have it. */
+/** The internal name of the store of HAProxy pods. No key of `watchedResources` can collide with it. */
 export const PODS = "\u0002haproxy_pods";
 
 export function resourceGlobals({ types, options }: Program, current: () => Run): Readonly<Record<string, unknown>> {
@@ -61,7 +61,10 @@ function derive(run: Run, alias: string, item: unknown, path: string, value: unk
   return derived;
 }
 
-/** With `otherIndex`, lookups filter the whole store by those fields. */
+/**
+ * Builds the object that templates see as `resources.ALIAS`. With `otherIndex`, lookups scan all objects and compare
+ * those fields instead of using the store's index.
+ */
 function storeObject(
   alias: string,
   indexLength: number,

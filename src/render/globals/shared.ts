@@ -18,7 +18,10 @@ export function sharedMethods(current: () => SharedValues): Readonly<Record<stri
 export class SharedValues {
   readonly values = new Map<string, unknown>();
   readonly #seen = new Set<string>();
-  /** Root templates share placeholder tokens too, because one may print a placeholder that another stored. */
+  /**
+   * The placeholders that `planRegistry` returned. Templates that share values must share these too, because one may
+   * print a placeholder that another stored.
+   */
   tokens: Tokens | undefined;
 
   /** True the first time that these parts are seen. */

@@ -1,6 +1,10 @@
 /**
  * Interprets the output of a `bindingsTemplate`, which selects the watched resources that an incremental snippet runs
  * for.
+ *
+ * An incremental snippet is a template that runs once per watched object; each such run is cached as an instance. An
+ * alias is the name of a watched resource type, as in `resources.ALIAS`. Props are the parameters that the
+ * `bindingsTemplate` passes to the instances.
  */
 import { deepFreeze } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
@@ -19,7 +23,7 @@ export function activeBindings(graph: Graph, { source, bindings }: Component): B
   return outputOf(graph.node(bindings)).bindings ?? new Map();
 }
 
-/** The components that derive the objects of this alias. More than one is an error. */
+/** The snippets that modify the objects of this alias with `deriveResource`. More than one is an error. */
 export function findDerivers(graph: Graph, components: Iterable<Component>, alias: string): Component[] {
   return [...components].filter((each) => each.effects.has("deriveResource") && activeBindings(graph, each).has(alias));
 }

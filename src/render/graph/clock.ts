@@ -1,6 +1,6 @@
 /**
- * Implements `timeHasPassed`. A run depends on the hours of the timestamps that it tested, so it reruns only when a
- * result changes.
+ * Implements the template function `timeHasPassed`, with a resolution of one hour. A template depends on the hour of
+ * each timestamp that it tested, so it reruns only when the clock passes that hour.
  */
 import { TemplateFault } from "../../templating/index.ts";
 import { Dependency } from "../state/dependency-index.ts";
@@ -18,7 +18,10 @@ export function timeHasPassed(run: Run, timestamp: string): boolean {
   return hour < run.scope.graph.hour;
 }
 
-/** Sets the graph's clock, forward or back, and returns the dependency keys of the hours in between. */
+/**
+ * Sets the time that templates see, forward or back. Returns the dependency keys of the hours in between, whose readers
+ * must rerun.
+ */
 export function setClock(graph: Graph, instant: number, isCold: boolean): string[] {
   const [before, after] = [graph.hour, Math.floor(instant / HOUR_MS)];
   graph.hour = after;

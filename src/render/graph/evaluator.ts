@@ -1,6 +1,11 @@
 /**
- * Brings a forked graph up to date with new inputs. The stages are derivation, the groups in dependency order, and the
- * roots. A stage invalidates only later stages, so an instance completes at most once.
+ * Reruns the templates that new inputs affect, and updates their cached results (the graph). An incremental snippet
+ * (`Component` in code) is a template that runs once per watched object; each such run is cached as an instance. An
+ * alias is the name of a watched resource type, as in `resources.ALIAS`.
+ *
+ * There are three stages: the snippets that modify objects with `deriveResource`, the other snippet groups in
+ * dependency order, and the root templates, which produce whole files. A stage invalidates only later stages, so an
+ * instance completes at most once.
  */
 import { objectName } from "../../plan/index.ts";
 import {
@@ -43,7 +48,10 @@ export class Evaluator {
   readonly #slices: Slices;
   /** The context that the graph was last evaluated with. */
   readonly #previous: RenderContext | undefined;
-  /** Instances whose output may change because they won or lost a published key. */
+  /**
+   * Instances whose output may change because their value for a published key replaced, or was replaced by, that of
+   * another instance.
+   */
   readonly #contested = new Map<string, NodeId>();
 
   constructor(scope: RunScope, executor: Executor, slices: Slices, previous: RenderContext | undefined) {
@@ -128,7 +136,9 @@ export class Evaluator {
     return { views, changed };
   }
 
-  /** Applies the changed objects and derivations to the previous derived views. */
+  /**
+   * Updates the stores that later stages read, in which the results of `deriveResource` replace the original objects.
+   */
   #deriveViews(raw: StageInputs): Views {
     const { graph } = this.#scope;
     const changes = [...this.work.changes.values()];
@@ -165,7 +175,10 @@ export class Evaluator {
     if (this.work.revision > revision) await this.#settleWinners();
   }
 
-  /** Runs a binding template, and queues the instances of each source whose props changed. */
+  /**
+   * Runs a snippet's `bindingsTemplate`, which selects its resources and their parameters (props). Queues the instances
+   * of each resource whose props changed.
+   */
   async #rebind(component: Component, views: Views): Promise<void> {
     const { graph } = this.#scope;
     const before = activeBindings(graph, component);

@@ -1,6 +1,7 @@
 /**
- * Runs templates in time slices under the watchdog. No other code runs under it, so a kill never leaves state half
- * written.
+ * Runs templates in time slices under a watchdog, which kills a slice that takes too long. Only template code runs
+ * under it, so a kill never leaves the render state half written. An incremental snippet is a template that runs once
+ * per watched object; each such run is cached as an instance.
  */
 import { TemplateError } from "../../common/errors.ts";
 import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
@@ -15,8 +16,8 @@ import { type Job, Run, type RunScope } from "./run.ts";
 import type { Slices } from "./time-slicer.ts";
 
 /**
- * Fuel limits, in about one unit per loop iteration. A root template that loops over 10,000 objects and writes 5 MB
- * uses less than 1%.
+ * Work limits for one run of a whole-file (root) template and of a snippet instance. One unit is about one loop
+ * iteration. A root template that loops over 10,000 objects and writes 5 MB uses less than 1% of its limit.
  */
 const ROOT_FUEL = 50_000_000;
 const INSTANCE_FUEL = 5_000_000;
@@ -41,7 +42,7 @@ export interface ExecutorOptions {
 }
 
 export class Executor {
-  /** Runs that finished and were not suspended. */
+  /** The number of runs that finished without needing an input that was not loaded yet. */
   executed = 0;
   readonly #scope: RunScope;
   readonly #options: ExecutorOptions;
@@ -60,7 +61,7 @@ export class Executor {
     let steps = this.#steps(jobs, done);
     for (let finished = 0; finished < jobs.length; watched = true) {
       if (slices.due()) await slices.turn();
-      // Other transactions use the host between slices.
+      // Concurrent renders share the template globals, and may have pointed them to another run since the last slice.
       host.current = this.#running;
       try {
         if (watched) slices.watch(() => steps.next());
@@ -134,7 +135,7 @@ export class Executor {
   }
 }
 
-/** An internal error fails only the node that hit it, so that one object cannot block the others. */
+/** An internal error fails only the template run that hit it, so that one object cannot block the others. */
 function toProblem(error: unknown, template: string): TemplateProblem {
   if (error instanceof TemplateError) return error.problem;
   if (error instanceof TemplateFault) return templateProblem(template, error.message, error.hint ?? "fix the template");

@@ -2,6 +2,8 @@
  * The inputs of one transaction that may need loading: objects of on-demand stores, and external content. A run that
  * reads an unloaded input is discarded. The missing inputs of all runs are then loaded in one batch, and those runs
  * restart.
+ *
+ * An on-demand store keeps only a stub of each Kubernetes object in memory and loads the full object when it is read.
  */
 import { type AliasView, deepFreeze, type KubeObject, sameJson } from "../../stores/index.ts";
 import { NOTHING_DEPLOYED } from "../globals/deployed-state.ts";
@@ -13,7 +15,10 @@ import type { ExternalRead, RenderContext } from "../types.ts";
 export const CONTEXT = "\u0002context";
 
 const NO_SUBJECT = Object.freeze({});
-/** From this round of loading on, read ahead: the template probably fails at each object that is not loaded yet. */
+/**
+ * From this round of loading on, also load objects that were not requested yet: the template is probably a loop that
+ * fails at each unloaded object, one per round.
+ */
 const READ_AHEAD_ROUND = 6;
 
 export class Inputs {
@@ -36,7 +41,10 @@ export class Inputs {
     this.#subjects = new Set(context.subjects?.map(({ alias, id }) => `${alias}\0${id}`));
   }
 
-  /** The render mode that the instances of this object see. */
+  /**
+   * The `renderMode` that snippets see when they run for this object. It is "admission" only for an object under review
+   * by the webhook.
+   */
   modeOf(alias: string, id: string): RenderContext["renderMode"] {
     return this.#subjects.size > 0 && this.#subjects.has(`${alias}\0${id}`) ? this.context.renderMode : "reconcile";
   }
@@ -139,7 +147,10 @@ export type ContextField =
   | "sensitiveFile"
   | "timeBucket";
 
-/** Empty unless exactly one object is proposed; that object may be in several stores. */
+/**
+ * The template global `admissionSubject`. It is empty unless the webhook is reviewing exactly one object, which may be
+ * in several stores.
+ */
 function admissionSubject({ renderMode, subjects = [] }: RenderContext): object {
   const [first] = subjects;
   if (renderMode !== "admission" || first === undefined || subjects.some(({ id }) => id !== first.id))

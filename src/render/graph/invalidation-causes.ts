@@ -1,4 +1,7 @@
-/** The objects whose changes made root templates run. Reload reasons name them. */
+/**
+ * Collects the watched objects whose changes made whole-file templates rerun, so that the reason given for an HAProxy
+ * reload can name them.
+ */
 import { fewObjects } from "../../plan/index.ts";
 
 const MAX_OBJECTS = 256;

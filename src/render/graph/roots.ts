@@ -1,4 +1,7 @@
-/** Runs the pending root templates in order. If one that uses `shared` values must run, all that use them run. */
+/**
+ * Runs the pending root templates (those that produce a whole file or Kubernetes objects) in order. If one that uses
+ * `shared` values must run, all that use them run.
+ */
 import { sameJson } from "../../stores/index.ts";
 import { SharedValues } from "../globals/shared.ts";
 import { Dependency, sameList } from "../state/dependency-index.ts";

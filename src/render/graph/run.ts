@@ -1,4 +1,8 @@
-/** One execution of a node: its view of the inputs, and the dependencies it records. */
+/**
+ * One execution of a template: its view of the inputs, and the dependencies that it records. A root template produces a
+ * whole file or Kubernetes objects. An incremental snippet is a template that runs once per watched object; each such
+ * run is cached as an instance.
+ */
 import { type AliasView, isClosedForm, type KubeObject, objectId } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import { type Segment, Tokens } from "../assembly/segments.ts";
@@ -13,14 +17,17 @@ import { type NodeId, NONE, type ObservedRead, outputOf, type RunResult } from "
 import { CONTEXT, type ContextField, type Inputs } from "./inputs.ts";
 import { GroupSequence } from "./sequence.ts";
 
-/** Shared by the runs of one transaction. */
+/** The state that all template runs of one render share. */
 export interface RunScope {
   readonly program: Program;
   readonly graph: Graph;
   readonly inputs: Inputs;
   readonly plans: PlanContext;
   readonly nonce: string;
-  /** Winning values by cell, sorted once for all readers. */
+  /**
+   * Caches the published values of each cell (a key-value table that snippets fill), so that they are sorted once for
+   * all readers.
+   */
   readonly cellValues: Map<string, readonly unknown[]>;
 }
 
@@ -31,7 +38,7 @@ export interface Job {
   readonly component?: Component;
   readonly item?: KubeObject;
   readonly props?: Readonly<Record<string, unknown>>;
-  /** Roots only. */
+  /** The values of `shared.Get` and `shared.ComputeIfAbsent`. Set only for root templates. */
   readonly shared?: SharedValues;
 }
 
@@ -40,7 +47,7 @@ export class Run {
   readonly job: Job;
   readonly recorder: Recorder;
   readonly reads = new Set<string>();
-  /** Roots only. */
+  /** Checks the order in which incremental snippets are rendered. Set only for root templates. */
   readonly sequence: GroupSequence | undefined;
   externalReads: Map<string, ObservedRead> | undefined;
   /** An input is not loaded yet. The run's result or error is discarded. */
@@ -67,7 +74,10 @@ export class Run {
     return this.job.id === this.scope.program.roots[0]!.id;
   }
 
-  /** Shared between roots; private to an instance. */
+  /**
+   * The values of `shared.Get` and `shared.ComputeIfAbsent`. Root templates share one set; each snippet instance has
+   * its own.
+   */
   get shared(): SharedValues {
     return (this.#shared ??= this.job.shared ?? new SharedValues());
   }
@@ -101,7 +111,8 @@ export class Run {
     return found.flatMap((stub) => {
       const object = this.scope.inputs.object(view, stub);
       if (object !== undefined) return object ?? NONE;
-      // Continue with the stub to find the run's other unloaded objects, so that all are loaded in one batch.
+      // Continue with the object's stub, which lacks its content, to find the other unloaded objects that this run
+      // reads. All are then loaded in one batch.
       this.suspended = true;
       return stub;
     });
@@ -124,14 +135,17 @@ export class Run {
     return result;
   }
 
-  /** Replaces an object for later reads. */
+  /** Implements `deriveResource`: later reads return `object` instead of the stored object of the same name. */
   derive(alias: string, object: KubeObject): void {
     const entry = { alias, id: objectId(object), object, stored: true };
     this.recorder.derived.push(entry);
     this.#views = new Map(this.#views).set(alias, this.view(alias)?.overlay([entry]));
   }
 
-  /** Reads `RenderContext.external[source]`; null when there is no such source. Requests with the same key must be equal. */
+  /**
+   * Reads `RenderContext.external[source]`; null when there is no such source. Requests with the same key must be
+   * equal.
+   */
   external(source: string, key: string, request?: unknown): unknown {
     const read = { source, key, request, template: this.job.id.template };
     const answer = this.scope.inputs.peek(read);

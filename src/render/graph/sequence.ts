@@ -1,6 +1,9 @@
 /**
  * Checks that a root template renders each snippet group completely, in name order, and after the groups that it
  * consumes.
+ *
+ * A root template produces a whole file or Kubernetes objects. A group is a set of incremental snippets that publish
+ * values together, for other templates to read.
  */
 import { TemplateFault } from "../../templating/index.ts";
 import type { Program } from "../compile/program.ts";

@@ -1,4 +1,8 @@
-/** The nodes that a transaction still has to run, and the changes it has made so far. */
+/**
+ * The nodes that a render still has to run, and the changes that it has made so far. A node is the cached result of one
+ * template: a root template, which produces a whole file, or an instance, which is an incremental snippet rendered for
+ * one watched object.
+ */
 import { Dependency, sameList } from "../state/dependency-index.ts";
 import type { Graph } from "../state/graph.ts";
 import {
@@ -14,18 +18,19 @@ import type { Completion } from "./executor.ts";
 import { Causes } from "./invalidation-causes.ts";
 
 export class Worklist {
-  /** Grows with every change. */
+  /** A counter that increases whenever a node changes. */
   revision = 0;
   /** By `NodeId.order`. */
   readonly changes = new Map<string, NodeChange>();
-  /** The objects whose changes made roots run. */
+  /** The objects whose changes made root templates run. */
   readonly causes = new Causes();
-  /** Pending roots and binding templates. */
+  /** The root templates and `bindingsTemplate`s that still have to run. */
   readonly templates = new Set<NodeId>();
   /** Pending instances by snippet, then by node order. */
   readonly #instances = new Map<string, Map<string, NodeId>>();
   /**
-   * Keys whose many readers are already queued. Once is enough, because all writers of a key run before its readers.
+   * Dependency keys with many readers, which have already been queued. Queuing them once is enough, because all writers
+   * of a key run before its readers.
    */
   readonly #invalidated = new Set<string>();
   readonly #graph: Graph;
@@ -67,8 +72,8 @@ export class Worklist {
       reads: run.reads.size === 0 ? NONE : [...run.reads],
       externalReads: run.externalReads === undefined ? NONE : [...run.externalReads.values()],
       result: result ?? before?.result ?? EMPTY_RESULT,
-      // `shared.Unique` text is known only after the group's winners are picked, so keep the previous output until
-      // then.
+      // Which instance gets to print a `shared.Unique` text is decided only after all snippets of the group have run,
+      // so keep the previous output until then.
       output: result === undefined || result.uniques.length > 0 ? outputOf(before) : result,
       problem,
       item: problem && id.source && views.get(id.source.alias)?.get(id.source.id),

@@ -1,6 +1,7 @@
 /**
- * Post-processors of a root's output. `regex_replace` works line by line. A `template` sees one section of haproxy.cfg, or with
- * `scope: file` all of it; it always sees the whole of any other file. Results are cached by block or section.
+ * Applies the `postProcessing` steps of a rendered file. `regex_replace` works line by line. A `template` sees one
+ * section of haproxy.cfg, or with `scope: file` all of it; it always sees the whole of any other file. Results are
+ * cached by section, or by block: a hashed piece of the file, about 16 KiB long.
  */
 import { TemplateError } from "../../common/errors.ts";
 import { cutBlocks, planBackend, sha256 } from "../../plan/index.ts";
@@ -113,8 +114,8 @@ export class PostProcessing {
   }
 
   /**
-   * The plan entry of a declared backend. If post-processing changes its meaning, the declared record no longer
-   * describes it, so it becomes structural: any change needs a reload.
+   * Describes a declared backend for comparison with the deployed one. If post-processing changes its meaning, the
+   * template's declaration no longer describes it, so it is marked as structural: any change needs a reload.
    */
   async planOf({ plan, text, name }: BackendDeclaration, slices: Slices): Promise<PlanBackend> {
     if (this.neutral) return plan;

@@ -38,7 +38,7 @@ export interface ProfileRecord {
   readonly body: string;
   /** The name of the backend that `settings` apply to. */
   readonly backend?: string;
-  /** Not validated yet; see `settleSettings`. */
+  /** The per-backend settings, such as timeouts. `settleSettings` validates them later. */
   readonly settings: unknown;
 }
 

@@ -20,7 +20,8 @@ export class BackendDeclaration {
   }
 
   /**
-   * Computed lazily: many Ingresses may declare the same Service's backend, but only the winning declaration is used.
+   * The backend's structure and digests. They are computed lazily, because many Ingresses may declare the same
+   * Service's backend and only one of those declarations is used.
    */
   get plan(): PlanBackend {
     return (this.#plan ??= planBackend(this.#record, this.text));

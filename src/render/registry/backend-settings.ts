@@ -2,6 +2,8 @@
  * Per-backend settings, such as timeouts. If an HAProxy rule can apply a setting, the rule reads the value from a map
  * keyed by backend name, so changing it is a map update. Otherwise the value goes into the profile's text, and each
  * value needs its own profile.
+ *
+ * A profile is a named `defaults` section that backends share.
  */
 import { isPayloadSafe } from "../../plan/index.ts";
 import { TemplateFault } from "../../templating/index.ts";

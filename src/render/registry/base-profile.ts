@@ -1,10 +1,16 @@
-/** Profiles inherit from `defaults haptic-base` when haproxy.cfg has that section before the profile group. */
+/**
+ * Makes the generated `defaults` sections (profiles) inherit from `defaults haptic-base`, if haproxy.cfg has that
+ * section before the profile group, which is the place where they are all printed.
+ */
 import { meaningfulLines, planProfile } from "../../plan/index.ts";
 import type { PlanProfile } from "../../plan/types.ts";
 
 const BASE_HEADER = /^[ \t]*defaults[ \t]+haptic-base(?![^\s#]).*/m;
 const NEXT_SECTION = /^[ \t]*(?:defaults|frontend|backend|listen|peers|ring|global)(?!\S)/m;
-/** Servers added at runtime inherit nothing, so the plan reads these directives from the profile's own text. */
+/**
+ * Directives that are copied from the base section into each profile. Servers added at runtime inherit nothing, so the
+ * controller needs to find these in the profile's own text.
+ */
 const REPEATED = /^(?:balance|hash-type|default-server)\s/;
 
 /** Returns the text that follows a profile's name, or "" when `textBeforeGroup` has no base section. */

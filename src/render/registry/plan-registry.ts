@@ -1,4 +1,9 @@
-/** Implements `planRegistry`: collects the backends, profiles and file properties that one template run declares. */
+/**
+ * Implements `planRegistry`: collects the backends, profiles and file properties that one template run declares.
+ *
+ * A profile is a named `defaults` section that backends share. The profile group is the place in haproxy.cfg where
+ * `planRegistry.ProfileGroup()` prints them.
+ */
 import { planProfile, meaningfulLines, isServerLine, sha256 } from "../../plan/index.ts";
 import type { BackendRecord, PlanProfile } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
@@ -17,7 +22,7 @@ export interface Declared {
   readonly mapOrder: ReadonlyMap<string, boolean>;
   /** Whether a crt-list's first entry is its default certificate, by path. */
   readonly crtLists: ReadonlyMap<string, boolean>;
-  /** Paths of maps and files that are published only as Secrets. */
+  /** Paths of sensitive maps and files, whose copies in the cluster are stored only in Secrets. */
   readonly sensitive: ReadonlySet<string>;
   /** Settings that the profiles read from maps. */
   readonly settings: ReadonlySet<string>;
@@ -57,7 +62,7 @@ interface SettingNames {
 export class ProfileCache {
   readonly settings: KnownSettings = new Map();
   readonly #profiles = new Map<string, PlanProfile>();
-  /** The cache of `alone`. */
+  /** Caches the results of the method `alone`. */
   readonly #alone = new WeakMap<PlanProfile, ReadonlyMap<string, PlanProfile>>();
   readonly #names = new Map<string, SettingNames>();
 
@@ -268,8 +273,8 @@ function beginsSection(text: string, header: string): boolean {
 }
 
 /**
- * Returns why a backend declared as dynamic cannot be added at runtime. That allows only a profile, mode, guid and
- * servers.
+ * Returns why a backend declared as dynamic cannot be added through the runtime API, or undefined if it can. Such a
+ * backend may have only a profile, a mode, a guid and servers.
  */
 function dynamicObstacle(record: BackendRecord, text: string): string | undefined {
   if (record.profile === undefined) return "it has no profile";

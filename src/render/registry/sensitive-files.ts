@@ -1,4 +1,4 @@
-/** Applies `planRegistry.SensitiveMap` and `SensitiveFile` to the files of a plan. */
+/** Applies `planRegistry.SensitiveMap` and `SensitiveFile` to the rendered files. */
 import type { PlanTrees } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 

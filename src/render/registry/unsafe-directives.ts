@@ -1,7 +1,7 @@
 /**
  * Rejects directives that crash HAProxy's worker, and with it the master, when they are in a `defaults` section.
  * `errorfiles` crashes when a backend is added from that section at runtime, and `http-request cache-use` at the first
- * request (tested on 3.0, 3.2 and 3.4). `haproxy -c` accepts both, so the profile's text is scanned here.
+ * request (tested on 3.0, 3.2 and 3.4). `haproxy -c` accepts both, so the section's text is scanned here.
  */
 import { TemplateFault } from "../../templating/index.ts";
 

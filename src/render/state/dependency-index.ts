@@ -1,13 +1,18 @@
-/** Maps each dependency key to the nodes whose last run read it, including reads that found nothing. */
+/**
+ * Records which templates read which inputs, so that a change reruns only their readers. A dependency key names one
+ * input, and is recorded even if the read found nothing. A node is the cached result of one template: a root template,
+ * which produces a whole file, or an instance, which is an incremental snippet rendered for one watched object.
+ * Snippets publish values in named key-value tables, called cells. If several publish the same key, one of them wins.
+ */
 import type { StoreChange } from "../../stores/types.ts";
 import { MultiMap } from "./multi-map.ts";
 import { type Contribution, contribution, type GraphNode, type NodeId, NONE, type ObservedRead } from "./nodes.ts";
 
 /** The first character of a dependency key. */
 export const Dependency = {
-  /** An index prefix of a store, after derivation. */
+  /** The objects of a store whose index key has a given prefix, as modified by `deriveResource`. */
   objects: "o",
-  /** The same before derivation. */
+  /** Like `objects`, but before `deriveResource` has modified them. */
   rawObjects: "r",
   /** The winner of one published key. */
   winner: "w",
@@ -18,13 +23,15 @@ export const Dependency = {
   cellIsText: "s",
   /** The text of a snippet's instances. */
   snippetText: "t",
-  /** The groups that haproxy.cfg renders. */
+  /** The snippet groups that haproxy.cfg renders. */
   mainGroups: "g",
   /** Whether an hour, counted from 1970, has passed. */
   hour: "h",
 } as const;
 
-/** Without `keys`, the key stands for the whole store. */
+/**
+ * The dependency key for the objects whose index key starts with `keys`. With no `keys`, it stands for the whole store.
+ */
 export function storeDependency(raw: boolean, alias: string, keys: readonly string[]): string {
   // join() makes a flat string; concatenation would keep its parts alive.
   return [raw ? Dependency.rawObjects : Dependency.objects, alias, ...keys].join("\0");

@@ -1,4 +1,8 @@
-/** The nodes of one render state and their indexes. A transaction changes its own fork, which costs O(1) to create. */
+/**
+ * The render graph: all nodes, with indexes of what they read and published. A node is the cached result of one
+ * template: a root template, which produces a whole file, or an instance, which is an incremental snippet rendered for
+ * one watched object. Each render changes its own fork of the graph, which costs O(1) to create.
+ */
 import { type AliasView, type KubeObject, OrderedTree } from "../../stores/index.ts";
 import type { Segment } from "../assembly/segments.ts";
 import { DependencyIndex } from "./dependency-index.ts";
@@ -10,9 +14,9 @@ export type Views = ReadonlyMap<string, AliasView | undefined>;
 export class Graph {
   readonly dependencies: DependencyIndex;
   readonly publications: Publications;
-  /** Objects that components derived, by `alias\0id`. */
+  /** The objects that snippets modified with `deriveResource`, by `alias\0id`. */
   readonly derived: OrderedTree<KubeObject>;
-  /** The stores before and after derivation. */
+  /** The stores of watched objects, before and after `deriveResource` has modified them. */
   rawViews: Views;
   views: Views;
   instanceCount: number;
@@ -20,7 +24,10 @@ export class Graph {
   hour: number;
   readonly #nodes: OrderedTree<GraphNode>;
   readonly #failed: OrderedTree<GraphNode>;
-  /** Only instances that have text, so that a root pays nothing for the others. */
+  /**
+   * The output of each instance that wrote text. The others are left out, so that joining a snippet's output skips
+   * them.
+   */
   readonly #texts: OrderedTree<readonly Segment[]>;
 
   constructor(from?: Graph) {

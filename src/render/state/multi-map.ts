@@ -1,4 +1,7 @@
-/** A forkable map from a key to a sorted list of values. The first value of a key is its winner. */
+/**
+ * A map from a key to a sorted list of values, with cheap copy-on-write copies (forks). The first value of a key is its
+ * winner.
+ */
 import { type EntryChange, OrderedTree } from "../../stores/index.ts";
 
 /** Longer lists become trees, so that a write never copies many values. */

@@ -1,6 +1,9 @@
 /**
- * The immutable nodes of the render graph: root templates, bindings templates, and instances. An instance is one
- * incremental snippet rendered for one object.
+ * The immutable nodes of the render graph. Each is the cached result of one of these: a root template, which produces a
+ * whole file; a `bindingsTemplate`, which selects the resources that a snippet runs for; or an instance, which is one
+ * incremental snippet rendered for one watched object.
+ *
+ * Snippets publish values in named key-value tables, called cells. If several publish the same key, one of them wins.
  */
 import { objectName } from "../../plan/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry } from "../../stores/types.ts";
@@ -46,7 +49,7 @@ export function contribution<T>(owner: NodeId, value: T): Contribution<T> {
 
 /** A value from `shared.Publish`, `PublishRanked` or `Unique`. Its `order` sorts by rank, then owner, then `index`. */
 export interface Publication extends Contribution<unknown> {
-  /** See `cellKey`. */
+  /** Identifies the cell that the value is published in. It comes from `cellKey`. */
   readonly cell: string;
   /** `cell` followed by the published key. */
   readonly key: string;
@@ -55,7 +58,9 @@ export interface Publication extends Contribution<unknown> {
   readonly index: number;
 }
 
-/** Props by watched resource alias. */
+/**
+ * The result of a `bindingsTemplate`: for each watched resource that it selects, the `props` that the instances get.
+ */
 export type Bindings = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 
 export interface OutputFile extends RegisteredFile {
@@ -63,7 +68,7 @@ export interface OutputFile extends RegisteredFile {
   readonly segments?: readonly Segment[];
 }
 
-/** The incremental snippets that a root used. */
+/** The incremental snippets that a root template used. */
 export interface SnippetUsage {
   readonly mounted: ReadonlySet<string>;
   readonly completedGroups: ReadonlySet<string>;
@@ -81,7 +86,9 @@ export interface RunResult {
   readonly derived: readonly OverlayEntry[];
   /** `shared.Unique` calls; also listed in `publications`. */
   readonly uniques: readonly Publication[];
-  /** `BackendWhenAny` declarations, with the publication keys of which the node must win one. */
+  /**
+   * The backends declared with `BackendWhenAny`. Each is used only if this node wins one of the listed published keys.
+   */
   readonly conditions?: ReadonlyMap<BackendDeclaration, readonly string[]> | undefined;
   readonly usage?: SnippetUsage | undefined;
   readonly bindings?: Bindings;
@@ -125,7 +132,7 @@ export interface GraphNode {
   readonly usesShared: boolean;
 }
 
-/** How a transaction changed one node. */
+/** How a render changed one node. */
 export interface NodeChange {
   readonly id: NodeId;
   readonly before: GraphNode | undefined;

@@ -1,4 +1,7 @@
-/** The values that incremental snippets publish. If several publish the same key, the first in sort order wins. */
+/**
+ * The values that incremental snippets publish for other templates to read. They are stored in named key-value tables,
+ * called cells. If several snippet runs (owners) publish the same key, the first in sort order is the winner.
+ */
 import { compareKeys } from "../../plan/index.ts";
 import { encodePart, type EntryChange, OrderedTree, sameJson } from "../../stores/index.ts";
 import { templateProblem } from "../problems.ts";
@@ -100,7 +103,9 @@ export class Publications {
     return new Map(this.#candidates.winners(cell).map(({ order, owner }) => [order, owner]));
   }
 
-  /** Removes the unique texts and conditional backends that `owner` lost. */
+  /**
+   * Removes from a run's result the `shared.Unique` texts and `BackendWhenAny` backends whose keys another owner won.
+   */
   arbitrate(owner: NodeId, result: RunResult): RunResult {
     const { uniques, conditions, declared } = result;
     if (uniques.length > 0) {
@@ -119,7 +124,10 @@ export class Publications {
   }
 }
 
-/** Unranked publications sort first, so a key is mixed exactly when its first is unranked and its last is ranked. */
+/**
+ * Returns a failure if a key is published both with and without a rank. Unranked values sort first, so it is enough to
+ * check the first and the last.
+ */
 function mixedRanks(first: Publication, last: Publication): Failure | undefined {
   if (!last.ranked) return undefined;
   const [, cell, key] = first.key.split("\0").map((part) => JSON.stringify(part));

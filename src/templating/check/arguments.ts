@@ -17,7 +17,10 @@ export abstract class Arguments extends Rendering {
     this.fail(at, `${few ? "not enough" : "too many"} arguments in call to ${name}: have ${got}, want ${expected}`);
   }
 
-  /** Emits the arguments, converted to the parameter types. `plain` is set for a native function or a host method. */
+  /**
+   * Emits the arguments, converted to the parameter types. `plain` is set when the callee is written in TypeScript, and
+   * so expects plain JavaScript values.
+   */
   protected args(name: string, type: FunctionType, x: Call, plain = false): Code[] {
     return this.eachArgument(name, type, x, (arg, to) =>
       this.argument(name, this.expression(arg, to), to, arg.at, plain),
@@ -54,7 +57,7 @@ export abstract class Arguments extends Rendering {
     });
   }
 
-  /** `g(f())`, where f returns one result for each parameter of g. */
+  /** Handles `g(f())`, where f returns one result for each parameter of g. Returns undefined for any other call. */
   private forwardedResults(name: string, params: readonly Type[], x: Call): Code | undefined {
     const [inner] = x.args;
     if (params.length < 2 || x.args.length !== 1 || x.piped || x.spread || inner?.kind !== "call") return undefined;
@@ -71,7 +74,10 @@ export abstract class Arguments extends Rendering {
     }
   }
 
-  /** With `plain`, an `any` parameter gets floats as numbers, a pointer's target, and null for a nil list or map. */
+  /**
+   * Converts one argument to its parameter's type. With `plain` (the callee is written in TypeScript), an `any`
+   * parameter gets a number for a boxed float, the target for a pointer, and null for a nil list or map.
+   */
   protected argument(name: string, value: Value, to: Type, at: number, plain: boolean): Code {
     if (plain && to.kind === "any") {
       const { kind } = value.type;

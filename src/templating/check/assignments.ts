@@ -6,7 +6,10 @@ import type { Symbol_, Value } from "./scope.ts";
 import { ANY, BOOL, isString, isValueType, typeKey, typeName, type Type, isNil, sameType } from "./types.ts";
 
 export abstract class Assignments extends Calls {
-  /** Copies of the caller's variables that `inherit_context` made. */
+  /**
+   * A snippet rendered with `inherit_context` gets copies of the caller's variables that it assigns. These are the
+   * copies.
+   */
   protected readonly inheritedCopies = new Set<Symbol_>();
 
   private warnIfInherited(symbol: Symbol_, at: number): void {
@@ -23,7 +26,10 @@ export abstract class Assignments extends Calls {
     return [`let ${symbol.js} = `, code, () => (symbol.appended ? `, ${symbol.js}$o = false;\n` : ";\n")];
   }
 
-  /** Declares a variable with an initial value. An optional field stays optional. */
+  /**
+   * Declares a variable with an initial value. If the value is a resource field that may be absent, the variable can
+   * still be compared with nil.
+   */
   protected bindValue(name: string, value: Value, at: number): Code {
     return this.bind(
       this.addName(name, value.type, at, { optional: value.nullable !== undefined }),

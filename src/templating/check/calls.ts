@@ -1,4 +1,9 @@
-/** Checks calls of builtins, conversions, macros, native functions, host methods and function values. */
+/**
+ * Checks calls of builtins, conversions, macros, native functions, host methods and function values.
+ *
+ * A native function is a built-in template function written in TypeScript. A host object, such as `resources`, is one
+ * that the program using this engine passes to templates.
+ */
 import { commas, literal, type Code } from "../emit/code.ts";
 import { byteLength } from "../runtime/text.ts";
 import { namedType } from "../syntax/expressions.ts";
@@ -117,7 +122,8 @@ export abstract class Calls extends NativeCalls {
     const target: Code = [named, ", [", commas(args), "]"];
     const plain = this.methodOf(object, fn.name, named, args, x.at);
     const invocation: Code = method.suspends ? { node: "delegate", code: plain } : plain;
-    // A store is called as `resources.ALIAS.Method()`. Provenance records that alias for the returned objects.
+    // Watched objects are read with `resources.ALIAS.Method()`. When output is being traced to its origin, record that
+    // alias for the returned objects.
     const alias = this.host.piece === undefined ? undefined : /\.(\w+)$/.exec(object.path ?? "")?.[1];
     const traced: Code = alias === undefined ? invocation : [`$.noted(${literal(alias)}, `, invocation, ")"];
     const code: Code = ["(", traced, " ?? null)"];

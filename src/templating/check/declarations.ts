@@ -1,10 +1,15 @@
-/** The globals, host types and host functions that the embedding code declares for templates. */
+/**
+ * The globals, types and functions that the host declares for templates. The host is the program that uses this
+ * template engine.
+ */
 import { valueTypes } from "../functions/objects.ts";
 import { ANY, parseType, typeName, type FunctionType, type ObjectType, type Type } from "./types.ts";
 import type { HostTypeDeclaration, MethodDeclaration } from "../runtime/host-types.ts";
 
 export interface GlobalDeclaration {
-  /** A type, a host type's name, or a signature: `map[string]any`, `Stores`, `func(resource any, reason string) string`. */
+  /**
+   * A type, a host type's name, or a signature: `map[string]any`, `Stores`, `func(resource any, reason string) string`.
+   */
   readonly type: string;
   /** For functions: whether it has a side effect, so that it may be called as a statement. Default true. */
   readonly effect?: boolean;
@@ -32,8 +37,8 @@ export class Declarations {
   };
 
   /**
-   * Watched resources by alias, with their type if a schema is known. In templates, a bare alias is the list of
-   * objects.
+   * Watched resources by alias (their name in `resources.ALIAS`), with their type if a schema is known. In templates,
+   * the alias alone stands for the list of objects.
    */
   readonly resources: ReadonlyMap<string, ObjectType | undefined>;
   readonly #anyResource: boolean;

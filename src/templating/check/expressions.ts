@@ -1,4 +1,9 @@
-/** Checks expressions and emits their JavaScript. */
+/**
+ * Checks expressions and emits their JavaScript.
+ *
+ * A host object, such as `resources`, is one that the program using this engine passes to templates. A host function is
+ * a global function passed in the same way.
+ */
 import { literal, type Code } from "../emit/code.ts";
 import { hostileNames } from "../runtime/guards.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -296,7 +301,8 @@ export abstract class Expressions extends Composites {
       // Objects may not match their schema, so the field's type is checked at run time.
       const { code } = this.member(object, field.json, ANY, at, true);
       const json = name === field.json;
-      // Optional numbers and bools are pointers in HAPTIC's Go types; optional strings are not.
+      // An optional number or bool behaves like a Go pointer, so it can be nil. An optional string does not, unless it
+      // is selected by its JSON name.
       if (field.type.kind === "basic" && (json || (field.optional && !isString(field.type))))
         return this.optional(code, field.type, at);
       return { code: this.checked(code, field.type, at), type: field.type, json };

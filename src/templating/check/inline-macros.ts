@@ -18,7 +18,8 @@ const MAX_NODES = 24;
 const PLAIN = /^[\x20-\x7e]*$/;
 
 /**
- * Returns undefined if the macro is too complex to inline. `native` tells whether a name refers to a native function.
+ * Returns undefined if the macro is too complex to inline. `native` tells whether a name refers to a built-in function
+ * written in TypeScript.
  */
 export function parseInlineMacro(
   n: MacroStatement,

@@ -1,4 +1,7 @@
-/** Checks calls of native functions (those implemented in functions/), and inlines the most frequent ones. */
+/**
+ * Checks calls of native functions (the built-in template functions, written in TypeScript in functions/), and inlines
+ * the most frequent ones.
+ */
 import { Arguments, type Call } from "./arguments.ts";
 import { commas, literal, type Code } from "../emit/code.ts";
 import { hostileNames } from "../runtime/guards.ts";
@@ -89,7 +92,8 @@ export abstract class NativeCalls extends Arguments {
         };
       });
     } catch (fault) {
-      // A body written for untyped values keeps working. Go-style field names would silently be nil there.
+      // The body failed to check against the element type, so check it again with an untyped parameter. Do not if it
+      // uses Go-style field names, because those would silently be nil on an untyped value.
       let needsTypes = false;
       visitNodes(x.body, (node) => {
         needsTypes ||= node.kind === "selector" && /^\p{Lu}/u.test(node.name);
@@ -99,7 +103,9 @@ export abstract class NativeCalls extends Arguments {
     }
   }
 
-  /** The target of unmarshalJSON and unmarshalYAML, followed by its type. Here `&m` is a real pointer even for a map. */
+  /**
+   * The target of unmarshalJSON and unmarshalYAML, followed by its type. Here `&m` is a real pointer even for a map.
+   */
   private decodeTarget(x: Expression): Code {
     const operand = x.kind === "unary" && x.op === "&" ? x.x : undefined;
     const symbol = operand?.kind === "name" ? this.scope.lookup(operand.name) : undefined;

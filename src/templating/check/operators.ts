@@ -68,7 +68,10 @@ export abstract class Operators extends UnitContext {
     return { code: constantCode(value), type, constant: value };
   }
 
-  /** A store that is used as a list stands for its `List()`. Other values are returned unchanged. */
+  /**
+   * Where a list is expected, `resources.ALIAS` stands for `resources.ALIAS.List()`. Other values are returned
+   * unchanged.
+   */
   protected listed(value: Value, at: number): Value {
     if (value.type.kind !== "host") return value;
     const type = this.host.declarations.hostTypes.get(value.type.name)?.methods.get("List")?.type.results[0];

@@ -1,4 +1,8 @@
-/** Emits the statements that write output: `show`, `render`, and snippets inlined with `inherit_context`. */
+/**
+ * Emits the statements that write output: `show`, `render`, and snippets inlined with `inherit_context`.
+ *
+ * Provenance is the optional record of which template line wrote each piece of output.
+ */
 import { literal, type Code } from "../emit/code.ts";
 import type { Expression, RenderExpression, Statement } from "../syntax/tree.ts";
 import { constantText } from "./operators.ts";

@@ -46,7 +46,9 @@ export abstract class Rendering extends Expressions {
     return declared ? this.expression(left) : this.expression(x.otherwise);
   }
 
-  /** `_ = render_glob …` runs snippets for their effects. A directive that one of them prints would silently be lost. */
+  /**
+   * `_ = render_glob …` runs snippets for their effects. A directive that one of them prints would silently be lost.
+   */
   protected warnOfDiscardedText(x: RenderExpression): void {
     if (!x.glob || x.path === undefined) return;
     for (const name of this.rendered(x, x.path)!) {
@@ -160,7 +162,8 @@ export abstract class Rendering extends Expressions {
   }
 
   /**
-   * Whether to inline the snippet. An incremental snippet ignores `inherit_context`, because it is rendered separately.
+   * Whether the snippet is compiled into the caller's scope. An incremental snippet ignores `inherit_context`, because
+   * it runs separately, once per watched object.
    */
   protected inheritsContext(name: string, x: RenderExpression): boolean {
     return x.inheritContext && !(this.kind === "root" && this.host.isIncremental(name));

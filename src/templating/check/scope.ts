@@ -70,6 +70,9 @@ export interface Value {
   readonly constant?: Constant;
   /** For a call with several results: their types. The code then yields an array. */
   readonly results?: readonly Type[];
-  /** For a host object that is constant during a run: its access path, which is the key for caching its methods. */
+  /**
+   * For an object such as `resources.ALIAS` that stays the same during a run: its access path, which is the key for
+   * caching its methods.
+   */
   readonly path?: string;
 }

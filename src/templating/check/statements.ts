@@ -314,8 +314,8 @@ export class Statements extends Functions {
   private readonly layouts: string[] = [];
 
   /**
-   * Checks a rendered template, which writes to the sink. Yields between statements, so that a long file does not
-   * block.
+   * Checks a template that writes output, as opposed to an imported one. Yields between statements, so that a long file
+   * does not block.
    */
   *checkTemplate(statements: readonly Statement[]): Generator<void, Code, void> {
     this.scope = new Scope(undefined);

@@ -21,7 +21,9 @@ export type Type =
   | FunctionType
   | { readonly kind: "host"; readonly name: string };
 
-/** A struct that a template declares. Its fields are filled in after its name is known, so that it can point to itself. */
+/**
+ * A struct that a template declares. Its fields are filled in after its name is known, so that it can point to itself.
+ */
 export interface StructType {
   readonly kind: "struct";
   readonly name: string;
@@ -94,7 +96,9 @@ const INTEGERS = new Map<string, string>([
   ["byte", "uint8"],
 ]);
 const FLOATS: ReadonlySet<string> = new Set(["float64", "float32"]);
-/** Scriggo's format types. HAPTIC treats them all as `string`. */
+/**
+ * The format types of Scriggo, the Go template engine whose language this one implements. Here they are all `string`.
+ */
 const TEXTS: ReadonlySet<string> = new Set(["string", "html", "css", "js", "json", "markdown"]);
 
 /** Resolves a predeclared type name such as `int` or `any`. */
@@ -295,7 +299,7 @@ export function resolveType(node: TypeNode, names: TypeNames): Type {
     }
     case "pointer": {
       const element = resolveType(node.element, names);
-      // `any`, host objects and resource objects are already references, so `*T` is T.
+      // `any`, objects implemented in TypeScript and resource objects are already references, so `*T` is T.
       return element.kind === "any" || element.kind === "host" || element.kind === "object"
         ? element
         : { kind: "pointer", element };
@@ -330,7 +334,10 @@ export function functionType(
   };
 }
 
-/** Parses a type or signature from a host declaration, such as `func(key any, make func() any) (any, bool)`. */
+/**
+ * Parses a type or signature that the program using this engine declares, such as `func(key any, make func() any) (any,
+ * bool)`.
+ */
 export function parseType(
   text: string,
   host: (name: string) => boolean = () => false,

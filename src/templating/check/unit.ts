@@ -1,4 +1,9 @@
-/** The checker's base class: the state of checking one unit, which is a rendered or imported template. */
+/**
+ * The checker's base class: the state of checking one unit, which is a rendered or imported template.
+ *
+ * A native function is a built-in template function written in TypeScript. A host object, such as `resources`, is one
+ * that the program using this engine passes to templates.
+ */
 import type { Code, FunctionNode } from "../emit/code.ts";
 import { literal, site } from "../emit/code.ts";
 import { nearestName } from "../../common/spelling.ts";
@@ -39,7 +44,10 @@ export interface UnitHost {
   ): Steps<{ readonly key: string; readonly exports: ReadonlyMap<string, Symbol_> } | undefined>;
   report(location: SourceLocation, message: string, hint?: string): void;
   warn(location: SourceLocation, message: string, hint: string): void;
-  /** Registers the location of a piece of output and returns its index. Set only when compiling with provenance. */
+  /**
+   * Registers the location of a piece of output and returns its index. Set only when output is traced to template
+   * lines.
+   */
   readonly piece?: (location: SourceLocation) => number;
   readonly coverage: boolean;
 }

@@ -1,6 +1,9 @@
 /**
  * The checker's output: JavaScript text, plus nodes for the parts that the printer decides, such as yields and source
  * locations. A function is a thunk, evaluated at print time, when all uses of a variable are known.
+ *
+ * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; one unit is about one loop
+ * iteration.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 
@@ -23,13 +26,13 @@ export type CodeNode =
   | { readonly node: "site"; readonly location: SourceLocation | undefined }
   /**
    * The start of a loop iteration: charges fuel for the body's length and may yield. `output` says whether long output
-   * is flushed to the sink, kept in the string, or absent.
+   * is flushed to the run's output, kept in the string, or absent.
    */
   | { readonly node: "tick"; readonly output: "flush" | "keep" | "none"; readonly body: Code }
   | { readonly node: "call"; readonly fn: FunctionNode; readonly target: Code; readonly args: Code }
   | { readonly node: "callValue"; readonly fn: Code; readonly args: Code }
 
-  /** A `yield*` call: a suspending host method, a rendered snippet or an import. */
+  /** A `yield*` call: a TypeScript method that can yield, a rendered snippet or an import. */
   | { readonly node: "delegate"; readonly code: Code }
   | { readonly node: "function"; readonly fn: FunctionNode }
   | { readonly node: "lambda"; readonly params: string; readonly body: Code }

@@ -1,6 +1,9 @@
 /**
  * Prints emitted code. Only a function that may need to yield becomes a generator: one that loops, calls a function
  * value, uses `yield*`, or calls another generator. The others stay plain functions, which V8 can inline.
+ *
+ * A unit is one template compiled to JavaScript. Fuel is the work budget of a template run; one unit is about one loop
+ * iteration. A native function is a built-in template function written in TypeScript.
  */
 import type { SourceLocation } from "../syntax/problems.ts";
 import type { Code, CodeNode, FunctionNode } from "./code.ts";

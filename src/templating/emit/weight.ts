@@ -1,6 +1,9 @@
 /**
  * Estimates the cost of code from its length. Code without loops does work in proportion to its size, so each loop
  * iteration and each call is charged fuel for the size of its body.
+ *
+ * Fuel is the work budget of a template run; one unit is about one loop iteration. A leaf macro is a short one that has
+ * no loops and calls no other macro.
  */
 import type { Code, CodeNode } from "./code.ts";
 

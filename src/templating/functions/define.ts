@@ -13,7 +13,8 @@ export interface TemplateFunction {
   /** A template and its output; each is run by a test. */
   readonly examples: readonly (readonly [template: string, output: string])[];
   /**
-   * The implementation. It receives the runtime, for charging fuel and calling callbacks, and type-checked arguments.
+   * The implementation. It receives the runtime, for counting its work against the run's limit and calling callbacks,
+   * and type-checked arguments.
    */
   readonly run: (runtime: Runtime, ...args: never[]) => unknown;
   /** Derives the result type from the argument types. For example, a filtered slice keeps its element type. */

@@ -1,6 +1,6 @@
 /**
- * The method signatures of Time, Duration and Regexp. Unlike other host objects, these can be stored in an `any`, and
- * they print through their String method.
+ * The method signatures of Time, Duration and Regexp. Unlike other objects that are implemented in TypeScript, these
+ * can be stored in an `any`, and they print through their String method.
  */
 import type { HostTypeDeclaration } from "../runtime/host-types.ts";
 

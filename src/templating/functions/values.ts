@@ -70,7 +70,8 @@ export function jsonText(runtime: Pick<Runtime, "charge" | "chargeText">, v: unk
 }
 
 /**
- * Deep-copies a template value to plain JSON that the host can keep. Functions and host objects throw TemplateFault.
+ * Deep-copies a template value to plain JSON that can outlive the run. Throws TemplateFault for a function or an object
+ * that is implemented in TypeScript, such as a store.
  */
 export function plainJson(v: unknown): unknown {
   return JSON.parse(jsonText({ charge: () => undefined, chargeText: () => undefined }, v));

@@ -1,4 +1,8 @@
-/** Enforces a run's limits on work (fuel), output size, call depth and heap use. */
+/**
+ * Enforces a run's limits on work (fuel), output size, call depth and heap use.
+ *
+ * One unit of fuel is about one loop iteration.
+ */
 import { getHeapStatistics } from "node:v8";
 import type { RunEnvironment, Suspension } from "../types.ts";
 import { LimitFault } from "./faults.ts";
@@ -22,7 +26,10 @@ export abstract class Budget {
   fuel = TICKS_PER_LOOK;
   depth = 0;
   readonly slice = SLICE;
-  /** The depth of callbacks from native functions. The run cannot yield inside them. */
+  /**
+   * The nesting depth of callbacks that built-in functions, such as `map`, are running. The run cannot yield inside
+   * them.
+   */
   protected uninterrupted = 0;
   readonly #isDue: () => boolean;
   readonly #maxDepth: number;

@@ -312,7 +312,8 @@ export abstract class Collections extends Operations {
     if (from < 0 || from > to || to > end || end > capacity)
       throw new TemplateFault(`slice bounds out of range [${from}:${to}] with ${describe(length, capacity)}`);
     if (v === null) return null;
-    // Slicing a whole sub-slice changes nothing. Other lists get a view, because they may be fixed-length arrays.
+    // Slicing a whole sub-slice changes nothing. Any other list gets a Proxy over its elements, because it may be a
+    // fixed-length array.
     if (from === 0 && to === length && end === capacity && isView(list)) return list;
     return makeView(base, offset + from, to - from, end - from);
   }

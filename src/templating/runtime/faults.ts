@@ -1,8 +1,8 @@
 /** The errors that a running template throws. The engine adds the template location later. */
 
 /**
- * An error that a function or host method reports to the template's author. `v, err := f()` catches it as a value;
- * otherwise it ends the run.
+ * An error that a function or method written in TypeScript reports to the template's author. `v, err := f()` catches it
+ * as a value; otherwise it ends the run.
  */
 export class TemplateFault extends Error {
   readonly hint: string | undefined;

@@ -1,4 +1,8 @@
-/** Values whose internals templates cannot access: host objects, function values and errors. */
+/**
+ * Values whose internals templates cannot access: host objects, function values and errors.
+ *
+ * The host is the program that uses this template engine.
+ */
 import type { Suspension } from "../types.ts";
 import { TemplateFault } from "./faults.ts";
 
@@ -73,7 +77,7 @@ export function hostObject(
 type Plain = (...args: unknown[]) => unknown;
 type Suspending = (...args: unknown[]) => Generator<Suspension, unknown, unknown>;
 
-/** A template function as a value: a function literal, a lambda, a macro or a native function. */
+/** A template function as a value: a function literal, a lambda, a macro or a built-in function. */
 export class FunctionValue extends Opaque {
   readonly #run: Plain;
   readonly #suspends: boolean;

@@ -8,7 +8,10 @@ import { FloatValue, isFixedArray, PointerValue, StructValue } from "./values.ts
 
 type Match = (v: unknown) => boolean;
 
-/** Whether a value is a template map: a plain object or a Map, but not an Opaque value. */
+/**
+ * Whether a value is a template map: a plain object or a Map, but not a wrapper such as a struct, pointer or function
+ * value.
+ */
 export const isMap = (v: unknown): v is object =>
   typeof v === "object" && v !== null && !Array.isArray(v) && !(v instanceof Opaque);
 

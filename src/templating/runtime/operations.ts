@@ -294,7 +294,7 @@ export abstract class Operations extends Budget {
     return isMap(v) ? this.members(v) > 0 : true;
   }
 
-  /** Counts a map's entries, and charges fuel for listing them. */
+  /** Counts a map's entries, and charges the work of listing them to the run's limit. */
   protected members(map: object): number {
     const { length } = Object.keys(map);
     this.charge(length >> 2);
@@ -383,7 +383,8 @@ export abstract class Operations extends Budget {
   }
 
   /**
-   * Unboxes an argument for native functions and host methods: floats become numbers, and pointers are dereferenced.
+   * Unboxes an argument for a function or method written in TypeScript: floats become numbers, and pointers are
+   * dereferenced.
    */
   plain(v: unknown): unknown {
     if (typeof v !== "object" || v === null) return v;

@@ -84,8 +84,8 @@ function bareRealm(): Realm {
 }
 
 /**
- * Compiles a unit's JavaScript in the VM context. In it, `F` holds the template functions and `R_*` are the helpers of
- * `TOOLS`. This is the only function that turns templates into executable code.
+ * Compiles a template's emitted JavaScript in the VM context. In it, `F` holds the template functions and `R_*` are the
+ * helpers of `TOOLS`. This is the only function that turns templates into executable code.
  */
 export function compileInRealm(text: string, natives: unknown, filename: string): unknown {
   shared ??= bareRealm();

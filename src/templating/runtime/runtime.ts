@@ -1,4 +1,9 @@
-/** The runtime object `$` through which emitted code reaches output, globals and host objects. There is one per run. */
+/**
+ * The runtime object `$` through which emitted code reaches output, globals and host objects. There is one per run.
+ *
+ * A host object, such as `resources`, is one that the program using this engine passes to templates. A unit is one
+ * template compiled to JavaScript.
+ */
 import { randomBytes } from "node:crypto";
 import type { RunEnvironment, Sink, Suspension } from "../types.ts";
 import { Collections } from "./collections.ts";
@@ -10,7 +15,7 @@ import { Seen } from "./seen.ts";
 import * as text from "./text.ts";
 
 export type Steps<T> = Generator<Suspension, T, unknown>;
-/** A compiled template. A rendered one writes to the sink; an imported one returns its exports. */
+/** A compiled template. A rendered one writes output; an imported one returns its exports. */
 export type Unit = (runtime: Runtime) => Steps<unknown>;
 
 /** The snippet that a computed name resolves to: either a unit's key or an incremental snippet's name. */
@@ -19,7 +24,7 @@ export interface NamedUnit {
   readonly incremental: string | undefined;
 }
 
-/** The compiled set, as a run uses it. */
+/** Gives a run access to the compiled templates. */
 export interface UnitSource {
   readonly coverage?: Set<string> | undefined;
   unit(key: string): Unit;
@@ -230,7 +235,10 @@ export class Runtime extends Collections {
     return this.attempt(HostObject.method(object, type, name), args, zero);
   }
 
-  /** A piped call drops the function's own error. An error inside a callback still stops the render. */
+  /**
+   * Calls a function on the right of a `|` pipe. If it fails, the result is the zero value, but an error inside a
+   * callback still stops the render.
+   */
   piped(fn: (...args: unknown[]) => unknown, args: readonly unknown[], zero: unknown): unknown {
     const { uninterrupted } = this;
     try {
@@ -266,7 +274,10 @@ export class Runtime extends Collections {
     return this.#source.native(name)(this);
   }
 
-  /** Runs a callback of a native function to completion. It cannot yield, so only the fuel limit stops it. */
+  /**
+   * Runs a template function that was passed to a built-in function such as `map`. It cannot yield, so only the limit
+   * on work stops it.
+   */
   call(fn: unknown, args: readonly unknown[]): unknown {
     const { run, suspends } = FunctionValue.parts(fn);
     this.enter();

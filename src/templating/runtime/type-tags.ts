@@ -1,9 +1,11 @@
 /**
- * The declared types of lists and maps that a template creates, for type switches and assertions. Data from resources has
- * no tag and is matched by content.
+ * The declared types of lists and maps that a template creates, for type switches and assertions. Data from resources
+ * has no tag and is matched by content.
  */
 
-/** Returning the argument makes a subclass add its private field to that object, which is much faster than a WeakMap. */
+/**
+ * Returning the argument makes a subclass add its private field to that object, which is much faster than a WeakMap.
+ */
 // oxlint-disable-next-line typescript/no-extraneous-class -- see above
 class Existing {
   constructor(object: object) {

@@ -1,4 +1,7 @@
-/** Kills work that runs too long inside one native function, where the fuel limit cannot stop it. */
+/**
+ * Kills work that runs too long inside one built-in function, where the limit on template loops and calls cannot stop
+ * it.
+ */
 import vm from "node:vm";
 
 interface Sandbox {

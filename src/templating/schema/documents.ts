@@ -12,7 +12,9 @@ export interface Schemas {
   resource(apiVersion: string, plural: string, alias: string): ObjectType | undefined;
   /** Whether a document describes the resource in this version, and no CRD marks the version as not served. */
   serves(apiVersion: string, plural: string): boolean;
-  /** Whether the resource's schema allows a field. Arrays are descended implicitly. Undefined when there is no schema. */
+  /**
+   * Whether the resource's schema allows a field. Arrays are descended implicitly. Undefined when there is no schema.
+   */
   hasField(apiVersion: string, plural: string, path: readonly string[]): boolean | undefined;
   /** The indexes of the documents that contained no resource schema, so that the caller can warn about them. */
   readonly unused: readonly number[];

@@ -1,4 +1,7 @@
-/** Finds snippets whose leading `{%- … %}` loses its newline while the output before them may end in the middle of a line. */
+/**
+ * Finds snippets whose leading `{%- … %}` loses its newline while the output before them may end in the middle of a
+ * line.
+ */
 import { lexTemplate } from "./lexer.ts";
 import type { Expression, RenderExpression, Statement } from "./tree.ts";
 
@@ -22,7 +25,9 @@ function losesNewline(source: string): boolean {
   return !isTrimmedAnyway && LEADING_NEWLINE.test(source.slice(text.at)) && !LEADING_NEWLINE.test(text.text);
 }
 
-/** Each method takes whether the current line may already have text, and returns the same for the line on which it ends. */
+/**
+ * Each method takes whether the current line may already have text, and returns the same for the line on which it ends.
+ */
 class LineFlow {
   /** Snippets that may start in the middle of a line. */
   readonly continuing = new Set<string>();

@@ -9,7 +9,10 @@ export interface ParsedTemplate {
   readonly body: readonly Statement[];
   /** All syntax errors. The parser continues with the next tag after an error. */
   readonly faults: readonly SyntaxFault[];
-  /** Syntax that Scriggo rejects, but that has a clear meaning. */
+  /**
+   * Syntax that has a clear meaning and is accepted here, although Scriggo, the Go engine for this language, rejects
+   * it.
+   */
   readonly warnings?: readonly SyntaxFault[];
 }
 

@@ -17,7 +17,10 @@ function nestedStatements(statement: Statement): readonly Statement[] {
   }
 }
 
-/** The offset in `source` of the first line that is neither blank nor a `#` comment. Macros and `using` blocks do not count. */
+/**
+ * The offset in `source` of the first line that is neither blank nor a `#` comment. Macros and `using` blocks do not
+ * count.
+ */
 export function findPrintedText(body: readonly Statement[], source: string): number | undefined {
   for (const statement of body) {
     if (statement.kind !== "text") {

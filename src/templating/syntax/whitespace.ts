@@ -17,7 +17,10 @@ export function applyWhitespaceControl(source: string, segments: readonly Segmen
   for (const [segment, { from, to }] of ranges) segment.text = segment.text.slice(from, to);
 }
 
-/** A left marker reaches back across `{% %}` statements only. A right marker reaches forward across any tag. */
+/**
+ * Applies the dashes in `{%-` and `-%}`, which trim adjacent whitespace. A left one trims the preceding text even
+ * across other `{% %}` statements; a right one trims the following text across any tag.
+ */
 function applyTrimMarkers(segments: readonly Segment[]): Ranges {
   const ranges: Ranges = new Map();
   let last: TextSegment | undefined;
@@ -68,7 +71,10 @@ function applyLineRule(source: string, segments: readonly Segment[], ranges: Ran
 
 const OPENS_BLOCK: ReadonlySet<string> = new Set(["if", "for", "switch", "macro", "raw"]);
 
-/** In a template that starts with `{%- for %}…{%- end %}`, the newline after the first tag is all that separates the iterations. */
+/**
+ * In a template that starts with `{%- for %}…{%- end %}`, the newline after the first tag is all that separates the
+ * iterations.
+ */
 function startsWithTrimmedLoop(segments: readonly Segment[]): boolean {
   const [first] = segments;
   if (first?.kind !== "statement" || !first.trimLeft || first.tokens[0]?.text !== "for") return false;

@@ -1,4 +1,6 @@
-/** Writes JSON values in the layout of Go's yaml.v3, whose indentation and quoting the `yaml` package cannot reproduce. */
+/**
+ * Writes JSON values in the layout of Go's yaml.v3, whose indentation and quoting the `yaml` package cannot reproduce.
+ */
 import { compareText, format } from "../../runtime/text.ts";
 
 /** Strings that YAML 1.1 or 1.2 would read as another type. */

@@ -105,8 +105,8 @@ function kebab(s: string): string {
 const BLANKS_AT_END = /[ \n\r\t\f]+$/;
 
 /**
- * Follows Scriggo: a text of at least n characters and more than n bytes is cut at whitespace in its first n - 2
- * characters.
+ * Abbreviates as the Go template engine Scriggo does: a text of at least n characters and more than n bytes is cut at
+ * whitespace in its first n - 2 characters.
  */
 function abbreviated(given: string, n: number): string {
   const s = given.replace(BLANKS_AT_END, "");
