@@ -1,4 +1,7 @@
-/** Bundles the sources for the npm package and the image (Node refuses to strip types under node_modules). `npm run build`. */
+/**
+ * Bundles the sources for the npm package and the image (Node refuses to strip types under node_modules). `npm run
+ * build`.
+ */
 import { execFileSync } from "node:child_process";
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -27,21 +30,22 @@ const result = await build({
   sourcesContent: false,
   legalComments: "linked",
   metafile: true,
-  // CommonJS packages in an ES module bundle still ask for `require`.
+  // CommonJS packages in an ES module bundle still call `require`.
   banner: {
     js: 'import { createRequire as requireFor } from "node:module"; const require = requireFor(import.meta.url);',
   },
   logLevel: "warning",
 });
 
-// One letter beyond Latin-1, in a comment or a regular expression, makes Node keep the whole text in two bytes a letter.
+// Escape non-ASCII characters. A single one beyond Latin-1, even in a comment, makes Node store the whole source with
+// two bytes per character.
 for (const name of Object.keys(result.metafile.outputs).filter((one) => one.endsWith(".mjs"))) {
   const text = readFileSync(join(root, name), "utf8");
   const escaped = text.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
   if (escaped !== text) writeFileSync(join(root, name), escaped);
 }
 
-// The live page goes along as it is, with the charts that it colours.
+// Copy the controller's debug web page unbundled, with the state machine diagrams that it highlights.
 const page = join(root, "src/observe/live/page");
 for (const name of readdirSync(page).filter((one) => /\.(html|css|js)$/.test(one)))
   cpSync(join(page, name), join(dist, "live", name));

@@ -1,5 +1,5 @@
-// npm's `prepare` hook: builds dist/ for `npm pack` and for installs from git. Plain JavaScript, because a fresh clone does
-// not have Node 24 yet.
+// npm's `prepare` hook: builds dist/ for `npm pack` and for installs from git. Plain JavaScript, because a fresh clone
+// does not have Node 24 yet.
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 

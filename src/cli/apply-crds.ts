@@ -1,4 +1,4 @@
-/** `haptic apply-crds`: Helm installs CRDs but never upgrades them. */
+/** `haptic apply-crds`: applies HAPTIC's CRDs to a cluster, because Helm installs CRDs but never upgrades them. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";

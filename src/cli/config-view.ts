@@ -1,4 +1,7 @@
-/** `haptic config view`: prints the published haproxy.cfg, or the merged input, from a cluster. */
+/**
+ * `haptic config view`: reads from a cluster and prints the haproxy.cfg that the controller last published, or the
+ * configuration merged with its libraries.
+ */
 import { zstdDecompressSync } from "node:zlib";
 import { type HAProxyTemplateConfig, objectName } from "../config/index.ts";
 import { ConfigError } from "../common/errors.ts";

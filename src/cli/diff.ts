@@ -1,4 +1,8 @@
-/** `haptic diff`: shows how HAProxy would apply a change. */
+/**
+ * `haptic diff`: shows how HAProxy would apply a change.
+ *
+ * A plan is the structured result of a render: its sections, backends, servers and files.
+ */
 import { agentOpsForVersion, chosenBasic } from "../agent/index.ts";
 import { CONFIG_KIND, loadFiles } from "../config/index.ts";
 import { agentReload, diffOptionsOf, MAX_OPS } from "../controller/index.ts";
@@ -161,7 +165,10 @@ function versionsOf(flags: Flags, before: Side | PodSide): readonly string[] {
   return wanted.length > 0 ? wanted : own;
 }
 
-/** Compares two plans. As in the controller, a pod whose HAProxy worker is behind its files needs a reload. */
+/**
+ * Compares two plans. As in the controller, a pod needs a reload if its running HAProxy worker has not yet loaded the
+ * files on its disk.
+ */
 function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undefined, haproxy: string): PlanDiff {
   const options = optionsOf(before, haproxy);
   let diff = diffPlans(now, old, options);

@@ -28,7 +28,8 @@ export const command = defineCommand({
       await cluster.kube.resources("v1", signal);
       const release = new Release(cluster, { configName: flags["crd-name"], releaseName: flags.release }, signal);
       const report = await diagnose(release);
-      // Before the report, so that a failed command prints no healthy result.
+      // Write the bundle before printing the report, so that a command that fails here has not printed a healthy
+      // result.
       if (flags.bundle !== undefined) await writeBundle(flags.bundle, release, report);
       if (flags.output === "json") printJson(report);
       else process.stdout.write(formatReport(report));

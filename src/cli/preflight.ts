@@ -1,4 +1,7 @@
-/** `haptic preflight`: runs the controller's load checks on a Helm release before it is applied. */
+/**
+ * `haptic preflight`: checks a Helm release before it is applied, as the controller checks a configuration when it
+ * loads it.
+ */
 import { type LoadedFiles, loadFiles } from "../config/index.ts";
 import { KubeConfigError, UsageError } from "../common/errors.ts";
 import { withCluster } from "./input/cluster.ts";

@@ -147,8 +147,9 @@ function logLevel(text: string | undefined): string {
 }
 
 /**
- * Lowers V8's optimization thresholds. A change calls most functions only once, so the default of about 3,400 calls
- * leaves them unoptimized for a long time. Lowering them during startup would make it a third slower and use 40 MiB more.
+ * Lowers V8's optimization thresholds. Handling one change in the cluster calls most functions only once, so the
+ * default of about 3,400 calls leaves them unoptimized for a long time. Lowering them during startup would make it a
+ * third slower and use 40 MiB more.
  */
 function compileSooner(): void {
   setFlagsFromString("--invocation-count-for-maglev=30");

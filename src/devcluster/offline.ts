@@ -1,4 +1,7 @@
-/** The embedded API's types, defaults and schema checks, for commands that read objects from files. Loads no server code. */
+/**
+ * The embedded API's types, defaults and schema checks, for commands that read objects from files. Loads no server
+ * code.
+ */
 import { type ApiObject, type Fields, isFields } from "./api/objects.ts";
 import { rulesOf } from "./api/resources/rules/index.ts";
 import { shapes } from "./api/resources/shapes.ts";

@@ -110,7 +110,8 @@ export class DevSession {
           host: this.#there(this.#addresses).api,
           config: this.config,
           webhook: this.#webhook,
-          // Actor ids are unique only within a process, so a relay can show one controller.
+          // Only the first controller reports to the Stately Inspector, because XState actor IDs are unique only within
+          // a process.
           inspectorUrl: index === 0 ? options.inspectorUrl : undefined,
           onLine: (source, line) => this.#listener.output(source, line),
         })),

@@ -1,4 +1,9 @@
-/** Reads the `migrationCoverage` declarations of the bundled annotation libraries. */
+/**
+ * Reads the `migrationCoverage` declarations of the bundled annotation libraries.
+ *
+ * They list another controller's annotations, and how HAPTIC supports each. An annotation usually maps to a setting,
+ * which the libraries of all controllers share.
+ */
 import { type HAProxyTemplateLibrary, withBundledLibraries } from "../../src/config/index.ts";
 
 const DIALECTS = ["haptic-annotations", "nginx-ingress", "haproxytech", "haproxy-ingress"];

@@ -1,7 +1,10 @@
 /** The sections of the annotation reference. */
 import type { Annotation } from "./annotation-coverage.ts";
 
-/** In page order. An annotation belongs to the first feature that matches its setting, or its name if it has no setting. */
+/**
+ * The sections in page order. An annotation belongs to the first one whose pattern matches the HAPTIC setting that it
+ * maps to, or its own name if it maps to none.
+ */
 const FEATURES: readonly (readonly [title: string, pattern: RegExp])[] = [
   ["Hosts and paths", /^(path-type|host-|use-regex|route-acl|http-header-match|tcp-service-port)/],
   ["Rewrites", /^(path-rewrite|prefix-rewrite|rewrite-|preserve-trailing|response-(cookie|location)-)/],

@@ -1,4 +1,7 @@
-/** Writes docs/reference/annotations.md from the libraries' coverage declarations. With --check, fails if it is outdated. */
+/**
+ * Writes docs/reference/annotations.md from the libraries' coverage declarations. With --check, fails if it is
+ * outdated.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Annotation, type Dialect, loadCoverage } from "./annotation-coverage.ts";

@@ -35,7 +35,7 @@ interface Crd {
   };
 }
 
-/** Names of the shapes below a spec, by the path of their property; `*` is any key or element. */
+/** The names of the generated interfaces, by their property path below `spec`. `*` stands for any key or element. */
 const NAMES: Readonly<Record<string, string>> = {
   credentialsSecretRef: "SecretReference",
   podSelector: "PodSelector",
@@ -75,7 +75,7 @@ const NAMES: Readonly<Record<string, string>> = {
   "deployedToPods.*": "DeployedToPod",
 };
 
-/** The same for one kind alone. */
+/** Like `NAMES`, for names that apply to only one kind. */
 const NAMES_OF_KIND: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   HAProxyMapFile: { "deployedToPods.*": "FileOnPod" },
   HAProxyGeneralFile: { "deployedToPods.*": "FileOnPod" },
@@ -94,7 +94,7 @@ const TARGET = "src/config/types.ts";
 const WIDTH = 120;
 
 const emitted = new Map<string, string>();
-/** The names that hold for the kind at hand. */
+/** The interface names for the kind that is being generated. */
 let names = NAMES;
 
 /** Breaks words into lines of a doc comment. */
@@ -169,7 +169,10 @@ function typeOf(schema: Schema, path: string): string {
   }
 }
 
-/** Emits one interface and returns its name. Equal names must mean equal shapes, also over both CRDs. */
+/**
+ * Emits one interface and returns its name. Schemas with the same name must have the same shape, even in different
+ * CRDs.
+ */
 function declare(name: string, schema: Schema, path: string): string {
   const required = new Set(schema.required ?? []);
   let body = "";

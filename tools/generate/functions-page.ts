@@ -1,4 +1,6 @@
-/** Writes docs/reference/functions.md from the declarations of functions; with --check says whether it is what they say. */
+/**
+ * Writes docs/reference/functions.md from the template functions' declarations. With --check, fails if it is outdated.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { providedFamilies } from "../../src/render/index.ts";

@@ -1,6 +1,7 @@
 /**
- * Generates the values reference and the chart's copies: a chart cannot read outside its folder or its own values.yaml, and npm
- * packs no symlinks. `--check` only compares.
+ * Generates the Helm values reference, and the copies of files that the chart needs. Copies are necessary because a
+ * chart cannot read files outside its folder, nor its own values.yaml, and npm packs no symlinks. `--check` only
+ * compares.
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";

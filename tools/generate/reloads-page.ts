@@ -2,7 +2,7 @@
  * Puts the table of all reasons for a reload into docs/concepts/reloads.md, between `<!-- reasons -->` and `<!-- end of reasons -->`.
  *
  *     node tools/generate/reloads-page.ts            writes
- *     node tools/generate/reloads-page.ts --check    fails where the page says something else
+ *     node tools/generate/reloads-page.ts --check    fails if the page is out of date
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";

@@ -1,4 +1,4 @@
-/** Checks that the pages and the code say the same: error codes, links, commands. `npm run docs:check`. */
+/** Checks that the documentation matches the code: error codes, links and commands. `npm run docs:check`. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { commands } from "../../src/cli/program/commands.ts";
@@ -9,7 +9,7 @@ const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const program = await buildProgram(commands);
 const problems: string[] = [];
 
-/** Every code has exactly one row, every row a code. */
+/** Checks that every error code has exactly one row in docs/reference/errors.md, and that every row is for a code. */
 function checkErrors(): void {
   const inCode = [...read("src/common/errors.ts").matchAll(/"(HAPTIC_E_[A-Z0-9_]+)"/g)].map(([, code]) => code!);
   const inDocs = [...read("docs/reference/errors.md").matchAll(/^\| `(HAPTIC_E_[A-Z0-9_]+)` \|(.*)\|$/gm)];
@@ -39,7 +39,7 @@ function anchorOf(heading: string): string {
     .replaceAll(" ", "-");
 }
 
-/** Relative links lead to files (and headings) that exist. */
+/** Checks that relative links lead to files and headings that exist. */
 function checkLinks(page: string): void {
   const text = read(page)
     .replaceAll(/^(```+|~~~+)[\s\S]*?^\1/gm, "")
@@ -56,7 +56,7 @@ function checkLinks(page: string): void {
   }
 }
 
-/** `npm run X` and `haptic X` in the pages are commands that exist, with flags that their help names. */
+/** Checks that each `npm run X` and `haptic X` in a page is a command that exists, and uses only flags in its help. */
 function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   const text = read(page);
   for (const [, script] of text.matchAll(/\bnpm (?:run (?:-s )?)([a-z][a-z:-]*)/g)) {
@@ -82,7 +82,10 @@ function checkCommands(page: string, scripts: ReadonlySet<string>): void {
   }
 }
 
-/** Words that have no place in a published repository: hosts of package registries, paths of one machine. */
+/**
+ * Checks for text that must not be published, such as the hosts of package registries or paths of a developer's
+ * machine.
+ */
 function checkWords(): void {
   const forbidden: readonly (readonly [RegExp, string])[] = [
     [/registry\.npmjs|npmmirror|artifactory|"resolved":\s*"/i, "a package registry"],

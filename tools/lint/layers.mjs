@@ -1,5 +1,5 @@
-// dependency-cruiser reads TypeScript through the compiler's JavaScript API, which TypeScript 7 no longer has. This gives
-// it (and nobody else) the one that @ts-morph/common carries, then runs its command line.
+// dependency-cruiser reads TypeScript through the compiler's JavaScript API, which TypeScript 7 no longer has. This
+// script gives it the older compiler that ships in @ts-morph/common, and then runs its command line.
 import { createRequire, registerHooks } from "node:module";
 import { pathToFileURL } from "node:url";
 

@@ -29,7 +29,7 @@ interface Entry {
   readonly defaults?: Record<string, unknown>;
 }
 
-/** The settings that a file's catalog declares, or that its dialect's annotations set. */
+/** The annotation settings that a library file declares in `annotationSettings`, or that its annotations map to. */
 function declaredSettings(text: string): string[] {
   const library = parse(text) as { templatingSettings?: { extraContext?: Declarations } };
   const { annotationSettings = {}, migrationCoverage = {} } = library.templatingSettings?.extraContext ?? {};
@@ -38,7 +38,10 @@ function declaredSettings(text: string): string[] {
   return [...Object.keys(annotationSettings), ...set];
 }
 
-/** A misspelled name would read as an unset setting. */
+/**
+ * Finds reads of annotation settings (`s["name"]`) that no library declares. A misspelled name would silently read as
+ * unset.
+ */
 function unknownSettings(): string[] {
   const texts = files.filter((file) => file.endsWith(".yaml")).map((file) => ({ file, text: read(file) }));
   const declared = new Set(texts.flatMap(({ text }) => declaredSettings(text)));

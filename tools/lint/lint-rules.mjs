@@ -1,7 +1,7 @@
 // The project's own lint rules (an ESLint-compatible plugin that oxlint loads; see .oxlintrc.json for where each holds).
 // An exception is a comment `oxlint-disable-next-line haptic/RULE -- why`.
 
-/** Behaviour in time belongs to statecharts, or to the RxJS stream that a provided actor wraps. */
+/** Forbids timers. Timing belongs in a state machine, or in an RxJS stream that a state machine invokes. */
 const noTimers = {
   meta: {
     type: "problem",
@@ -22,7 +22,10 @@ const noTimers = {
   },
 };
 
-/** Time, randomness and identity come in as parameters. Handing the function on (`now = Date.now`) is how they come in. */
+/**
+ * Forbids reading the clock or generating random values directly: they must be parameters, so that tests can control
+ * them. Passing the function as a default (`now = Date.now`) is allowed.
+ */
 const noAmbientTime = {
   meta: {
     type: "problem",
@@ -68,7 +71,7 @@ const subscribeHandlesErrors = {
       CallExpression(node) {
         const { callee } = node;
         if (callee.type !== "MemberExpression" || callee.computed || callee.property.name !== "subscribe") return;
-        // The bus and the actors have a `subscribe` of their own, which is no Observable's.
+        // The event bus and XState actors also have a `subscribe` method, but they are not Observables.
         if (/(bus|actor|actorRef)$/i.test(nameOf(callee.object))) return;
         const [observer, onError] = node.arguments;
         const handles =
@@ -82,7 +85,7 @@ const subscribeHandlesErrors = {
   },
 };
 
-/** A test that is left out must say why, through test/support/skip.ts. */
+/** A skipped test must state its reason, by using test/support/skip.ts. */
 const noLeftOutTests = {
   meta: {
     type: "problem",

@@ -1,9 +1,9 @@
 /**
- * What the type checker lets through in a chart: unknown delays (XState fires them at once, silently), unknown or inline
- * actions, guards, actors, invokes without an id or an onError, unreachable states, events that it says it reads and no state
- * handles.
+ * Finds mistakes in the XState machines that the type checker misses: unknown delays (XState silently fires them at
+ * once); unknown or inline actions, guards and actors; invokes without an id or an onError; unreachable states; and
+ * events that a machine declares as inputs but no state handles.
  *
- * node tools/lint/machine-lint.ts   exit 1 when there is a fault; one line a fault.
+ * `node tools/lint/machine-lint.ts` prints one line per mistake, and exits with 1 if there is any.
  */
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 import { loadMachines } from "../machines/load.ts";
@@ -14,10 +14,12 @@ export interface MachineFault {
   readonly detail: string;
 }
 
-/** Leaves: states that something rests in. */
+/** The maximum number of leaf states (those without children) in one machine. */
 const MAX_STATES = 25;
 
-/** Faults of one chart, in the order of its states; `reads` are the events that it says it reads. */
+/**
+ * Returns the mistakes in one machine, in the order of its states. `reads` lists the events that it declares as inputs.
+ */
 export function lintMachine(machine: AnyStateMachine, reads: readonly string[] = []): MachineFault[] {
   const known = machine.implementations as unknown as Record<
     "actions" | "guards" | "actors" | "delays",
@@ -42,7 +44,10 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
     fault(node, `inline-${kind}`, typeof type === "string" ? type : "function");
   };
 
-  /** `after` compiles to a raise on entry and a cancel on exit; a raise of a fixed event is data, too. */
+  /**
+   * Whether a built-in raise or cancel action has no computed event. Those are allowed inline, because `after` compiles
+   * to a raise on entry and a cancel on exit.
+   */
   const isPlain = (reference: unknown): boolean => typeof (reference as { event?: unknown }).event !== "function";
 
   const enterDown = (node: AnyStateNode): void => {
@@ -60,7 +65,10 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
     }
     enterDown(node);
   };
-  /** Entered on the way to a descendant: its own transitions count, its initial child does not. */
+  /**
+   * Marks a state that is entered on the way to one of its descendants. Its own transitions become reachable, but its
+   * initial child does not.
+   */
   const enterFrame = (node: AnyStateNode): void => {
     reached.add(node);
     if (node.type === "parallel") for (const child of Object.values(node.states)) enterDown(child);

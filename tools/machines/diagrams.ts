@@ -1,5 +1,6 @@
 /**
- * Generates `machines/diagrams/NAME.md` (Mermaid) and `NAME.svg` (also shown on the live page) for every state machine.
+ * Generates `machines/diagrams/NAME.md` (Mermaid) and `NAME.svg` (also shown on the controller's debug web page) for
+ * every state machine.
  *
  * Without arguments, it writes the diagrams and removes those of deleted machines.
  * `--check` writes nothing, and exits with 1 if a committed diagram is out of date.

@@ -60,7 +60,10 @@ const listed = (names: readonly string[]): string => (names.length === 0 ? "noth
 const same = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((one, i) => one === b[i]);
 
-/** Pairs transitions of one event: first those that are equal, then of the same guard, then of the same target, then in their order. */
+/**
+ * Pairs the old and new transitions of one event: first the equal ones, then those with the same guard, then those with
+ * the same target, and the rest in order.
+ */
 function pairUp(
   before: readonly ChartTransition[],
   after: readonly ChartTransition[],

@@ -6,7 +6,7 @@ import type { AnyStateMachine } from "xstate";
 export interface LoadedMachine {
   readonly file: string;
   readonly machine: AnyStateMachine;
-  /** Events of the bus that the component reads: the file's export `NAMEReads`. */
+  /** The events that the machine receives from the event bus, as listed in the file's export `NAMEReads`. */
   readonly reads: readonly string[];
 }
 

@@ -9,7 +9,7 @@ export interface ChartTransition {
   readonly target: string | undefined;
   /** Names the real target when the picture has no arrow that ends at it. */
   readonly targetLabel?: string;
-  /** The ids by which the live page highlights this arrow, one for each merged transition. */
+  /** The ids by which the controller's debug web page highlights this arrow, one for each merged transition. */
   readonly edgeIds?: readonly string[];
 }
 

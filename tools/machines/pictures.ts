@@ -1,4 +1,7 @@
-/** Splits a statechart into pictures that fit a page: an overview, and one picture for each large region or compound state. */
+/**
+ * Splits a statechart into pictures that fit a page: an overview, and one picture for each large region or compound
+ * state.
+ */
 import type { ChartNode, ChartTransition } from "./model.ts";
 
 /** A state with at most this many leaf states is drawn in one picture. */

@@ -1,4 +1,7 @@
-/** Lays out a statechart with ELK and draws it as an SVG. States carry `data-id`, so that the live page can highlight them. */
+/**
+ * Lays out a statechart with ELK and draws it as an SVG. States carry `data-id`, so that the controller's debug web
+ * page can highlight them.
+ */
 import elkModule from "elkjs/lib/elk.bundled.js";
 import type { ElkEdgeSection, ElkExtendedEdge, ElkNode } from "elkjs/lib/elk-api.js";
 import { factsOf, labelOf } from "./model.ts";

@@ -1,4 +1,7 @@
-/** Equivalent mutants, by reason. They behave like the original machine, so they do not count towards the score. */
+/**
+ * Mutants (deliberately changed state machines) that behave like the original, grouped by the reason why. No test can
+ * detect them, so they do not count towards the mutation score.
+ */
 const explanations: Readonly<Record<string, readonly string[]>> = {
   "a start waits by then: choosing goes on to starting at once": [
     "agent.detached.attaching on START.REQUESTED #0: leads to agent.detached.starting",
@@ -38,7 +41,7 @@ const explanations: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
-/** Reason by change. */
+/** Maps the description of each such mutant to its reason. */
 export const allowed: ReadonlyMap<string, string> = new Map(
   Object.entries(explanations).flatMap(([reason, changes]) => changes.map((change) => [change, reason] as const)),
 );

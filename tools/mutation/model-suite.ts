@@ -2,7 +2,7 @@
 import type { AnyStateMachine } from "xstate";
 import { explore, runScenario } from "../../test/model/harness/checks.ts";
 
-/** A mutant may never do what a test waits for. */
+/** The time limit for tests, because a mutant may never do what a test waits for. */
 const TIMEOUT_MS = 5_000;
 
 type UvuRun = () => Promise<readonly [errors: string | true, ...counts: number[]]>;

@@ -1,11 +1,11 @@
-/** Changes a chart one place at a time: guards, targets, actions, initial states. The chart itself stays as it is. */
+/** Creates the mutants of a state machine: copies in which one guard, target, action or initial state is changed. */
 import { createMachine, not } from "xstate";
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 
 export interface Mutant {
-  /** Place and change; unique in a chart. */
+  /** Describes the location and the change. It is unique within one machine. */
   readonly what: string;
-  /** Undefined when the changed chart cannot even be made. */
+  /** Builds the mutant. Returns undefined if XState rejects the changed definition. */
   readonly make: () => AnyStateMachine | undefined;
 }
 
@@ -13,7 +13,7 @@ type Config = Record<string, unknown>;
 const isConfig = (value: unknown): value is Config =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** A copy whose arrays and plain objects are its own; functions are shared. */
+/** Deep-copies arrays and plain objects. Functions are shared with the original. */
 const copy = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(copy);
   if (isConfig(value) && Object.getPrototypeOf(value) === Object.prototype) {
@@ -22,7 +22,7 @@ const copy = (value: unknown): unknown => {
   return value;
 };
 
-/** A transition in a configuration: `holder[key]` is the list that it is in at `index`. */
+/** The location of a transition in a machine's definition: it is `holder[key][index]`. */
 interface Place {
   readonly node: AnyStateNode;
   readonly where: string;
@@ -34,7 +34,10 @@ interface Place {
 
 const listOf = (given: unknown): unknown[] => (given === undefined ? [] : Array.isArray(given) ? given : [given]);
 
-/** Calls `visit` with each transition of a configuration, whose lists it brings into one form: lists of objects. */
+/**
+ * Calls `visit` for each transition in a machine's definition. It also normalizes the transitions in place to lists of
+ * objects.
+ */
 function eachTransition(config: Config, node: AnyStateNode, visit: (place: Place) => void): void {
   const under = (holder: Config | undefined, key: string, event: string, label: string): void => {
     if (holder?.[key] === undefined) return;
@@ -77,7 +80,10 @@ function targetOf(place: Place): AnyStateNode | undefined {
 const siblings = (node: AnyStateNode): AnyStateNode[] =>
   Object.values(node.parent?.states ?? {}).filter((other) => other !== node);
 
-/** States that a transition might have led to by mistake: beside its target; for one that leads nowhere, beside its state. */
+/**
+ * Plausible wrong targets for a transition: the siblings of its target or, if it has no target, a sibling of its own
+ * state.
+ */
 function wrongTargets(place: Place): AnyStateNode[] {
   const target = targetOf(place);
   if (target !== undefined) {
@@ -91,12 +97,12 @@ function wrongTargets(place: Place): AnyStateNode[] {
 const nameOf = (reference: unknown): string =>
   typeof reference === "string" ? reference : String((reference as { type?: unknown }).type);
 
-/** Every change of a chart. */
+/** Lists all mutants of a machine. */
 export function mutantsOf(machine: AnyStateMachine): Mutant[] {
   const mutants: Mutant[] = [];
   const made = (config: Config): AnyStateMachine | undefined => {
     try {
-      // A changed chart may step round in a circle.
+      // Limit the iterations, because a mutant may loop forever through its transitions.
       const bounded = { ...config, options: { maxIterations: 100 } };
       return createMachine(bounded as never, machine.implementations as never) as AnyStateMachine;
     } catch {
@@ -128,7 +134,8 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
     }
     add("dropped", (_, { holder, key, index }) => {
       const rest = (holder[key] as Config[]).toSpliced(index, 1);
-      // An empty list would forbid the event, no list lets the states above have it.
+      // Remove the key if no transition is left. An empty list would block the event, instead of passing it to the
+      // parent states.
       if (rest.length === 0) delete holder[key];
       else holder[key] = rest;
     });

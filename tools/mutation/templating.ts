@@ -1,11 +1,12 @@
 /**
- * Proves the property suite of the template engine: puts one fault at a time into a copy of the engine and looks whether
- * test/oracle/judge-process.ts notices. Faults are drawn by a seed from all operators, guards and runtime calls of the emitted
- * code: runtime calls left out and operators turned in what check/ and emit/ write, guards and operators turned in runtime/.
+ * Mutation testing for the template engine's property tests. It puts one fault at a time into a copy of the engine, and
+ * checks whether test/oracle/judge-process.ts detects it. The seed selects the faults. In the code that check/ and
+ * emit/ generate, a fault omits a runtime call or changes an operator; in runtime/, it changes a condition or an
+ * operator.
  *
- *     node tools/mutation/templating.ts [--faults 50] [--seed 1] [--programs 4000] [--least 48] [--list]
+ * `node tools/mutation/templating.ts [--faults 50] [--seed 1] [--programs 4000] [--least 48] [--list]`
  *
- * Exit 1 when fewer than `--least` are caught. `EQUIVALENT` names those that change nothing a template can see, and why.
+ * Exits with 1 if fewer than `--least` faults are detected. `EQUIVALENT` lists those that no template can observe.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -33,7 +34,10 @@ interface Fault {
   readonly what: string;
 }
 
-/** Places that only make code faster, place messages or hold costs, by file and a piece of the line. */
+/**
+ * Lines whose mutation changes only speed, error messages or cost accounting. Each entry has a file and a pattern for
+ * the line.
+ */
 const EQUIVALENT: readonly (readonly [file: string, piece: RegExp, why: string])[] = [
   [
     "operations.ts",
@@ -203,7 +207,10 @@ function all(): Fault[] {
   ];
 }
 
-/** What a judge may take of the processor, in seconds; it takes about ten. How long it waits for it does not matter. */
+/**
+ * The CPU time limit of one test process, in seconds. It normally needs about ten. Time spent waiting for a CPU does
+ * not count.
+ */
 const PROCESSOR_S = 90;
 
 const faults = all();

@@ -1,4 +1,7 @@
-/** Sides of `haptic diff --cluster`: configurations rendered with the cluster's resources. */
+/**
+ * Builds the two sides (before and after) that `haptic diff --cluster` compares: configurations rendered with the
+ * cluster's resources.
+ */
 import {
   type Assembled,
   candidateVersions,

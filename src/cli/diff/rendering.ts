@@ -1,6 +1,7 @@
 /**
- * Renders the sides of `haptic diff`. If both have the same configuration, the second is rendered incrementally from
- * the first, as in the controller, so that reload reasons name the objects that changed.
+ * Renders the two sides (before and after) that `haptic diff` compares. If both have the same configuration, the second
+ * is rendered incrementally from the first, as in the controller, so that the reason given for a reload names the
+ * objects that changed.
  */
 import { PODS_ALIAS, type WatchSpec } from "../../config/index.ts";
 import { capabilitiesOf } from "../../haproxy/index.ts";
@@ -16,7 +17,7 @@ import { ofTemplate } from "../output/problems.ts";
 /** One side of the comparison. */
 export interface Side {
   readonly name: string;
-  /** Renders the plan for an HAProxy version. `former` is the other side, already rendered for that version. */
+  /** Renders this side for an HAProxy version. `former` is the other side, already rendered for that version. */
   readonly plan: (
     haproxy: string,
     external: Record<string, ExternalSource>,
@@ -24,7 +25,7 @@ export interface Side {
   ) => Promise<RenderPlan | undefined>;
   /** Warnings for the user. */
   readonly notes: Set<string>;
-  /** The ID of the cluster's published plan. */
+  /** The ID (a content hash) of the render that the controller last published in the cluster. */
   published?: string;
 }
 

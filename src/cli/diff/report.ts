@@ -32,7 +32,7 @@ export function diffText(diffs: readonly VersionDiff[]): string {
 
 function bodyOf({ verdict, reloads, ops, inPlaceOps, changed, removed }: PlanDiff): string {
   const lines = [WORDS[verdict]];
-  // Reload reasons use the same wording as in statuses, Events and logs.
+  // The reasons for a reload have the same wording here as in the controller's statuses, Events and logs.
   for (const reason of reloads) {
     const hint = describeHint(reason);
     lines.push(`  because ${describeCause(reason)}${hint === "" ? "" : ";"}`);

@@ -1,4 +1,4 @@
-/** Sides of `haptic diff` that come from files or from a pod. */
+/** Builds the sides (before or after) of a `haptic diff` comparison that come from files or from an HAProxy pod. */
 import type { AgentState } from "../../agent/api.ts";
 import { type AgentClientOptions, createAgentClient } from "../../agent/client.ts";
 import { type PodState, podStateOf } from "../../controller/index.ts";
@@ -20,7 +20,10 @@ export function fileSide(name: string, loaded: Loaded): Side {
   });
 }
 
-/** A pod's applied plan and worker state, as its agent reports them. */
+/**
+ * A side that comes from an HAProxy pod. Its agent sidecar reports the applied configuration and the state of the
+ * HAProxy worker.
+ */
 export interface PodSide extends Side {
   readonly state: PodState;
 }

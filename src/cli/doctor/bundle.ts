@@ -1,6 +1,6 @@
 /**
- * The support bundle. It copies only the fields that are named here, because templates, settings, annotations, arguments,
- * environment variables and logs can all hold credentials.
+ * The support bundle. It copies only the fields that are named here, because templates, settings, annotations,
+ * arguments, environment variables and logs can all hold credentials.
  */
 import { writeFileSync } from "node:fs";
 import manifest from "../../../package.json" with { type: "json" };

@@ -52,7 +52,8 @@ function describeReason(reason: string): Wording {
 }
 
 function withoutResponse({ log }: Observation, { tls, hostname }: Probe): Cause | undefined {
-  // A TLS passthrough connection ends at the stub backend, which does not speak TLS. That is not a failure.
+  // The test HAProxy sends TLS passthrough connections to a stub backend that does not speak TLS, so a failed handshake
+  // is expected once a server was chosen.
   if (log.server !== undefined && log.server !== "<NOSRV>") return undefined;
   if (tls && log.error !== undefined)
     return {
@@ -100,7 +101,8 @@ export function findCause(
   if (status === 404 && log.path !== undefined && log.route_id === undefined) return withoutRoute(observed, hasRules);
   if ([log.backend, log.backend_name].some((name) => name === "service_unavailable" || name === "internal_error"))
     return cause("invalid_backend", ["The rule's backend cannot be used, or its object was rejected.", SEE_EVENTS]);
-  // A relay answers 502 if the backend behind it closes the connection.
+  // Some backends forward to the real one through an internal frontend. They answer 502 instead of 503 if that one
+  // closes the connection.
   if ((status === 502 || status === 503) && backend?.endpoints.every(({ state }) => state !== "ready"))
     return cause("no_endpoints", BY_REASON["no_endpoints"]!);
   return cause("haproxy_rule", [

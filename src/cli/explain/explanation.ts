@@ -1,4 +1,7 @@
-/** Sends a request to the sandboxed HAProxy, and explains its behavior from the render that it runs. */
+/**
+ * Sends a request to a sandboxed HAProxy, and explains the result from the rendered files that it runs. A step is one
+ * action of a route, such as checking a password or setting a header.
+ */
 import type { RenderPlan } from "../../plan/index.ts";
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
@@ -39,7 +42,7 @@ export interface Explanation {
    * it.
    */
   readonly outcome: "forwarded" | "passthrough" | "answered" | "closed";
-  /** Only for `answered`. */
+  /** The HTTP status. Set only if the outcome is `answered`. */
   readonly status: number | undefined;
   readonly cause: Cause | undefined;
   readonly conditions: readonly string[];

@@ -160,7 +160,8 @@ class Rewriter {
     if (keyword === "lua-load" || keyword === "lua-load-per-thread") {
       if (DNS_SCRIPT.test(first)) return [];
       this.scripts.add(first);
-      // Load the probe before every script, because `.if` conditions decide which one is loaded first.
+      // Load the Lua script that reports routing decisions before every other script, because `.if` conditions decide
+      // which of those is loaded first.
       return [`lua-load ${PROBE_FILE}`, `lua-load ${words.slice(1).join(" ")}`];
     }
     const movesSockets = keyword.endsWith("setenv") && !/^(?!HAPTIC_WORKER_SOCKET$)\w+$/.test(first);

@@ -21,7 +21,10 @@ export function findForeignScripts(scripts: Iterable<string>, files: ReadonlyMap
   });
 }
 
-/** Loaded before every other script. It prints a line for each step and condition that the route model evaluates. */
+/**
+ * The probe, which is loaded before every other script. It prints a line for each route action (step) and match
+ * condition that the bundled libraries' Lua code evaluates.
+ */
 export const PROBE = String.raw`
 if HapticExplain then return end
 HapticExplain = true

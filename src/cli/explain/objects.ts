@@ -1,4 +1,4 @@
-/** Relates routes to the watched objects: owners and warnings. */
+/** Finds the Kubernetes object that a route comes from, and the warnings about such objects. */
 import type { RenderOutcome } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 

@@ -1,4 +1,7 @@
-/** Reads the maps and the step table that the bundled libraries render. base/route/model.yaml has the format. */
+/**
+ * Reads the routes from the maps that the bundled template libraries render. base/route/model.yaml has the format. A
+ * route has a chain of steps separated by "!"; a step is one action or condition, such as setting a header.
+ */
 import { unescape } from "node:querystring";
 import { joinBlocks, type RenderPlan } from "../../plan/index.ts";
 
@@ -41,7 +44,10 @@ export function decodeRoute(value: string): RouteValue {
   return { backend, id, chain };
 }
 
-/** A backend that forwards to another through a frontend of its own. gateway/haproxy/frontends.yaml renders both. */
+/**
+ * The name prefix of a relay: a backend that forwards to another through a frontend of its own.
+ * gateway/haproxy/frontends.yaml renders both.
+ */
 export const RELAY_PREFIX = "gateway-relay-";
 const RELAY = new RegExp(String.raw`^frontend (${RELAY_PREFIX}\w+)-next [^]*?use_backend %\[str\((.+)\)\]`, "gm");
 
@@ -85,9 +91,10 @@ export class RouteData {
     return next === undefined ? backend : this.podBackend(next);
   }
 
-  /** The ids in a value of candidate-lists.map. */
+  /** Parses a value of candidate-lists.map: the IDs of the rules that may match a request. */
   candidateIds(stored: string): string[] {
-    // A long list is stored in chunks, like a long chain. It has no "!", so it comes back as one step.
+    // A long list is stored in chunks, like a long chain of steps, so `steps` can join it. It contains no "!", so it
+    // comes back as one step.
     const list = stored.startsWith("@") ? (this.steps(stored)[0]?.text ?? "") : stored;
     return list.match(/[\da-f]{16}/g) ?? [];
   }

@@ -87,7 +87,7 @@ export function listRules(data: RouteData, { log, candidates }: Observation, isG
     else rules.push({ ...rule, reason: chosen.isExact ? "an exact path wins" : "a longer prefix wins" });
   }
   const rank = ({ reason }: Rule): number => (reason === undefined ? 0 : reason === OTHER_PATH ? 2 : 1);
-  // gRPC calls have a copy of each entry.
+  // A GRPCRoute's path is in the map twice, with and without the key prefix `grpc|`. List each rule only once.
   const distinct = new Map(rules.map((rule) => [`${rule.id} ${rule.match}`, rule]));
   return [...distinct.values()].sort((a, b) => rank(a) - rank(b));
 }

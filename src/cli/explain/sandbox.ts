@@ -36,11 +36,14 @@ export interface Observation {
   /** Undefined if the connection ended without a response. */
   readonly status: number | undefined;
   readonly location: string | undefined;
-  /** The request that reached the stub. */
+  /** The request that reached the stub backend. */
   readonly forwarded: { readonly host: string; readonly target: string } | undefined;
   readonly certificate: Certificate | undefined;
   readonly log: Readonly<Partial<Record<LogField, string>>>;
-  /** The encoded route steps that ran in Lua, each with the status of its response, or 0 if it sent none. */
+  /**
+   * The route actions (steps) that ran in Lua, in their encoded form. Each maps to the status of the response that it
+   * sent, or to 0 if it sent none.
+   */
   readonly steps: ReadonlyMap<string, number>;
   /** The candidate rules that were evaluated, by ID, each with the encoded condition that failed, if any. */
   readonly candidates: ReadonlyMap<string, string | undefined>;
@@ -90,7 +93,8 @@ async function exchange(path: string, bind: Bind, probe: Probe, clientPort: numb
 }
 
 function readLog(lines: readonly string[], clientPort: number): Observation["log"] | undefined {
-  // A relay that passes on the client's address logs the same port, but knows nothing of the route.
+  // A request that passes through an internal relay frontend is logged there too, with the same client port but without
+  // its route. Skip that record.
   const record = new RegExp(`^\\{"port": ?"?${clientPort}\\b(?!"?, ?"frontend": ?"${RELAY_PREFIX})`);
   const line = lines.find((each) => record.test(each));
   if (line === undefined) return undefined;

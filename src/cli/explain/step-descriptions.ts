@@ -1,4 +1,7 @@
-/** What each step of base/route/steps.yaml does, for operators. A test requires an entry for every step. */
+/**
+ * Describes for operators what each route action (step) of base/route/steps.yaml does. A test requires an entry for
+ * every step.
+ */
 export const STEP_DESCRIPTIONS: Readonly<Record<string, string>> = {
   backend: "Chooses the backend",
   split: "Chooses among weighted backends that have their own filters",

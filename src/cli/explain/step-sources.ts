@@ -1,4 +1,8 @@
-/** Finds the annotation, filter or policy behind each step of a route, by rendering without one of them at a time. */
+/**
+ * Finds the annotation, filter or policy behind each step of a route, by rendering without one of them at a time.
+ *
+ * A step is one action of a route, such as checking a password or setting a header.
+ */
 import type { RenderPlan } from "../../plan/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { nameOf } from "./objects.ts";
@@ -33,7 +37,7 @@ export interface RouteObjects {
   readonly policies: readonly KubeObject[];
 }
 
-/** A policy without settings closes its routes. This setting keeps it valid and adds no step. */
+/** A policy without any setting is invalid and blocks its routes. This setting keeps it valid and adds no step. */
 const NEUTRAL_POLICY = { backend: { maxConnections: 1 } };
 
 const specOf = ({ spec }: KubeObject): Spec => spec ?? {};

@@ -69,7 +69,7 @@ export function mergeLibraries(config: HAProxyTemplateConfig, libraries: readonl
   return merged;
 }
 
-/** The HAProxyCfg of a configuration, if one is published. */
+/** The HAProxyCfg object in which the controller published a configuration's rendered output, if there is one. */
 export async function getPublished(cluster: Cluster, name: string): Promise<KubeObject | undefined> {
   const { items } = await cluster.kube.list(hapticTarget(cluster, "haproxycfgs"), {
     labelSelector: `${CONFIG_LABEL}=${name}`,

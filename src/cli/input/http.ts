@@ -1,4 +1,4 @@
-/** HTTP content for commands that render outside the controller. */
+/** Supplies the content that templates request with `http.Fetch`, for commands that render outside the controller. */
 import { AllowList, directSources, LOCAL_ALLOW_LIST } from "../../httpcontent/index.ts";
 import type { ExternalSource } from "../../render/index.ts";
 

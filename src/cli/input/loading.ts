@@ -34,7 +34,7 @@ export interface LoadOptions extends SchemaSources {
   readonly bundled?: readonly string[];
   /** For objects without a namespace. Default: the configuration's, else `default`. */
   readonly namespace?: string | undefined;
-  /** Used for references that no file satisfies. */
+  /** The cluster's libraries. They are used for the `libraryRefs` that no input file defines. */
   readonly clusterLibraries?: readonly HAProxyTemplateLibrary[];
 }
 

@@ -1,4 +1,4 @@
-/** Fills stores with objects from files, as watches would fill them from a cluster. */
+/** Fills the stores that templates read with objects from files, as watches would fill them from a cluster. */
 import {
   type ConfigProblem,
   type HAProxyTemplateConfigSpec,

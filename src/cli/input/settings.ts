@@ -1,4 +1,4 @@
-/** Finds a setting in the user's files. */
+/** Finds the file and line where the user set an `extraContext` value. */
 import {
   fieldPath,
   type HAProxyTemplateConfigSpec,

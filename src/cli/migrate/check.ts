@@ -17,7 +17,10 @@ interface Options {
   readonly classes?: readonly string[];
   readonly accept?: readonly string[];
   readonly namespace?: string | undefined;
-  /** Default: every dialect, with the translated settings of the old controller. */
+  /**
+   * Default: the annotations of every supported controller are enabled, with the translated settings of the old
+   * controller.
+   */
   readonly settings?: Settings | undefined;
 }
 

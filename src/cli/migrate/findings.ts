@@ -1,4 +1,7 @@
-/** Corrects the declared status of each annotation with the Events of a render. */
+/**
+ * The annotation libraries declare how well they support each annotation. This file corrects that status with the
+ * Events that rendering the actual objects produced.
+ */
 import type { Finding, Input, Rules, Subject, Verdict } from "./types.ts";
 
 /** From best to worst. */

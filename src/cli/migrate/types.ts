@@ -87,7 +87,10 @@ export interface Report {
   readonly notes: readonly string[];
 }
 
-/** The parts of a `migrationCoverage` declaration that select Helm values. */
+/**
+ * The parts of a library's `migrationCoverage` declaration, which describes another controller's annotations, that
+ * decide the suggested Helm values.
+ */
 export interface Dialect {
   readonly detect?: { readonly ingressClasses: readonly string[] };
   readonly controllerDefaults?: object;

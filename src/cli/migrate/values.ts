@@ -75,7 +75,10 @@ function includes(actual: unknown, expected: unknown): boolean {
   return isDeepStrictEqual(actual, expected);
 }
 
-/** Enables the dialects in use and reproduces the defaults of their controllers. */
+/**
+ * Suggests Helm values that enable the annotation libraries (dialects) that the objects use, and reproduce the defaults
+ * of the controllers that those annotations belong to.
+ */
 export function suggestValues(subjects: readonly Subject[], dialects: Readonly<Record<string, Dialect>>): object {
   const used = new Set(subjects.flatMap(({ findings }) => findings.map(({ library }) => library)));
   for (const name of new Set(subjects.map((subject) => subject.class ?? ""))) {

@@ -10,8 +10,8 @@ import { sameJson } from "../../stores/index.ts";
 import { mergeContext } from "../../validation/index.ts";
 
 /**
- * Inlines the libraries' isolated tests. Each gets explicit copies of the defaults and the HTTP mock that it had in its
- * library.
+ * Some library tests run in isolation: with the library's default settings instead of the user's, and with a mock for
+ * every URL. Adds both to those tests explicitly, so that they behave the same in the merged configuration.
  */
 function inlineIsolatedTests({ spec, isolatedTests: { names, defaults } }: Assembled): Record<string, ValidationTest> {
   const { extraContext = {}, testExtraContext } = spec.templatingSettings ?? {};

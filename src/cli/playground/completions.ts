@@ -1,4 +1,6 @@
-/** Completes names in templates. The text at the cursor rarely parses, so variables are resolved by pattern matching. */
+/**
+ * Completes names in templates. The text at the cursor rarely parses, so variables are resolved by pattern matching.
+ */
 import { isMap } from "../../manifest/index.ts";
 import { providedFamilies, resourceTypes } from "../../render/index.ts";
 import { families, type ObjectType } from "../../templating/index.ts";
@@ -77,7 +79,7 @@ function shapeOfName(name: string, before: string, loaded: Loaded, depth: number
   const declared = [...before.matchAll(declarations)].at(-1);
   if (declared !== undefined) return shapeOfChain(declared[1]!, before.slice(0, declared.index), loaded, depth + 1);
   if (name === "item") return shapeOfResource(loaded, [...before.matchAll(/\bsource: *(\w+)/g)].at(-1)?.[1] ?? "");
-  // Extension points pass an object in a variable named after its store's singular, such as `ingress`.
+  // Libraries pass an object to user snippets in a variable named after its resource's singular, such as `ingress`.
   const alias = guessPlurals(name).find((plural) => Object.hasOwn(loaded.spec.watchedResources ?? {}, plural));
   return alias === undefined ? undefined : shapeOfResource(loaded, alias);
 }

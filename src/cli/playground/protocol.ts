@@ -40,7 +40,7 @@ export interface TestReport {
 
 export interface EvaluateRequest {
   readonly files: readonly SourceFile[];
-  /** The files that count as deployed. */
+  /** The input files that count as deployed. The render of the current files is compared with theirs. */
   readonly baseline: readonly SourceFile[];
   readonly withBundledTests: boolean;
 }

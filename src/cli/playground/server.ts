@@ -1,6 +1,7 @@
 /**
- * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, so only the user's own page may
- * submit one: the server listens on loopback, checks Host and Origin, and serves everything below an unguessable path.
+ * The playground's HTTP server. A configuration can make `haproxy -c` run Lua as the user, so only the user's own page
+ * may submit one: the server listens on loopback, checks Host and Origin, and serves everything below an unguessable
+ * path.
  */
 import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";

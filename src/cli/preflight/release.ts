@@ -43,7 +43,9 @@ export function renderRelease(options: HelmOptions): LoadedFiles {
   return parseObjects(stdout, "helm template");
 }
 
-/** Returns the release's configuration. Throws if there is none, it is malformed, or another chart version rendered it. */
+/**
+ * Returns the release's configuration. Throws if there is none, it is malformed, or another chart version rendered it.
+ */
 export function findConfig(
   { objects, problems }: LoadedFiles,
   chartVersion: string | undefined,

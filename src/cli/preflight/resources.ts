@@ -9,7 +9,10 @@ import { say } from "../output/print.ts";
 import { check } from "../render/check.ts";
 import { printReport } from "../render/report.ts";
 
-/** False if an object would be quarantined or HAProxy rejects the output; with `strict`, also if an object would get an Event. */
+/**
+ * Returns false if the controller would refuse to serve an object or HAProxy rejects the output. With `strict`, also if
+ * an object would get an Event.
+ */
 export async function checkResources(
   loaded: Loaded,
   { haproxy: wanted, strict }: { readonly haproxy: string | undefined; readonly strict: boolean },

@@ -34,7 +34,10 @@ export const libraryFlag = {
   help: "Add the default bundled libraries and this one; `default` adds only the default set",
 } as const;
 
-/** Not the relay's default port 8080, which HAProxy needs under `haptic dev`. */
+/**
+ * The address of the Stately Inspector's relay. It avoids the relay's default port 8080, which HAProxy needs under
+ * `haptic dev`.
+ */
 const RELAY_URL = "ws://localhost:8090";
 
 export const inspectFlag = {

@@ -74,7 +74,7 @@ export function printReport(report: Report): number {
         rendered.map((object) => ({ template, object: object.kind === "Secret" ? withoutData(object) : object })),
       ),
       events: result?.events ?? [],
-      // Deprecated.
+      // This field is deprecated and always empty.
       notCarriedOut: [],
       ...(verdict !== undefined && {
         check: { accepted: verdict.accepted, message: verdict.message, ...(rejected && { origins: errorOrigins }) },

@@ -1,6 +1,6 @@
 /**
- * Reduces an explanation to the fields that the debug port may show: the status, and facts that the route table also
- * shows.
+ * Reduces the result of `haptic explain` to the fields that the controller's debug port may show: the status, and facts
+ * that its table of routes also shows.
  */
 import type { RenderPlan } from "../../plan/index.ts";
 import type { Cause } from "../explain/causes.ts";

@@ -1,4 +1,4 @@
-/** Finds the certificate that a plan's crt-lists offer for a host. */
+/** Finds the certificate that the rendered crt-lists offer for a host. */
 import { X509Certificate } from "node:crypto";
 import { joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
@@ -14,7 +14,7 @@ interface Details {
   readonly notAfter: string;
 }
 
-/** Caches parsed certificates. An unchanged file is the same object in the next plan, so it stays cached. */
+/** Caches parsed certificates. An unchanged file is the same object in the next render, so it stays cached. */
 const parsed = new WeakMap<PlanFile, Details | undefined>();
 
 function parse(file: PlanFile): Details | undefined {

@@ -1,4 +1,4 @@
-/** Finds a plan's routes in its maps. base/routing.yaml and gateway/haproxy/maps.yaml have their formats. */
+/** Finds the routes in the rendered maps. base/routing.yaml and gateway/haproxy/maps.yaml have their formats. */
 import type { PlanFile, RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
 import { baseName, entriesOf, forEachSliced } from "./plan-text.ts";
@@ -10,7 +10,7 @@ export interface RouteEntry {
   /** `key`: the key of a custom map, whose way of matching is unknown. `stream`: TCP or TLS. */
   readonly match: "prefix" | "exact" | "regex" | "key" | "stream";
   readonly conditions: readonly Step[];
-  /** Absent for the shared listeners. */
+  /** The Gateway listener that the route is attached to. Absent for routes on the ports that all hosts share. */
   readonly listener?: { readonly port: number; readonly podPort: number } | undefined;
   /** An encoded route, or the name of a backend. */
   readonly value: string;
@@ -22,7 +22,8 @@ type Listeners = ReadonlyMap<string, RouteEntry["listener"]>;
 const toHost = (key: string): string => key.replace(/^\./, "*.");
 
 /**
- * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH. Returns undefined for the duplicate entries for gRPC.
+ * Parses a map key: HOST/PATH, HOST~, or [=~]HOST|LISTENER/PATH. Returns undefined for a key with the prefix `grpc|`,
+ * because the same route also has a key without it.
  */
 function locate(key: string, match: Location["match"], listeners: Listeners): Location | undefined {
   const [, copy, mark, scope, id, rest = ""] = /^(grpc\|)?([=~]?)([^|/]*)\|([\da-f]{24})(\/.*)?$/.exec(key) ?? [];

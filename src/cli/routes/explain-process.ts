@@ -1,4 +1,7 @@
-/** Entry point of the process that explains one request for the live page. It exits when the IPC channel closes. */
+/**
+ * Entry point of the process that explains one request for the controller's debug web page. It exits when the IPC
+ * channel closes.
+ */
 import { ConfigError, UsageError } from "../../common/errors.ts";
 import { assemblePlan, blockOf, ChunkedTree, emptyTrees, fileDigest, planFile } from "../../plan/index.ts";
 import { explain } from "../explain/explanation.ts";

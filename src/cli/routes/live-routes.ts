@@ -1,6 +1,6 @@
 /**
- * Serves the live page's Routes view. The table and explanations are computed on demand, and limited to a fraction of
- * the time.
+ * Serves the Routes view of the controller's debug web page: a table of routes, and explanations of what HAProxy does
+ * with a URL. Both are computed on demand, and may use only a fraction of the controller's time.
  */
 import type { DeployedRender } from "../../controller/index.ts";
 import { UsageError } from "../../common/errors.ts";
@@ -35,7 +35,7 @@ interface Snapshot {
 const TIME_LIMIT_MS = 30_000;
 /** On average, explanations run for at most this fraction of the time. A burst may use one full time limit. */
 const EXPLAIN_SHARE = 0.2;
-/** While plans keep changing, rebuilding the table takes at most this fraction of the time. */
+/** While the rendered output keeps changing, rebuilding the table takes at most this fraction of the time. */
 const TABLE_SHARE = 0.1;
 const MAX_STALE_MS = 30_000;
 const IDLE_MS = 60_000;
@@ -135,7 +135,7 @@ export class LiveRoutes implements RouteSource {
     const { current, now } = this.#options;
     const render = current();
     if (render === undefined) return undefined;
-    // Drop an idle snapshot, which would otherwise keep an old plan in memory.
+    // Drop an idle snapshot, which would otherwise keep an old render in memory.
     this.#release ??= setTimeout(() => (this.#snapshot = undefined), IDLE_MS).unref();
     this.#release.refresh();
     // The key includes the hour, so that the certificates' remaining days are refreshed.
@@ -150,7 +150,7 @@ export class LiveRoutes implements RouteSource {
   async #build(render: DeployedRender, key: string): Promise<Snapshot> {
     const { now, timeLimitMs } = this.#options;
     const began = now();
-    // If the effects cannot be loaded, the routes are still worth showing.
+    // If the render's Events, statuses and objects cannot be loaded, the routes are still worth showing.
     const effects = await render
       .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
       .catch(() => undefined);

@@ -9,7 +9,10 @@ interface Effects {
   readonly resources?: readonly RenderedResource[];
 }
 
-/** Those functions read only the plan and the values of the effect tables. */
+/**
+ * Wraps a plan (the rendered files) and lists of Events, status patches and objects as a render outcome. The functions
+ * of `haptic explain` read nothing else from it.
+ */
 export function partialOutcome(
   plan: RenderPlan,
   { events = [], statusPatches = [], resources = [] }: Effects,

@@ -1,4 +1,4 @@
-/** Reads a plan's files inside the controller, without blocking its event loop. */
+/** Reads the rendered files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
 import type { PlanFile } from "../../plan/index.ts";
 
@@ -20,7 +20,7 @@ export const baseName = (path: string): string => path.slice(path.lastIndexOf("/
 /** Splits each line of a map or crt-list into its first word and the rest. A secret file yields nothing. */
 export function* entriesOf(file: PlanFile | undefined): Generator<readonly [key: string, value: string]> {
   if (file === undefined || file.secret) return;
-  // Blocks end at line boundaries, so each can be parsed on its own.
+  // A file is stored in blocks that end at line boundaries, so each can be parsed on its own.
   for (const { bytes } of file.blocks) {
     const text = Buffer.from(bytes).toString();
     for (const [, key, value] of text.matchAll(/^[ \t]*([^#\s]\S*)[ \t]*(.*)/gm)) yield [key!, value!];

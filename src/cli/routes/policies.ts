@@ -1,4 +1,7 @@
-/** Names a route's steps for operators. Their settings are never shown, because they can hold credentials. */
+/**
+ * Names a route's steps (its actions, such as checking a password) for operators. Their settings are never shown,
+ * because they can hold credentials.
+ */
 import type { Step } from "../explain/route-data.ts";
 
 /** A step without a label is shown by its name. An empty label hides an internal step. */

@@ -1,4 +1,6 @@
-/** Strips the secrets from a plan's files, so that the sandboxed HAProxy cannot be used to test guessed credentials. */
+/**
+ * Strips the secrets from the rendered files, so that the sandboxed HAProxy cannot be used to test guessed credentials.
+ */
 import { generateKeyPairSync } from "node:crypto";
 import { joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
 import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
@@ -11,7 +13,9 @@ const PUBLIC_PEM = /-----BEGIN (CERTIFICATE|X509 CRL)-----[^-]+-----END \1-----/
 /** The sandbox gives a file with this text a throwaway certificate and key. */
 const KEY_PLACEHOLDER = "-----BEGIN PRIVATE KEY-----\n";
 
-/** Keeps certificates and revocation lists. Keys that verify tokens are replaced, because HAProxy needs one to start. */
+/**
+ * Keeps certificates and revocation lists. Keys that verify tokens are replaced, because HAProxy needs one to start.
+ */
 function withoutSecrets(file: PlanFile, verificationKey: () => string): string {
   if (file.kind === "map") return "";
   const text = joinBlocks(file.blocks).toString();
@@ -40,7 +44,7 @@ async function withoutUsers({ blocks }: PlanFile): Promise<Uint8Array[]> {
 }
 
 /**
- * Returns the plan's files without secrets. Certificates for other hosts are omitted, because each would need a new
+ * Returns the rendered files without secrets. Certificates for other hosts are omitted, because each would need a new
  * key.
  */
 export async function listPublicFiles(plan: RenderPlan, host: string): Promise<PublicFile[]> {

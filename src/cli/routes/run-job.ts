@@ -1,4 +1,7 @@
-/** Runs one explanation in a process of its own, so that it neither blocks the controller nor sees its credentials. */
+/**
+ * Runs `haptic explain` for one request in a process of its own, so that it neither blocks the controller nor sees its
+ * credentials.
+ */
 import { type ChildProcess, fork } from "node:child_process";
 import { addAbortListener } from "node:events";
 import { setPriority, tmpdir } from "node:os";
@@ -59,7 +62,7 @@ export async function runJob(
     try {
       if (child.pid !== undefined) setPriority(child.pid, NICENESS);
     } catch {
-      // This fails if the controller already runs at a lower priority.
+      // Setting the priority fails if the controller already runs at a lower one. The child then keeps that.
     }
     await sendAll(child, files, job).catch(() => killGroup(child));
     await ended;

@@ -1,4 +1,4 @@
-/** The rows of the Routes view, built from one plan. */
+/** The rows of the route table on the controller's debug web page, built from one render. */
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RouteQuery } from "../../observe/index.ts";
 import type { RenderPlan } from "../../plan/index.ts";

@@ -1,4 +1,7 @@
-/** Collects the warnings of all objects: Events, failed status conditions and the controller's faults. */
+/**
+ * Collects the warnings of all objects: Events, failed status conditions and the controller's unresolved problems
+ * (faults).
+ */
 import type { DeployedRender } from "../../controller/index.ts";
 import type { RenderEffects } from "../../render/types.ts";
 import { listWarnings, type Warning } from "../explain/objects.ts";
@@ -38,7 +41,7 @@ export async function collectWarnings(
     const [kind = ""] = origin.split(" ", 1);
     kinds.set(kind.toLowerCase(), kind);
   });
-  // Skip faults of pods, watches and the configuration, which the overview shows.
+  // Skip faults of pods, watches and the configuration, which the debug page's overview shows.
   await forEachSliced(faults, (fault) => {
     const [kind = "", name] = fault.object.split(" ", 2);
     if (name !== undefined && kinds.has(kind.toLowerCase())) add(fault);

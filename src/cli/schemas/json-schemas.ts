@@ -9,7 +9,9 @@ const DRAFT = { $schema: "http://json-schema.org/draft-07/schema#" };
 
 const readPackaged = (path: string): unknown => parseYaml(readFileSync(packagePath(path), "utf8"))[0];
 
-/** An overlay is merged over other objects, so it may leave out required fields, and Helm removes a field that is null. */
+/**
+ * An overlay is merged over other objects, so it may leave out required fields, and Helm removes a field that is null.
+ */
 function convert(openApi: JsonSchema, isOverlay: boolean): JsonSchema {
   const { properties, items, additionalProperties, required, type } = openApi;
   const convertChild = (child: unknown): JsonSchema => convert(child as JsonSchema, isOverlay);

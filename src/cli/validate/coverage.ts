@@ -12,7 +12,7 @@ export interface Coverage {
 }
 
 export function measureCoverage({ spec, sources }: Templates, executed: ReadonlySet<string>): Coverage {
-  // The template of a resource projection never runs.
+  // A snippet with the mode `resourceProjection` never runs its template, so it does not count.
   const names = new Set(
     Object.entries(spec.templateSnippets ?? {})
       .filter(([, { incremental }]) => incremental?.mode !== "resourceProjection")

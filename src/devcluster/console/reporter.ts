@@ -1,6 +1,7 @@
 /**
- * The console output of `haptic dev`: startup steps, each deployed change with its latency, and faults as they are
- * raised and resolved. Its inputs are the controller's JSON log and the API's object changes.
+ * The console output of `haptic dev`: startup steps, each deployed change with its latency, and the controller's
+ * problems (faults) as they are raised and resolved. Its inputs are the controller's JSON log and the API's object
+ * changes.
  */
 import { RolloutTracker, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
@@ -30,7 +31,10 @@ const BIND_HINT =
 /** The summary lines that HAProxy prints after the actual errors of a rejected configuration. */
 const CLOSING_REMARK = /Error\(s\) found in configuration file|Fatal errors found in configuration\./;
 
-/** The agent's prefix when it repeats HAProxy's earlier error instead of trying the same files again. */
+/**
+ * The prefix that an HAProxy pod's agent uses when it repeats HAProxy's earlier error instead of trying the same files
+ * again.
+ */
 const REPEATED = /^known_bad: /;
 
 interface LogLine {

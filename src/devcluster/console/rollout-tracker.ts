@@ -1,12 +1,13 @@
 /**
- * Measures the time from an object's change until every pod has the resulting plan. It does no I/O; callers pass times
- * in milliseconds from one monotonic clock.
+ * Measures the time from an object's change until every HAProxy pod has the resulting plan, which is one render of the
+ * configuration, identified by a content hash. It does no I/O; callers pass times in milliseconds from one monotonic
+ * clock.
  */
 
 export interface Applied {
   readonly pod: string;
   readonly plan: string;
-  /** How the agent applied the plan: runtime, file_only, reload, scheduled, noop … */
+  /** How the pod's agent applied the plan: runtime, file_only, reload, scheduled, noop … */
   readonly mode: string;
 }
 

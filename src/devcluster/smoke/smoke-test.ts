@@ -1,6 +1,6 @@
 /**
- * `haptic dev --once`: sends traffic through every pod while a service is scaled and a host is added. The result depends on
- * failed requests and reloads; timings are only reported.
+ * `haptic dev --once`: sends traffic through every pod while a service is scaled and a host is added. The result
+ * depends on failed requests and reloads; timings are only reported.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DevClusterError } from "../../common/errors.ts";

@@ -1,4 +1,7 @@
-/** One Varnish, if the configuration enables the shared cache. It starts as it does in the chart's pods. */
+/**
+ * Runs one Varnish process for `haptic dev`, if the configuration enables the shared cache. It is started in the same
+ * way as in the Helm chart's pods.
+ */
 import { existsSync, mkdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { packagePath } from "../../common/package-path.ts";
@@ -19,7 +22,7 @@ interface ConfigSpec {
 interface SharedCacheOptions {
   readonly folder: string;
   readonly address: string;
-  /** The HAProxy pod that serves the misses. */
+  /** The address of the HAProxy pod to which Varnish sends cache misses. */
   readonly originAddress: string;
   /** The secret that the HAProxy pods get in HAPTIC_CACHE_TOKEN. */
   readonly token: string;

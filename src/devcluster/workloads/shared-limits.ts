@@ -1,4 +1,7 @@
-/** One Valkey, and a rate limiter for each HAProxy pod, if the configuration enables shared rate limits. */
+/**
+ * Runs one Valkey process for `haptic dev`, and a rate limiter for each HAProxy pod, if the configuration enables
+ * shared rate limits.
+ */
 import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";

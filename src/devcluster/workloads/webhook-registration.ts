@@ -18,7 +18,10 @@ export class WebhookRegistration {
     this.#caBundle = Buffer.from(caPem).toString("base64");
   }
 
-  /** Also follows changes of the configuration. While no controller is ready, writes are not validated. */
+  /**
+   * Records whether a controller is ready, and updates the webhook, including its rules if the configuration has
+   * changed. While no controller is ready, the webhook is removed and writes are not validated.
+   */
   setReady(controllerUrl: string, isReady: boolean): void {
     if (isReady) this.#readyUrls.add(controllerUrl);
     else this.#readyUrls.delete(controllerUrl);

@@ -1,4 +1,7 @@
-/** Checks the configuration, and reports the objects that the controller quarantined. */
+/**
+ * Checks the configuration, and reports the quarantine: the objects whose newest version the controller does not serve
+ * because it breaks the configuration.
+ */
 import { assemble, CONFIG_KIND } from "../../../config/index.ts";
 import { QuarantineStore } from "../../../controller/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";

@@ -1,4 +1,4 @@
-/** Checks that every HAProxy pod runs the published configuration. */
+/** Checks that every HAProxy pod runs the configuration that the controller published in its HAProxyCfg object. */
 import { CONFIG_KIND, type HAProxyCfg } from "../../../config/index.ts";
 import { PLAN_ANNOTATION } from "../../../publish/index.ts";
 import { error, type Finding, nameOf, warning } from "../finding.ts";

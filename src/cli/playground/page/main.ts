@@ -26,7 +26,10 @@ let running = new AbortController();
 let timer: number | undefined;
 
 const currentWorkspace = (): Workspace => workspaces[picker.selectedIndex]!;
-/** The path differs for each start of the server, which may have read other files. */
+/**
+ * The sessionStorage key of the unsaved edits. It includes the URL path, which differs for each start of the server,
+ * because a restarted server may have read other files.
+ */
 const draftKey = (): string => `${location.pathname} ${currentWorkspace().title}`;
 
 function show(update: Update): void {

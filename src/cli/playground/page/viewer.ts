@@ -14,7 +14,7 @@ export class Viewer {
   readonly #reveal: (position: Position) => void;
   #outputs: readonly SourceFile[] = [];
   #sources: Readonly<Record<string, readonly (LineSource | null)[]>> | undefined;
-  /** A line that was clicked before the sources arrived. */
+  /** A line that was clicked before the server reported which template wrote each line. */
   #wanted: number | undefined;
   #shown = "";
 

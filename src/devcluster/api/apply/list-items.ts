@@ -10,7 +10,8 @@ function keyDefault(items: TypeNode, key: string): unknown {
   if (items.kind !== "struct") return undefined;
   const field = items.fields.get(key);
   if (field === undefined) return undefined;
-  // The built-in types have no schema defaults. `protocol` is the only list key that needs one.
+  // The built-in types have no schema defaults here, so they come from a table. `protocol` is the only list key that
+  // needs one.
   return field.default ?? (field.number > 0 ? builtinKeyDefaults[key] : undefined);
 }
 

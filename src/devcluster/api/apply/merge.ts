@@ -59,7 +59,10 @@ function mergeLists(live: readonly unknown[], config: readonly unknown[], node: 
 }
 
 const isField = (element: string): boolean => element.startsWith("f:");
-/** A struct field is owned if anything below it is. A list item must be in the set itself. */
+/**
+ * Whether the set of owned fields includes this path element. A struct field counts if anything below it is in the set;
+ * a list item must be in the set itself.
+ */
 const isMember = (element: string, set: FieldSet | undefined): boolean =>
   set !== undefined && (set.self || (isField(element) && set.children.size > 0));
 

@@ -30,7 +30,7 @@ function readToken(text: string): Token {
     const token = JSON.parse(decoded.toString("utf8")) as Token;
     if (typeof token.rv === "number" && typeof token.start === "string") return token;
   } catch {
-    // Rejected below, like any other malformed token.
+    // A token that cannot be decoded is rejected below, like any other malformed token.
   }
   const first = decoded[0] ?? 0;
   const shown = first < 0x7f && first > 0x20 ? String.fromCharCode(first) : `\\u${first.toString(16).padStart(4, "0")}`;

@@ -32,7 +32,7 @@ function encodingOf(view: View, stored: StoredVersion): Encoding {
   return encoding;
 }
 
-/** The object in the view's API version. Do not modify it. */
+/** The object in the API version that `view` describes. Do not modify it. */
 export const shownObject = (view: View, stored: StoredVersion): ApiObject => encodingOf(view, stored).object;
 
 /** The JSON of `shownObject`. */

@@ -1,4 +1,8 @@
-/** The served resources by group, version and plural. CRDs add and remove entries while the server runs. */
+/**
+ * The served resources by group, version and plural. CRDs add and remove entries while the server runs.
+ *
+ * A view is one served API version of a resource.
+ */
 import type { ResourceDefinition, View } from "./definition.ts";
 
 export class Registry {

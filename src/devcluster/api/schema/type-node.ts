@@ -28,7 +28,7 @@ export interface FieldNode {
   readonly presence: "always" | "omitEmpty" | "pointer";
   /** Strategic merge: a patch that sets a field clears the others (`$retainKeys`). */
   readonly retainKeys: boolean;
-  /** The default of the schema, used for the keys of list maps. */
+  /** The schema's default value. It identifies a list item that omits one of its `x-kubernetes-list-map-keys`. */
   readonly default?: unknown;
 }
 

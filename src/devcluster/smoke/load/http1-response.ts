@@ -1,4 +1,6 @@
-/** Incremental parser of one HTTP/1.1 response (RFC 9112): final status, headers, and a body by length, chunks or close. */
+/**
+ * Incremental parser of one HTTP/1.1 response (RFC 9112): final status, headers, and a body by length, chunks or close.
+ */
 
 export interface ParsedResponse {
   readonly status: number;

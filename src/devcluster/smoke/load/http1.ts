@@ -22,7 +22,7 @@ function open(plan: LanePlan): Socket {
   return socket;
 }
 
-/** Serializes the lane's request, which never changes. */
+/** Serializes the request once, because this client always sends the same one. */
 function requestBytes(plan: LanePlan): Buffer {
   const body = plan.body ?? Buffer.alloc(0);
   const head = [

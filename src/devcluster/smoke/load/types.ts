@@ -1,4 +1,8 @@
-/** Types shared by the load generator and its protocol clients. */
+/**
+ * Types shared by the load generator and its protocol clients.
+ *
+ * A lane is a set of workers that send one kind of request to one address.
+ */
 
 export interface Target {
   readonly address: string;
