@@ -9,7 +9,7 @@ export interface Diagnostic {
   readonly writers: readonly (readonly Attribution[])[];
 }
 
-/** Locating a line costs a pass over its file. */
+/** Limits the messages that are traced to their templates, because locating a line costs a pass over its file. */
 const MAX_DIAGNOSTICS = 16;
 /** Quoted text, and unquoted words that look like names, addresses or paths. */
 const DATA = /(?<!\w)'.*?'(?!\w)|".*?"|<.*?>|`.*?`|\w+(?:[-./:@=+]+\w+)+|\w*[\d_]\w*/gs;
@@ -48,7 +48,10 @@ export const concerns = (proposal: Proposal, { writers }: Diagnostic): boolean =
 export const concernsNoObject = ({ writers }: Diagnostic): boolean =>
   writers.flat().every(({ source }) => source === undefined);
 
-/** The text as it is when it concerns only the object's own lines; otherwise with the data that is not in the object masked. */
+/**
+ * Returns the message to show to the client. Unless it concerns only lines that the proposed object wrote, names and
+ * values that do not occur in that object are masked.
+ */
 export function disclose(proposal: Proposal, { text, writers }: Diagnostic): string {
   const message = text.replace(/^\[ALERT\] (?:config ?: )?(?:(?:parsing )?\[[^\]]*\] ?: )?/, "HAProxy: ");
   const isOwn =
@@ -60,7 +63,7 @@ export function disclose(proposal: Proposal, { text, writers }: Diagnostic): str
     ...wordsOf(JSON.stringify(proposal.request.object).replace(/\\[nrt]/g, " ")),
   ]);
   const [prefix] = PREFIX.exec(message)!;
-  // Continuation lines quote the configuration without delimiters.
+  // Keep only the first line. Further lines quote the configuration without delimiters, so they cannot be masked.
   const [firstLine = ""] = message.slice(prefix.length).split("\n");
   return prefix + firstLine.replace(DATA, (data) => (wordsOf(data).every((word) => known.has(word)) ? data : "***"));
 }

@@ -32,7 +32,10 @@ export function denyRender(proposal: Proposal, { transaction, faults }: Trial): 
   );
 }
 
-/** One bad line can cause alerts on the lines after it, so the object's own are preferred. */
+/**
+ * Denies a request whose rendered output is invalid. Alerts about the object's own lines are preferred, because one bad
+ * line can cause alerts on the lines after it.
+ */
 export function denyOutput(proposal: Proposal, diagnostics: readonly Diagnostic[]): Decision {
   const own = diagnostics.filter((diagnostic) => concerns(proposal, diagnostic));
   return deny(
@@ -54,7 +57,10 @@ export function eventWarnings({ request: { object } }: Proposal, { transaction }
   return events?.map(({ reason, message }) => `${reason}: ${message}`) ?? [];
 }
 
-/** New Events on other objects, such as the loser of a conflict. Their names and messages are withheld. */
+/**
+ * Warns the client that its object causes new Events on other objects, such as the loser of a conflict. The names of
+ * those objects and the Events' messages are withheld.
+ */
 export function sideEffectWarnings(group: readonly Proposal[], { base, transaction }: Trial): string[] {
   const known = base.outcome.result?.effects.events;
   const changes = (known && transaction.outcome.result?.effects.events.changesSince(known)) ?? [];

@@ -8,11 +8,14 @@ export interface Proposal extends PendingReview {
   /** Equal for requests about the same object. */
   readonly key: string;
   readonly entries: readonly OverlayEntry[];
-  /** The aliases whose selectors match the proposed object. */
+  /** The proposed object's key in each `watchedResources` entry whose selectors match it. */
   readonly subjects: readonly ObjectKey[];
 }
 
-/** Objects cannot be converted here, so watches of another version are used only when none has the request's. */
+/**
+ * Returns the watches of the request's resource. Objects cannot be converted between API versions here, so watches of
+ * another version are returned only if none has the request's version.
+ */
 export function findWatches(watches: readonly WatchSpec[], { resource }: AdmissionRequest): readonly WatchSpec[] {
   const all = watches.filter(
     ({ target }) =>
@@ -22,7 +25,9 @@ export function findWatches(watches: readonly WatchSpec[], { resource }: Admissi
   return exact.length > 0 ? exact : all;
 }
 
-/** Returns a decision instead when the request cannot affect the output. */
+/**
+ * Builds the store changes for a request. Returns a decision instead if the request cannot affect the rendered output.
+ */
 export function propose(
   review: PendingReview,
   allWatches: readonly WatchSpec[],
@@ -63,7 +68,7 @@ function isHousekeeping(before: KubeObject, after: KubeObject): boolean {
   return typeof before.metadata["deletionTimestamp"] === "string" || sameJson(content(before), content(after));
 }
 
-/** Configuration validation admits only `k=v[,k=v]`. */
+/** Handles only `k=v[,k=v]`, the one form of label selector that a configuration may use. */
 function matchesLabels(selector: string, { metadata }: KubeObject): boolean {
   if (selector === "") return true;
   return selector.split(",").every((term) => {

@@ -70,7 +70,10 @@ function isObject(value: unknown): value is KubeObject {
   );
 }
 
-/** The API server applies `failurePolicy` only to calls that fail, never to a denial, so the webhook has to apply `Ignore` itself. */
+/**
+ * The API server applies `failurePolicy` only to calls that fail, never to a denial, so the webhook has to apply
+ * `Ignore` itself.
+ */
 export function ignoreFailure(decision: Decision): Decision {
   if (!("message" in decision) || decision.result === "denied" || decision.result === "malformed") return decision;
   return { result: "allowed", warnings: [`Not validated: ${decision.message.replace(/ Try again.*/, "")}`] };

@@ -1,4 +1,8 @@
-/** Decides concurrent requests with one render and one check of what they change, and splits the group when it fails. */
+/**
+ * Validates concurrent admission requests as a group, with one render and one HAProxy check of what they change. If a
+ * group fails, it is split to find the invalid objects. A trial is a render that includes the proposed objects and is
+ * never deployed.
+ */
 import { ValidatorError } from "../common/errors.ts";
 import { findLocations, splitDiagnostics } from "../plan/index.ts";
 import type { CheckPlan } from "../render/index.ts";
@@ -12,7 +16,10 @@ import type { Decision, PendingReview } from "./types.ts";
 const NOT_VALIDATED =
   "Not fully validated: the HAProxy configuration is invalid without this change too. See the Events of the HAProxyTemplateConfig.";
 
-/** Decides every request, each as soon as possible. Work on a group stops once all its requests are closed. */
+/**
+ * Decides every request, each as soon as possible. Work on a group stops once all its requests are answered, timed out
+ * or disconnected.
+ */
 export async function reviewBatch(batch: readonly PendingReview[], scope: ReviewScope): Promise<void> {
   const { snapshot } = scope.context();
   const proposals = batch.flatMap((review) => {
@@ -61,7 +68,7 @@ function whileAnyWaits(group: readonly Proposal[]): AbortSignal {
 class GroupReview {
   readonly #scope: ReviewScope;
   readonly #signal: AbortSignal;
-  /** The accepted inputs, plus the writes that this review has allowed. */
+  /** The render that trials build on: the stored objects in use, plus the writes that this review has allowed. */
   #base: RenderTransaction;
   #hasIsolated = false;
 
@@ -78,7 +85,7 @@ class GroupReview {
     try {
       trial = await renderTrial(this.#base, group, this.#signal);
     } catch (error) {
-      // An input that cannot be loaded may be one that only some of the objects need.
+      // The render could not load its data. Perhaps only some of the objects need that data, so try smaller groups.
       return group.length === 1 ? group[0]!.decide(failure(error)) : this.#split(group, []);
     }
     if (!trial.isRendered) return this.#reject(group, trial, []);
@@ -143,11 +150,14 @@ class GroupReview {
     group[0]!.decide(trial.isRendered ? denyOutput(group[0]!, diagnostics) : denyRender(group[0]!, trial));
   }
 
-  /** Checks the same parts without the proposals: a stored object that is not quarantined yet may have broken them. */
+  /**
+   * Whether validation also fails without the proposed objects. An invalid stored object that the controller has not
+   * excluded yet may be the real cause.
+   */
   async #failsWithout({ base, transaction, isRendered }: Trial, diagnostics: readonly Diagnostic[]): Promise<boolean> {
     const plan = base.outcome.result?.plan;
     if (plan === undefined) return true;
-    // Snippet faults are already relative to the base.
+    // The trial's snippet errors already leave out those that occur without the proposed objects.
     if (!isRendered) return false;
     const suspects = diagnostics
       .flatMap(({ text }) => findLocations(text, plan).map(({ file }) => file))
@@ -156,7 +166,10 @@ class GroupReview {
     return !(await this.#scope.check(plan, comparison, this.#signal)).passed;
   }
 
-  /** Suspects go last and alone, so that valid objects do not wait for them. Without suspects, bisects. */
+  /**
+   * Reviews a failed group in parts. Each suspected object goes last and alone, so that valid objects do not wait for
+   * it. Without suspects, the group is halved.
+   */
   async #split(group: readonly Proposal[], suspects: readonly Proposal[]): Promise<void> {
     const middle = group.length >> 1;
     const parts =

@@ -1,4 +1,7 @@
-/** An uncommitted render of proposed objects over the accepted inputs. */
+/**
+ * Renders the objects of admission requests on top of the stored ones, without deploying or keeping the result. An
+ * object is quarantined while its newest revision is kept out of renders because it breaks the configuration.
+ */
 import type { WatchSpec } from "../config/index.ts";
 import type { Comparison } from "../haproxy/index.ts";
 import type { RenderPlan } from "../plan/types.ts";
@@ -10,11 +13,11 @@ import { isSubject, type Proposal } from "./proposal.ts";
 export interface ReviewScope {
   readonly watches: readonly WatchSpec[];
   readonly service: TransactionSource;
-  /** The accepted inputs, which leave quarantined revisions out. */
+  /** Returns the stored objects to render, without quarantined revisions. */
   readonly context: () => RenderContext;
   /** Runs validator sidecars on a plan, and HAProxy on its difference from the baseline. */
   readonly check: (plan: RenderPlan, comparison: Comparison, signal: AbortSignal) => ReturnType<CheckPlan>;
-  /** Quarantines the stored objects that break the accepted inputs. It may return before it has finished. */
+  /** Quarantines the stored objects that make the configuration invalid. It may return before it has finished. */
   readonly isolate: (signal: AbortSignal) => Promise<void>;
   /** The templates read `admissionSubject`, which can name only one object. */
   readonly needsSingleSubject: boolean;
@@ -23,10 +26,10 @@ export interface ReviewScope {
 export interface Trial {
   readonly base: RenderTransaction;
   readonly transaction: RenderTransaction;
-  /** Failed snippet instances of the proposed objects, and of objects that rendered without them. */
+  /** Snippet errors of the proposed objects, and of other objects whose snippets succeed without the proposed ones. */
   readonly faults: readonly IsolatedFault[];
   readonly isRendered: boolean;
-  /** It rendered the same files as its base. */
+  /** True if the proposed objects change none of the rendered files. */
   readonly isUnchanged: boolean;
 }
 

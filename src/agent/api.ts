@@ -1,6 +1,11 @@
 /**
  * Wire types of the agent's HTTP API, version 1 (docs/reference/agent-api.md). The JSON names are the contract between
  * controller and agent.
+ *
+ * A plan is the output of one render: haproxy.cfg, its other files and a description of its backends. An apply is the
+ * request that brings a pod to a plan. Its manifest lists the plan's files (the file set) and the runtime API
+ * operations for the HAProxy worker process. Files are sent in blocks, which are runs of whole lines identified by
+ * their digests.
  */
 import type { Op, OpKind } from "../plan/ops.ts";
 import type { FileKind } from "../plan/types.ts";
@@ -26,7 +31,10 @@ export const LIMITS = {
 /** Limits of one request to an agent without the feature `large_sets`. */
 export const SMALL_SET_LIMITS = { applyBodyBytes: 64 * 1024 * 1024, files: 4096 } as const;
 
-/** Fencing token: the leader's epoch and the sequence number of its render. Compared as (epoch, seq). */
+/**
+ * Orders applies, so that an agent can reject a former leader's requests. The epoch increases with each change of
+ * leader, and the sequence number with each render. Compared as (epoch, seq).
+ */
 export interface Token {
   leader_epoch: number;
   render_seq: number;
@@ -96,8 +104,8 @@ export interface Manifest {
   /** Up to seven more batches, run in order after `ops`. Requires the feature `runtime_batches`. */
   op_batches?: Op[][];
   /**
-   * Opaque digests of the backends and servers (`backend/server`) that the operations add or delete. A draining object
-   * returns to service if it is added with the digest that it was deleted with.
+   * Opaque digests of the backends and servers (`backend/server`) that the operations add or delete. A deleted one that
+   * still drains its connections returns to service if it is added with the digest that it was deleted with.
    */
   definitions?: Record<string, string>;
   /**
@@ -105,7 +113,10 @@ export interface Manifest {
    * servers then stay until no request waits for one.
    */
   linger_ms?: number;
-  /** The inventory generation that the controller has; allows `runtime_inventory_delta` in the response. */
+  /**
+   * The version of the worker's list of loaded files that the controller has. It allows `runtime_inventory_delta` in
+   * the response.
+   */
   inventory_generation?: number;
   mode: ApplyMode;
 }

@@ -194,7 +194,10 @@ function authorizationOf(credentials: BasicCredentials | undefined, url: string)
   return `Basic ${Buffer.from(`${credentials.username}:${credentials.password}`).toString("base64")}`;
 }
 
-/** Prefix of multipart boundaries. It is random and hidden from content authors, so content is not scanned for it. */
+/**
+ * Prefix of multipart boundaries. It is random and unknown to those who write the files' content, so the content need
+ * not be searched for it.
+ */
 const BOUNDARY = randomBytes(24).toString("base64url");
 let bodies = 0;
 

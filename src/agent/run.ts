@@ -167,7 +167,8 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const readState = async (query: { verify: boolean; plan: boolean }): Promise<AgentResponse> => {
       if (!store.recovered) return { status: 503, body: { error: "the agent has not loaded its state yet" } };
       if (query.verify) {
-        // Do not checkpoint before the worker is reconciled: only the journal records which operations it lacks.
+        // Writing the files to disk empties the journal, so wait until the worker is up to date. Only the journal
+        // records which operations it lacks.
         if (ready)
           await store
             .checkpoint()
@@ -286,7 +287,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
     const bound = server.address() as AddressInfo;
     const scheme = options.basic === undefined ? "https" : "http";
     const url = `${scheme}://${host === "" ? "127.0.0.1" : host.includes(":") ? `[${host}]` : host}:${bound.port}`;
-    // A reload closes the connection, which ends a round early.
+    // Failures are logged at debug level, because a reload closes the connection to HAProxy in the middle of a round.
     const ejection = startEjection(ejector, (err) =>
       log.debug({ event: "agent.ejection_failed", err }, "Ejection round failed"),
     );

@@ -17,7 +17,7 @@ export interface AgentDeps {
   readonly starts: PrepareHandler;
   readonly reloadIntervalMs: () => number;
   readonly onReady: () => void;
-  /** Reports that the step named `what` failed. The state machines continue. */
+  /** Reports that the step named `what` failed. The agent keeps running. */
   readonly onFailure: (what: string, error: unknown) => void;
   readonly onReloadStarted: () => void;
   readonly onReloaded: () => void;
@@ -104,11 +104,12 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       acceptApplyAndPostponeReload: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
       verifyWorkerAndWriteFiles: fromPromise(async ({ signal }): Promise<FoldEnd> => {
-        // Detect an external reload before the checkpoint drops operations that the new worker may lack. Checking right
-        // after the operations would compete for HAProxy with clients that wait for the change.
+        // Detect a reload from outside the agent before writing the files to disk. That empties the journal, whose
+        // operations the new worker may lack. Checking right after the operations would compete for HAProxy with
+        // clients that wait for the change.
         await store.checkWorker();
         if (signal.aborted) return "whole";
-        // An apply in progress is read back at the next checkpoint.
+        // Verify the effect of the runtime operations so far. Those of an apply in progress are verified next time.
         const isOther = await readBack(store).catch((error: unknown) => {
           deps.onFailure("readBack", error);
           return false;

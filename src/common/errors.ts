@@ -33,8 +33,8 @@ export class UsageError extends HapticError {
 }
 
 /**
- * A HAProxyTemplateConfig, alone or with its libraries, that cannot be used. `problems`: one line each, object and
- * field first.
+ * A HAProxyTemplateConfig, alone or with its libraries, that cannot be used. Each of `problems` is one line that starts
+ * with the object and field.
  */
 export class ConfigError extends HapticError {
   readonly problems: readonly string[];
@@ -111,7 +111,10 @@ export class AgentClientError extends HapticError {
   }
 }
 
-/** A stored plan is corrupt or has the wrong ID, so the pod's baseline is unknown. */
+/**
+ * The record of a pod's deployed configuration, which its agent stores, is corrupt or has the wrong ID. The controller
+ * then cannot compute a difference from it.
+ */
 export class PlanBlobError extends HapticError {
   constructor(message: string, cause?: unknown) {
     super("HAPTIC_E_PLAN_BLOB", `stored plan: ${message}`, {

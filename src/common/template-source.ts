@@ -2,7 +2,10 @@
 
 /** A named template. `text` is exactly as written in the resource. */
 export interface TemplateSource {
-  /** Registry name: `haproxy.cfg`, `map:host.map`, `file:503.http`, `cert:NAME`, `k8s:NAME`, or a snippet's own name. */
+  /**
+   * The template's name: `haproxy.cfg`, `map:host.map`, `file:503.http`, `cert:NAME`, `k8s:NAME`, or a snippet's own
+   * name.
+   */
   readonly name: string;
   readonly text: string;
   /** Where the text came from, so that an error can name `file.yaml:line` as well. */
@@ -33,7 +36,9 @@ export interface TemplateProblem {
   readonly file?: { readonly file: string; readonly line: number };
   /** The complete source line, under which the caret marks `column`. */
   readonly sourceLine?: string;
-  /** Include and macro call chain, innermost first: `from NAME:line:col`, with `(FILE:line)` where the file is known. */
+  /**
+   * Include and macro call chain, innermost first: `from NAME:line:col`, with `(FILE:line)` where the file is known.
+   */
   readonly chain: readonly string[];
   /** Full text for terminals: header, source line, caret, hint. */
   readonly text: string;

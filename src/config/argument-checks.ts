@@ -1,6 +1,7 @@
 /**
- * Warns about misspelled names in the literal arguments of library functions, by the rules in `extraContext.argumentRules`.
- * It reads the templates' text, so it also covers code that no test runs. Computed names are not checked.
+ * Warns about misspelled names in the literal arguments of library functions, by the rules in
+ * `extraContext.argumentRules`. It reads the templates' text, so it also covers code that no test runs. Computed names
+ * are not checked.
  */
 import { describeChoices } from "../common/spelling.ts";
 import type { Assembled } from "./assemble.ts";
@@ -20,7 +21,9 @@ interface ArgumentRule {
   /** The valid strings, or the valid keys of a map. */
   readonly values?: readonly string[];
   readonly keys?: readonly string[];
-  /** The argument names published values, so a template must read them. */
+  /**
+   * The argument is a name under which a value is published for other templates, so some template must read that name.
+   */
   readonly published?: boolean;
 }
 

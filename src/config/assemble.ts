@@ -28,7 +28,7 @@ export interface Origin {
   readonly overrode?: string;
 }
 
-/** The tests of libraries with the isolated-tests annotation. */
+/** The tests of libraries with the isolated-tests annotation. They run with the libraries' default settings. */
 export interface IsolatedTests {
   readonly names: readonly string[];
   /** The libraries' values of the settings that those libraries define. These tests see them instead of the user's. */
@@ -214,7 +214,10 @@ function withTestDefaults(spec: JsonMap, libraries: readonly Member[]): JsonMap 
   return { ...spec, templatingSettings: { ...settings, testExtraContext } };
 }
 
-/** `_global` accumulates: lists are joined, maps merged key by key, a later single value wins. */
+/**
+ * Merges the `_global` test entry, which all tests inherit from. Lists are joined, maps are merged key by key, and a
+ * later scalar wins.
+ */
 function accumulate(earlier: Json | undefined, later: Json): Json {
   if (earlier === undefined) return later;
   if (Array.isArray(earlier) && Array.isArray(later)) return [...(earlier as Json[]), ...(later as Json[])];

@@ -1,4 +1,7 @@
-/** Warns about settings and snippets that were probably meant for a library, but that it does not read as written. */
+/**
+ * Warns about the user's settings and snippets that were probably meant for a library, but have no effect because the
+ * library expects another name or value.
+ */
 import { nearestName } from "../common/spelling.ts";
 import { sameJson } from "../stores/index.ts";
 import { hasIsolatedTests } from "./assemble.ts";
@@ -33,14 +36,17 @@ function checkRenamedSettings(own: JsonMap, defaults: JsonMap, bundledDefaults: 
     const field = fieldPath("spec", "templatingSettings", "extraContext", ...keys);
     if (to !== undefined)
       return settingAt(own, to) === undefined ? [] : { field, message: `${to} is also set and takes precedence` };
-    // An optional library may implement the setting.
+    // An enabled library has a default for this setting, so it does implement it.
     if (settingAt(bundledDefaults, path) !== undefined) return [];
     if (read.has(keys[0]!) || accepts.some((accepted) => sameJson(accepted, value))) return [];
     return { field, message: `this setting has no effect; ${hint}` };
   });
 }
 
-/** Searches the text, because a pattern can also reach `render_glob` or `glob_match` through a variable. */
+/**
+ * Warns about snippets that no template uses. Searches all template text for name patterns, because a pattern can also
+ * reach `render_glob` or `glob_match` through a variable.
+ */
 function checkSnippets(names: readonly string[], text: string): Finding[] {
   const prefixes = [...new Set(text.match(/(?<=["`])\w[\w./-]*(?=[*?[])/g))];
   const isUsed = (name: string): boolean =>

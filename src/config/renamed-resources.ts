@@ -7,7 +7,9 @@ export interface RenamedResource {
   readonly indexBy?: readonly string[];
 }
 
-/** A watched resource of the same name wins. */
+/**
+ * Returns the alternative names that apply. One that the configuration uses as a `watchedResources` key is left out.
+ */
 export function findRenamedResources(spec: {
   readonly watchedResources?: object;
   readonly templatingSettings?: { readonly extraContext?: Readonly<Record<string, unknown>> };
@@ -24,7 +26,10 @@ export function findRenamedResources(spec: {
   );
 }
 
-/** Translates the names in `requires`, `incremental.source` and `fixtures`. Templates resolve theirs when they are compiled. */
+/**
+ * Translates the names in `requires`, `incremental.source` and `fixtures`. Templates resolve theirs when they are
+ * compiled.
+ */
 export function applyRenamedResources(spec: HAProxyTemplateConfigSpec): HAProxyTemplateConfigSpec {
   const renamed = findRenamedResources(spec);
   if (renamed.size === 0) return spec;

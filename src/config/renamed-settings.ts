@@ -35,7 +35,7 @@ function translate(settings: JsonMap, defaults: JsonMap): JsonMap {
     const converted = unit !== undefined && isNumber ? `${value}${unit}` : value;
     return [to.split(".").reduceRight<Json>((inner, key) => ({ [key]: inner }), converted)];
   });
-  // The current name wins over the other one.
+  // If a setting is given under both names, the current name wins.
   return [...moved, settings].reduce((merged, layer) => deepMerge(merged, layer)!) as JsonMap;
 }
 

@@ -1,4 +1,7 @@
-/** Resolves `apiVersions` and `optional`, and strips snippets and tests whose `requires` or `requiresFields` are not met. */
+/**
+ * Resolves `apiVersions` and `optional`, and strips snippets and tests whose `requires` or `requiresFields` are not
+ * met. An alias is a key of `spec.watchedResources`.
+ */
 import type { Assembled } from "./assemble.ts";
 import type { HAProxyTemplateConfigSpec, ValidationTest, WatchedResource } from "./types.ts";
 
@@ -15,7 +18,10 @@ export interface Resolution {
   readonly resolvedVersions: Readonly<Record<string, string>>;
   /** Optional aliases that were dropped. */
   readonly unavailable: readonly string[];
-  /** Required aliases without a served version. They keep their first candidate; the caller decides whether that is an error. */
+  /**
+   * Required aliases without a served version. They keep their first candidate; the caller decides whether that is an
+   * error.
+   */
   readonly missing: readonly string[];
   /** Name → the requirement that is not met. */
   readonly strippedSnippets: Readonly<Record<string, string>>;
@@ -109,7 +115,10 @@ function partition<T extends Requirements>(
   return result;
 }
 
-/** `_global` is shared by all libraries, so it may have fixtures for an alias that was dropped. */
+/**
+ * Removes a test's fixtures for unavailable resources. The `_global` entry can have some, because all libraries share
+ * it.
+ */
 function withoutFixtures(test: ValidationTest, aliases: readonly string[]): ValidationTest {
   if (test.fixtures === undefined) return test;
   const fixtures = Object.entries(test.fixtures).filter(([alias]) => !aliases.includes(alias));

@@ -1,4 +1,4 @@
-/** Warns about settings that a library does not read as written: misspelled names, wrong types and unknown values. */
+/** Warns about settings in `extraContext` with misspelled names, wrong types or unknown values. */
 import { describeChoices, nearestName } from "../common/spelling.ts";
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { type ConfigProblem, fieldPath } from "./problems.ts";
@@ -11,8 +11,8 @@ export interface SettingsContext {
   /** The merged default settings of all libraries that the object builds on. */
   readonly defaults: JsonMap;
   /**
-   * The default settings of the libraries with isolated tests. These list all their settings, so they are checked more
-   * strictly.
+   * The default settings of the bundled libraries, which have the isolated-tests annotation. These list all their
+   * settings, so they are checked more strictly.
    */
   readonly bundledDefaults: JsonMap;
   /** The user's own templates. */
@@ -53,11 +53,14 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
     return `"${text}" is unknown; ${describeChoices(text, choices as string[], keyOf && `a key of ${keyOf}`)}`;
   }
 
-  /** In an open map, an unknown key counts only if it resembles a known one. */
+  /**
+   * Returns the warning for an unknown key. In a map that accepts any keys (`isOpen`), there is one only if the key
+   * resembles a known one.
+   */
   function describeUnknownKey(key: string, known: readonly string[], isOpen: boolean): string | undefined {
     if (!isOpen) return `no library defines this setting; ${describeChoices(key, known)}`;
     const meant = nearestName(key, known);
-    // A compound, such as clientFin beside client, is deliberate.
+    // A longer name that starts with a known one, such as clientFin beside client, is probably no typo.
     if (meant === undefined || (key.startsWith(meant) && key.length > meant.length + 1)) return undefined;
     return `no library defines this setting; did you mean "${meant}"?`;
   }
@@ -69,11 +72,11 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
     const isOpen = fields === undefined && (open === true || !isListed);
     return Object.entries(map).flatMap(([key, value]) => {
       const inner = [...path, key];
-      // The user's own templates may read a name that only Go HAPTIC defines.
+      // A setting that no library defines is fine if the user's own templates mention it.
       const isOwn = mentioned.has(key) && !Object.hasOwn(defaults, key);
       if (path.length === 0 && (DECLARATIONS.has(key) || (isOwn && !isMap(value)))) return [];
       const [standard, strict] = [childOf(fields ?? known, key), childOf(fields ?? bundled, key)];
-      // The keys of a declared open map, such as the names of annotations, are the user's choice.
+      // A rule can declare that the keys of a map are the user's choice, as with the names of annotations.
       const isFree = open === true && findSettingRule(defaults, inner).fields !== undefined;
       const isUnknown = standard === undefined && !isFree && !(fields === undefined && mentioned.has(key));
       const message =

@@ -28,7 +28,9 @@ function findMisspelling(keys: readonly string[], settings: Json | undefined): s
   return undefined;
 }
 
-/** Checks the templates of all objects except `skipped`. A setting that a test or a template sets counts as existing. */
+/**
+ * Checks the templates of all objects except `skipped`. A setting that a test or a template sets counts as existing.
+ */
 export function checkSettingReads(assembled: Assembled, skipped: ReadonlySet<string>): ConfigProblem[] {
   const { templatingSettings, validationTests = {} } = assembled.spec;
   const reads = toTemplateSources(assembled)

@@ -1,4 +1,6 @@
-/** What libraries accept as settings: their defaults, their other names, and the rules in `extraContext.settingRules`. */
+/**
+ * What libraries accept as settings: their defaults, their other names, and the rules in `extraContext.settingRules`.
+ */
 import { deepMerge, isMap, type Json, type JsonMap } from "./merge.ts";
 import { readRenamedSettings, settingAt } from "./renamed-settings.ts";
 
@@ -36,7 +38,8 @@ export function findSettingRule(defaults: JsonMap, path: readonly string[]): Set
     pattern.length === path.length && pattern.every((key, index) => key === "*" || key === path[index]);
   const rule = readDeclaration<SettingRule>(defaults, "settingRules").find(([name]) => matches(name.split(".")))?.[1];
   if (!isMap(rule?.fields)) return rule ?? {};
-  // Libraries cannot write null, because it removes a key in Helm and in merge patches.
+  // "*" becomes null, which stands for any type. Libraries cannot write null, because it removes a key in Helm and in
+  // merge patches.
   const fields = Object.entries(rule.fields).map(([key, value]) => [key, value === "*" ? null : value] as const);
   return { ...rule, fields: Object.fromEntries(fields) };
 }

@@ -1,4 +1,4 @@
-/** Warns about incremental snippets that publish values to a group which nothing reads. */
+/** Warns about snippets that publish values for other templates under a group name that no template reads. */
 import { nearestName } from "../common/spelling.ts";
 import type { Assembled } from "./assemble.ts";
 import { type ConfigProblem, fieldPath } from "./problems.ts";
@@ -22,7 +22,7 @@ export function checkUnreadGroups(assembled: Assembled, skipped: ReadonlySet<str
   ]);
   return publishers.flatMap(({ name, origin: { object } }): ConfigProblem[] => {
     const group = snippets[name]!.incremental!.group || name;
-    // The name can also reach a reader through a variable.
+    // A template may pass the group's name through a variable, so any quoted occurrence counts as a read.
     if (read.has(group) || own.some(({ text }) => text.includes(`"${group}"`))) return [];
     const meant = nearestName(group, read) ?? [...read].find((other) => name.startsWith(`${other}-`));
     const advice = meant === undefined ? "read it with incremental_values, or correct it" : `did you mean "${meant}"?`;

@@ -72,7 +72,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
       ),
     ready: () => iterations.serving !== undefined,
     close: async () => {
-      // End the term and release the Lease first, so that another replica takes over while the rest shuts down.
+      // Stop leading and release the Lease first, so that another replica takes over while the rest shuts down.
       bus.publish({ type: "CONTROLLER.STOPPING" });
       if (root.getSnapshot().status === "active") await stopped;
       observation.close();

@@ -35,7 +35,7 @@ export interface ControllerPorts {
   readonly connect: AgentConnect;
   readonly compile: CompileConfig;
   readonly check: CheckFiles;
-  /** A separate HAProxy slot for the reduced checks of trials. Default: `check`. */
+  /** Runs `haproxy -c` on the changed parts of trial renders, without waiting for `check`. Default: `check`. */
   readonly checkChange?: CheckFiles;
   /** Absent when the admission webhook is off. */
   readonly webhook?: { readonly server: WebhookServer; readonly check: CheckFiles };

@@ -86,7 +86,8 @@ export function createRootActor(services: ControllerServices, components: readon
           iterations.install();
         },
         reportCrash: (_, { component, message }) => {
-          // A failed dry run is reported on the configuration; the active one keeps serving.
+          // A failed test of a new configuration is reported on that configuration instead; the active one keeps
+          // serving.
           if (component !== "trial") reportFailure(component, message);
         },
       },

@@ -112,7 +112,7 @@ export async function startController(options: ControllerOptions): Promise<Contr
       ...(options.baseDir !== undefined && { baseDir: options.baseDir }),
     };
     const checker = createChecker(checkerOptions);
-    // A client or a deployment waits for these, so they run at normal priority.
+    // A deployment or an admission request waits for these checks, so they run at normal CPU priority.
     const changeChecker = createChecker({ ...checkerOptions, nice: 0 });
     const admissionChecker = createChecker({ ...checkerOptions, prestart: true });
     closers.push(

@@ -1,4 +1,7 @@
-/** The HTTP requests of one configuration's templates, and the content accepted for them. Renders never wait for it. */
+/**
+ * The HTTP requests of one configuration's templates, and the content accepted for them. Renders never wait for a
+ * download. A source is a URL that templates fetch, together with its credentials.
+ */
 import type { ExternalSource, HttpBody, HttpRequest } from "../render/index.ts";
 
 /** Fetched content, keyed by `HttpRequest.source`. */
@@ -6,7 +9,7 @@ export type Contents = ReadonlyMap<string, { readonly url: string; readonly body
 
 type External = Readonly<Record<string, ExternalSource>>;
 
-/** Unused content is kept this long, so that a route that is recreated does not start without it. */
+/** Unused content is kept this long, so that it is available at once if the route that fetched it is recreated. */
 const RETENTION_MS = 600_000;
 
 const inMemory = (peek: ExternalSource["peek"]): ExternalSource => ({ peek, load: () => Promise.resolve([]) });
@@ -32,7 +35,7 @@ export class ContentStore {
     for (const [source, body] of previous.#carried) this.#carried.set(source, body);
   }
 
-  /** For `RenderContext.external`; the same object for the same contents. */
+  /** Serves `contents` to the templates' `http` functions. Returns the same object for the same contents. */
   view(contents = this.accepted): External {
     const known = this.#views.get(contents);
     if (known !== undefined) return known;

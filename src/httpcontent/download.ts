@@ -12,7 +12,8 @@ const MAX_BYTES = 10 * 1024 * 1024;
 const MAX_REDIRECTS = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
 /**
- * Successes whose body is not the resource (RFC 9110, 15.3.3 and 15.3.7). As content they would empty or cut a list.
+ * Successes whose body is not the resource (RFC 9110, 15.3.3 and 15.3.7). Using such a body could empty or truncate a
+ * fetched list, such as an allow list.
  */
 const INCOMPLETE = new Set([202, 206]);
 /** A wrong header must not stop the refreshes for days. */

@@ -1,4 +1,7 @@
-/** The latest response of each source, and when to ask again. Shared by all configurations of a process. */
+/**
+ * The latest response of each source, and when to ask again. Shared by all configurations of a process. A source is a
+ * URL that templates fetch, together with its credentials.
+ */
 import type { HttpRequest } from "../render/index.ts";
 import { type Download, StatusError } from "./download.ts";
 
@@ -37,7 +40,8 @@ const intervalOf = ({ intervalMs }: HttpRequest): number =>
   intervalMs === 0 ? Infinity : Math.max(MIN_INTERVAL_MS, intervalMs);
 
 /**
- * Content that is not served is fetched again even without an interval, or one bad response would last until a restart.
+ * The delay before the next download. A response that is not in use, such as a rejected one, is fetched again even
+ * without a refresh interval. Otherwise one bad response would last until a restart.
  */
 function delayOf({ failures, repeats, retryAfterMs }: Source, request: HttpRequest, isServed: boolean): number {
   if (failures === 0 && isServed) return intervalOf(request);

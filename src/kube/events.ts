@@ -46,8 +46,8 @@ export interface EventWriterDeps {
 const LONGEST_MESSAGE = 1024;
 const LONGEST_NAME = 253;
 /**
- * Events whose repeats increase a count. The least recently written is forgotten first, and its next repeat is a new
- * Event.
+ * How many Events are remembered, so that their repeats increase a count. The least recently written is forgotten
+ * first, and its next repeat is a new Event.
  */
 const REMEMBERED = 20_000;
 

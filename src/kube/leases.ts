@@ -4,13 +4,16 @@ import { KubeError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
-/** Increases with each leader's term. Agents reject requests with a lower epoch than they have seen. */
+/**
+ * The epoch, a number that increases with each change of leader. Agents reject requests with a lower epoch than they
+ * have seen.
+ */
 export const EPOCH_ANNOTATION = "haproxy-haptic.org/leader-epoch";
 /** Identifies the holder's process, to distinguish processes that have the same holder name. */
 const INSTANCE_ANNOTATION = "haproxy-haptic.org/leader-instance";
 /**
- * Holds the leader's instance while it has no configuration to serve. A value that an earlier holder left matches no
- * instance.
+ * Set to the leader's instance ID while it has no configuration to serve, so that another replica may take over. A
+ * value that an earlier holder left has no effect, because it does not match the current instance.
  */
 const YIELDING_ANNOTATION = "haproxy-haptic.org/leader-yielding";
 

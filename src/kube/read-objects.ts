@@ -5,7 +5,7 @@ import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
 const CONCURRENCY = 16;
-/** About how many objects of a list cost as much as one GET. */
+/** One GET costs about as much as listing this many objects. */
 const OBJECTS_PER_GET = 10;
 
 /** Resolves to undefined instead of rejecting with a 404. */
@@ -22,7 +22,7 @@ export interface Collection {
   readonly target: ResourceTarget;
   readonly labelSelector: string;
   readonly namespaces?: readonly string[] | undefined;
-  /** Number of objects in it. */
+  /** The number of objects in the collection. */
   readonly size: number;
 }
 

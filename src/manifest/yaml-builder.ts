@@ -82,7 +82,8 @@ class Builder {
     this.#aliases.bytes += node.bytes;
     if (this.#aliases.bytes > MAX_ALIAS_BYTES)
       throw new ParseError(`aliases expand beyond the limit of ${MAX_ALIAS_BYTES / 2 ** 20} MiB per file`, line);
-    // Callers get a tree, so that defaulting one copy leaves the others alone. The line index is keyed by identity.
+    // Copy the aliased value, so that changing one occurrence leaves the others alone. When lines are indexed, share it
+    // instead, because the index is keyed by identity.
     return { ...node, line, value: this.#index === undefined ? structuredClone(node.value) : node.value };
   }
 

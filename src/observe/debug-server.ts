@@ -45,7 +45,10 @@ const isLoopback = (address: string | undefined): boolean =>
 const isLocalName = (host: string | undefined): boolean =>
   host === undefined || /^(?:localhost|[0-9.]+|\[[0-9a-f:.]+\])(?::\d+)?$/i.test(host);
 
-/** A service mesh sidecar forwards other pods' connections from a loopback address (Istio: 127.0.0.6) to the pod's address. */
+/**
+ * A service mesh sidecar forwards other pods' connections from a loopback address (Istio: 127.0.0.6) to the pod's
+ * address.
+ */
 export function isLocalConnection({
   localAddress,
   remoteAddress,

@@ -1,6 +1,7 @@
 /**
  * The controller's Prometheus metrics. Counters are updated from bus events and direct calls; most gauges are read at
- * scrape time. Label values are pod names, aliases, event types or constants, so their cardinality is bounded.
+ * scrape time. Label values are pod names, `watchedResources` keys, event types or constants, so their cardinality is
+ * bounded.
  */
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from "prom-client";
 import type { BusEvent } from "../../machines/controller/events.ts";
@@ -21,16 +22,22 @@ export interface MetricSources {
     readonly maxAgeMs: number;
     readonly subscribers: number;
   };
-  /** The number of watched objects, by alias of the active configuration. */
+  /** The number of watched objects, by `watchedResources` key of the active configuration. */
   readonly resources: () => Readonly<Record<string, number>>;
-  /** The number of quarantined objects and template warnings. */
+  /**
+   * The number of template warnings, plus the objects that are kept out of renders because they break the
+   * configuration.
+   */
   readonly rejectedInputs: () => number;
   /** Whether a newer configuration was rejected, so that the previous one is still active. */
   readonly retained: () => boolean;
   /** Condition `Validated` of the configuration: its status and reason. */
   readonly validated: () => { readonly status: string; readonly reason: string } | undefined;
   readonly gatePinned: () => boolean;
-  /** The number of published objects, and how long the accepted plan has waited to be published. */
+  /**
+   * The number of Kubernetes objects in which the rendered files are published, and how long the newest valid render
+   * has waited to be published.
+   */
   readonly published: () => { readonly objects: number; readonly lagMs: number };
   /** The number of connected live pages, and of events that were sent to them only as counts. */
   readonly live: () => { readonly pages: number; readonly summarized: number };
@@ -222,7 +229,7 @@ export class ControllerMetrics {
   #leadingSince: number | undefined;
   #ledMs = 0;
   #accepted = 0;
-  /** The number of admitted pods, tracked on standby replicas too. */
+  /** The number of HAProxy pods whose agents were discovered, tracked on standby replicas too. */
   #fleet = 0;
 
   /** Adds Node's process metrics: memory, CPU and event loop. Call at most once per process. */

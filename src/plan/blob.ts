@@ -1,7 +1,7 @@
 /**
- * Serializes a plan, so that a new leader can read from an agent what its pod runs. Each chunk is compressed separately
- * and cached, so encoding the next plan costs only its changed chunks. File contents are omitted, except for maps and
- * crt-lists, which are diffed entry by entry.
+ * Serializes a plan (the output of a render) as a blob, so that a new leader can read from an agent what its pod runs.
+ * Each chunk is compressed separately and cached, so encoding the next plan costs only its changed chunks. File
+ * contents are omitted, except for maps and crt-lists, which are diffed entry by entry.
  */
 import { constants, zstdCompressSync, zstdDecompressSync } from "node:zlib";
 import { PlanBlobError } from "../common/errors.ts";

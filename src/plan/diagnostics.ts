@@ -1,4 +1,7 @@
-/** Relates the messages of HAProxy and of validator sidecars to the files of a plan. */
+/**
+ * Relates the messages of HAProxy and of validator sidecars to the files of a plan. A plan is the output of one render:
+ * haproxy.cfg, its other files and a description of its backends.
+ */
 import { joinBlocks } from "./tree/chunks.ts";
 import { sectionKeyword } from "./structure.ts";
 import type { RenderPlan, PlanFile } from "./types.ts";

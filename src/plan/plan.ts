@@ -1,4 +1,8 @@
-/** Builds plans: the trees and their value digests, files from blocks, and the plan ID. */
+/**
+ * Builds plans: the trees and their value digests, files from blocks, and the plan ID. A plan is the output of one
+ * render: haproxy.cfg, its other files and a description of its backends. A block is a run of whole lines of a file,
+ * identified by its digest.
+ */
 import { rootDigest, totalSize } from "./tree/chunks.ts";
 import { sha256 } from "./tree/digest.ts";
 import { ChunkedTree } from "./tree/keyed-tree.ts";

@@ -1,6 +1,7 @@
 /**
- * The structure tree: text of haproxy.cfg outside declared backends and profiles, cut at section headers so that a
- * reload's reason can name the section. Only lines without indentation are looked at; nothing is parsed further.
+ * The structure tree: the text of haproxy.cfg outside the backends and `defaults` sections that templates declare to
+ * the controller. It is cut at section headers, so that a reload's reason can name the section. Only lines without
+ * indentation are looked at; nothing is parsed further.
  */
 import { sha256 } from "./tree/digest.ts";
 import type { Digest } from "./types.ts";
@@ -107,7 +108,10 @@ export function isDeferredRemoval({ key, after }: Readonly<{ key: string; after:
   return after === undefined && key.startsWith(removableKey(sectionOf(key), ""));
 }
 
-/** The discriminator for a snippet's output for one object (`namespace\0name`), at the nth mount in haproxy.cfg. */
+/**
+ * The key suffix for the text that a snippet wrote for one object (`namespace\0name`). `index` numbers the places in
+ * haproxy.cfg that include per-object snippet output.
+ */
 export function mountDiscriminator(index: number, snippet: string, key: string): string {
   return `mount ${index} ${snippet} ${key}`;
 }

@@ -1,7 +1,8 @@
 /**
  * The render plan: the structure that a render declares, so that two renders can be compared without parsing
  * haproxy.cfg. Files and records are trees of hashed chunks whose borders depend only on content and keys. Equal inputs
- * therefore give equal trees, and a change rehashes only its own chunk and the root.
+ * therefore give equal trees, and a change rehashes only its own chunk and the root. A profile is a named `defaults`
+ * section that backends share.
  */
 
 import type { Op } from "./ops.ts";
@@ -10,12 +11,13 @@ import type { ReloadReason } from "./reasons/reasons.ts";
 /** Lower-case hex SHA-256. */
 export type Digest = string;
 
-/** One block of a file: about 16 KiB, ends at a line end, cut at component borders. */
+/** One block of a file: about 16 KiB of whole lines. Its borders follow those of the template output that it holds. */
 export interface Block {
   readonly digest: Digest;
   readonly size: number;
   /**
-   * The content. In a plan decoded from a blob it is empty, although `size` is not 0, except for maps and crt-lists.
+   * The content. In a plan that was read back from an agent, only maps and crt-lists have it; for other files it is
+   * empty although `size` is not 0.
    */
   readonly bytes: Uint8Array;
 }
@@ -55,7 +57,7 @@ export interface ServerRecord {
   readonly extra?: string;
 }
 
-/** What planRegistry.Backend declares. Unknown keys are rejected. */
+/** A backend as a template declares it with `planRegistry.Backend`. Unknown keys are rejected. */
 export interface BackendRecord {
   readonly name: string;
   readonly guid?: string;
@@ -121,9 +123,9 @@ export interface TemplateLocation {
   readonly object: string;
   /** `haproxyConfig.template line 12` */
   readonly field: string;
-  /** The template line is not in the other configuration. */
+  /** True if this template line is missing from the configuration that it was compared with. */
   readonly isEdited?: true;
-  /** The template line matches the line itself, not only its section. */
+  /** True if the template line that writes the rendered line was found, not only the one that starts its section. */
   readonly isExact?: true;
 }
 

@@ -1,4 +1,6 @@
-/** Packs large numbers of small files into a few Secrets, so that 10,000 certificates are not 10,000 published objects. */
+/**
+ * Packs large numbers of small files into a few Secrets, so that 10,000 certificates are not 10,000 published objects.
+ */
 import { joinBlocks, type PlanFile, sha256 } from "../plan/index.ts";
 import { type Carrier, fileObjectName, secretCarrier } from "./names.ts";
 
@@ -31,7 +33,10 @@ function hashBit({ file }: PublishedFile, position: number): bigint {
   return (hash >> BigInt(position)) & 1n;
 }
 
-/** Halves by path hash until each part fits. Membership does not depend on history, and one change rewrites one part. */
+/**
+ * Halves the files by path hash until each part fits in a Secret. The same files always give the same parts, and one
+ * changed file rewrites one part.
+ */
 function partition(files: readonly PublishedFile[], depth = 0): (readonly PublishedFile[])[] {
   if (files.length <= MAX_MEMBERS && files.reduce((sum, { file }) => sum + file.size, 0) <= MAX_BYTES) return [files];
   return [...Map.groupBy(files, (file) => hashBit(file, depth)).values()].flatMap((half) => partition(half, depth + 1));

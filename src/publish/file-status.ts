@@ -1,4 +1,7 @@
-/** Builds the status of a published file: which pods have it, and whether all of them run it. It does no I/O. */
+/**
+ * Builds the status of a published file: which pods have it, and whether all of them run it. It does no I/O. A plan is
+ * the output of one render: haproxy.cfg, its other files and a description of its backends.
+ */
 import type { Condition, DeployedToPod, FileOnPod, HAProxyMapFileStatus } from "../config/index.ts";
 import type { PlanFile, RenderPlan } from "../plan/index.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Tracks this term's validation results: the newest accepted plan, the last rejection, and whether the render gate is
- * pinned.
+ * Tracks this leader's `haproxy -c` results: the newest accepted plan, the last rejection, and whether two plans in a
+ * row were rejected (`isPinned`). A plan is the output of one render: haproxy.cfg, its other files and a description of
+ * its backends.
  */
 import type { CoordinatorEmitted, RenderGateEmitted } from "../../machines/controller/events.ts";
 import type { GateUpdate } from "./status.ts";
@@ -46,7 +47,7 @@ export class PlanTracker {
     this.#wallTime = wallTime;
   }
 
-  /** Clears the validation results when a term begins or ends. */
+  /** Clears the validation results when this replica gains or loses leadership. */
   begin(): void {
     this.#accepted = { planId: "", at: "", since: 0 };
     this.#judging = "";
@@ -58,7 +59,7 @@ export class PlanTracker {
   note(event: PlanUpdate): void {
     switch (event.type) {
       case "PLAN.RENDERED":
-        // The render gate sends no second result for the plan that it rejected last, so do not wait for one.
+        // The plan that was rejected last is not validated again, so do not wait for a result.
         this.#judging = event.planId === this.#refused ? "" : event.planId;
         return remember(this.#renderedAt, event.planId, this.#wallTime());
       case "PLAN.PASSED":

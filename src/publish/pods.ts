@@ -1,4 +1,8 @@
-/** Tracks which plan each HAProxy pod has applied and runs, for `status.deployedToPods`. It does no I/O. */
+/**
+ * Tracks which plan each HAProxy pod has applied and runs, for `status.deployedToPods`. It does no I/O. A plan is the
+ * output of one render: haproxy.cfg, its other files and a description of its backends. A term is the time during which
+ * one replica leads.
+ */
 import type { DeployerEmitted, DiscoveryEmitted } from "../../machines/controller/events.ts";
 import type { DiscoveryEvent } from "../../machines/controller/discovery.ts";
 import type { DeployedToPod } from "../config/index.ts";
@@ -162,14 +166,14 @@ export class PodTracker {
     return outcome;
   }
 
-  /** The number of admitted pods. */
+  /** The number of pods whose agents passed discovery. */
   get size(): number {
     return this.#admitted.length;
   }
 
   /**
-   * Builds `deployedToPods`, sorted by pod name. A pod without news in this term keeps its entry from `published`.
-   * `checksum` returns the checksum of a plan's haproxy.cfg, if known.
+   * Builds `deployedToPods`, sorted by pod name. A pod that has reported nothing in this term keeps its entry from
+   * `published`. `checksum` returns the checksum of a plan's haproxy.cfg, if known.
    */
   entries(
     published: readonly DeployedToPod[],

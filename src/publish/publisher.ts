@@ -1,6 +1,7 @@
 /**
  * Reads the published objects and updates them to the accepted plan. The `publisher` state machine decides when to do
- * so.
+ * so. The accepted plan is the newest render output that passed `haproxy -c`. It is published as a HAProxyCfg and
+ * objects for its other files.
  */
 import type { HAProxyCfgStatus } from "../config/index.ts";
 import type { PublicationReport } from "../../machines/controller/leader/publisher.ts";
@@ -111,7 +112,7 @@ export class Publisher {
     return !sameStatus(cfg.status, this.#status(undefined)) || this.#lacking(this.#found).size > 0;
   }
 
-  /** Reads the published objects. Called at the start of a term, after a failure, and periodically. */
+  /** Reads the published objects. Called when this replica becomes leader, after a failure, and periodically. */
   async read(signal: AbortSignal): Promise<void> {
     const before = this.#found;
     this.#found = undefined;

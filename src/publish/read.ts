@@ -1,4 +1,4 @@
-/** Reads a published set back into plan files. */
+/** Reads the rendered files back from a published HAProxyCfg and the objects that it lists. */
 import { promisify } from "node:util";
 import { zstdDecompress } from "node:zlib";
 import type { HAProxyCfg } from "../config/index.ts";

@@ -3,7 +3,7 @@ import type { Condition, DeployedToPod, HAProxyCfg, HAProxyCfgStatus } from "../
 import type { PublishFailure } from "../common/errors.ts";
 import { canonicalJson } from "../plan/index.ts";
 
-/** The validation result of the newest render. A field is undefined until this term has a result. */
+/** The validation result of the newest render. A field is undefined until this leader has a result. */
 export interface GateUpdate {
   /** HAProxy's error message; "" if it accepted the render. */
   readonly refusal: string | undefined;

@@ -1,4 +1,7 @@
-/** Decides requests from the store's budgets, and keeps the tokens that this pod has leased. */
+/**
+ * Admits or rejects requests against rate limits that all pods share as token buckets in Valkey. A pod can take several
+ * tokens in advance (a lease), so that not every request needs a round trip.
+ */
 import { LRUCache } from "lru-cache";
 
 export interface Limit {
@@ -33,8 +36,10 @@ export class Buckets {
   }
 
   /**
-   * Leases at most a tenth of what this pod has admitted, so unused leases waste under a tenth of the budget with any
-   * number of pods. A lease is also at most a twentieth of the burst, and ends once the whole burst has refilled.
+   * Admits a request from this pod's lease, and renews the lease if it is empty. A renewal takes one token, plus a
+   * tenth of the requests that this pod has admitted, so unused tokens waste under a tenth of the budget with any
+   * number of pods. The extra tokens are also limited to a twentieth of the burst. A lease expires after the time that
+   * the whole burst takes to refill.
    */
   async admitFromLease(limit: Limit): Promise<boolean> {
     let lease = this.#leases.get(limit.key);

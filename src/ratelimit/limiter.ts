@@ -1,4 +1,7 @@
-/** The SPOP agent that base/route/shared-limits.yaml calls. */
+/**
+ * The SPOE agent that HAProxy asks about rate limits shared between pods. The template library
+ * base/route/shared-limits.yaml calls it.
+ */
 import { once } from "node:events";
 import { rmSync } from "node:fs";
 import { createServer, type Socket } from "node:net";

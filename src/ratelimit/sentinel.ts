@@ -1,4 +1,4 @@
-/** Follows the failovers that Sentinel announces. */
+/** Follows the failovers that Valkey Sentinel announces. */
 import { lookup } from "node:dns/promises";
 import type { Socket } from "node:net";
 import { Redis, type RedisOptions } from "iovalkey";
@@ -10,7 +10,10 @@ export interface Address {
 
 const RESUBSCRIBE_MS = 1_000;
 
-/** Calls `onPrimary` for each announcement. Every Sentinel makes its own, up to seconds apart. Returns how to stop. */
+/**
+ * Calls `onPrimary` for each announcement. Every Sentinel makes its own, up to seconds apart. Returns a function that
+ * stops watching.
+ */
 export function watchFailovers(
   { sentinels = [], sentinelPassword, name }: Pick<RedisOptions, "sentinels" | "sentinelPassword" | "name">,
   onPrimary: (primary: Address) => void,

@@ -1,4 +1,7 @@
-/** The shared budgets in Valkey. The state machine decides when to connect, so the client's own retries are off. */
+/**
+ * The shared rate-limit budgets in Valkey. The `rateLimitStore` state machine decides when to reconnect, so the Valkey
+ * client's own retries are off.
+ */
 import { Redis, type RedisOptions } from "iovalkey";
 import type { Logger } from "pino";
 import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
@@ -16,7 +19,9 @@ export interface StoreOptions {
   readonly log: Logger;
 }
 
-/** The generic cell rate algorithm. A key holds the time in microseconds, by the store's clock, when its budget is full. */
+/**
+ * The generic cell rate algorithm. A key holds the time in microseconds, by the store's clock, when its budget is full.
+ */
 const TAKE_SCRIPT = `
 local interval, burst, wanted = tonumber(ARGV[1]), tonumber(ARGV[2]), tonumber(ARGV[3])
 local time = redis.call("TIME")
@@ -32,7 +37,8 @@ type Client = Redis & { take(key: string, interval: number, burst: number, count
 
 function withTimeout<T>(response: Promise<T>, timeoutMs: number): Promise<T> {
   const expiry = timer(timeoutMs).pipe(
-    // After a pause of this process, timers run before sockets are read, although the response may have arrived.
+    // Wait another millisecond before timing out. After a pause of this process, timers run before sockets are read,
+    // although the response may have arrived.
     delay(1),
     mergeMap(() => throwError(() => new Error(`no response in ${timeoutMs} ms`))),
   );
@@ -99,7 +105,8 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
   );
   actor.start();
 
-  // The client's own failover detector reconnects on every announcement, also on a late one for the current primary.
+  // Reconnects if the announced primary is another server. The Valkey client's own failover detector is not used,
+  // because it reconnects on every announcement, even a late one for the current primary.
   async function followPrimary(primary: Address): Promise<void> {
     const current = client;
     if (!(await isConnectedTo(current?.stream, primary))) current?.disconnect();

@@ -1,10 +1,11 @@
 /**
- * The closed form of a rejected object. It takes the object's place in a snapshot, but only snippets that declare
- * `runsWhenRejected` see it, as their `item`. See docs/concepts/isolation.md.
+ * The closed form of an object that was rejected for breaking the configuration: a placeholder that lets templates
+ * reserve its hosts and paths without serving traffic. It takes the object's place in a snapshot, but only snippets
+ * that declare `runsWhenRejected` see it, as their `item`. See docs/concepts/isolation.md.
  */
 import type { KubeObject } from "./types.ts";
 
-/** Views compare objects by content, so the closed form needs a field that differs. */
+/** Snapshots compare objects by content, so the closed form needs a field that the original lacks. */
 const MARKER = "haproxy-haptic.org/rejected";
 
 const closedForms = new WeakMap<KubeObject, KubeObject>();
@@ -20,7 +21,7 @@ export function closedFormOf(object: KubeObject): KubeObject {
   return closed;
 }
 
-/** Decided by identity, so an object that carries the marker field is not closed. */
+/** Checks the object's identity, so that a user's object with the marker field does not count as a closed form. */
 export const isClosedForm = (object: KubeObject | undefined): boolean =>
   object?.[MARKER] === true && originals.has(object);
 

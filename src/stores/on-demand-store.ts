@@ -1,4 +1,7 @@
-/** A store that keeps only a stub of each object and loads the content when a template reads it. */
+/**
+ * A store that keeps only a stub of each object and loads the content when a template reads it. A stub holds the
+ * object's identifying metadata and its indexed fields.
+ */
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { deepFreeze } from "./content.ts";
@@ -48,7 +51,7 @@ export class OnDemandStore extends ObjectStore {
     // Stubs are compared by content, so each one needs a field that differs.
     const stub = { ...(pick(object, this.#paths) as KubeObject), stubRevision: `${digest} ${this.revision}` };
     this.#digests.set(stub, digest);
-    // Templates that read the previous content will read this too.
+    // Cache the new content at once if the previous content was cached, because the same templates will read it.
     if (previous !== undefined && this.#cache.has(previous)) this.#cache.set(stub, deepFreeze(object));
     return stub;
   }

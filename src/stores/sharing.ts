@@ -22,7 +22,8 @@ export function streamKey({
 }
 
 /**
- * The key of a store among those that one stream fills. Order matters in `indexBy` only; the alias is not part of it.
+ * The key of a store among those that one stream fills. Order matters in `indexBy` only; the name of the
+ * `watchedResources` entry is not part of it.
  */
 export function storeKey({
   fieldSelector,

@@ -1,4 +1,4 @@
-/** All aliases of one configuration, read together. */
+/** The stores of one configuration, read together. Each belongs to an alias, a key of `spec.watchedResources`. */
 import type { ObjectStore, StoreVersion } from "./object-store.ts";
 import type { AliasView, KubeObject, ObjectLoader, OverlayEntry, StoreChange, StoreSnapshot } from "./types.ts";
 

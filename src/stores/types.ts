@@ -1,4 +1,8 @@
-/** Types that the stores share with the renderer and the controller. They do not depend on the Kubernetes client. */
+/**
+ * Types that the stores share with the renderer and the controller. They do not depend on the Kubernetes client. An
+ * alias is a key of `spec.watchedResources`. Each alias has one store. An overlay is a copy of a snapshot in which some
+ * objects are replaced.
+ */
 
 /** Any Kubernetes object as the API server sent it, frozen and trimmed; plain JSON. */
 export interface KubeObject {
@@ -58,7 +62,7 @@ export interface OverlayEntry extends ObjectKey {
   readonly stored?: boolean;
 }
 
-/** Resolves the stubs of an on-demand store. */
+/** Loads the objects of an on-demand store, which holds only stubs: their identifying metadata and indexed fields. */
 export interface ObjectLoader {
   /** The cached object, or undefined when it must be loaded. An argument that is not a stub is returned as it is. */
   peek(stub: KubeObject): KubeObject | undefined;
@@ -99,6 +103,8 @@ export interface StoreSnapshot {
   alias(name: string): AliasView | undefined;
   /** Objects that differ from `other`, each once. `other` may be older, newer or an overlay. O(difference). */
   changesSince(other: StoreSnapshot): readonly StoreChange[];
-  /** A snapshot with these objects replaced, at O(log n) each. It keeps this `revision`; unknown aliases are ignored. */
+  /**
+   * A snapshot with these objects replaced, at O(log n) each. It keeps this `revision`; unknown aliases are ignored.
+   */
   overlay(entries: Iterable<OverlayEntry>): StoreSnapshot;
 }

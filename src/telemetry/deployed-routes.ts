@@ -5,7 +5,10 @@ import { join } from "node:path";
 
 const ROUTE = /BACKEND:[^:\s]*:([\w.-]+\/[\w.-]*\/[\w.-]+)/g;
 
-/** Returns KIND/NAMESPACE/NAME of each. Files are read in chunks, so that records are received meanwhile. */
+/**
+ * Returns KIND/NAMESPACE/NAME of each route. Files are read in chunks, so that the process keeps receiving HAProxy's
+ * request records meanwhile.
+ */
 export async function readDeployedRoutes(mapsDir: string): Promise<Set<string>> {
   const routes = new Set<string>();
   const scan = (text: string): void => {

@@ -1,4 +1,6 @@
-/** The UDP socket for request records. HAProxy never waits for it: when its buffer is full, the kernel drops records. */
+/**
+ * The UDP socket for request records. HAProxy never waits for it: when its buffer is full, the kernel drops records.
+ */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
@@ -10,8 +12,9 @@ const PEAK_BYTES_PER_MS = 100_000;
 const MAX_PAUSE_MS = 20;
 
 /**
- * Blocks the thread briefly whenever the socket has been drained, so that records are read in batches. Waking up for each
- * record costs more than processing it, in HAProxy too. A timer cannot do this, because a UDP socket cannot be paused.
+ * Blocks the thread briefly whenever the socket has been drained, so that records are read in batches. Waking up for
+ * each record costs more than processing it, in HAProxy too. A timer cannot do this, because a UDP socket cannot be
+ * paused.
  */
 function readInBatches(socket: Socket, isIdle: () => boolean): void {
   const pauseMs = Math.min(MAX_PAUSE_MS, socket.getRecvBufferSize() / PEAK_BYTES_PER_MS);

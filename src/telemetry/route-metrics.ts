@@ -1,6 +1,6 @@
 /**
- * The per-route series. They are not in a prom-client registry, which formats a whole scrape in one step: the socket
- * would overflow meanwhile.
+ * The Prometheus series of each route. They are not in a prom-client registry, because that blocks the event loop while
+ * it formats a whole scrape. The UDP socket that receives HAProxy's request records would overflow meanwhile.
  */
 import type { RequestRecord } from "./record.ts";
 
@@ -20,7 +20,10 @@ const DURATIONS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000,
 
 const OVERFLOW = "overflow//";
 const MAX_REASONS = 32;
-/** Sweeps without a request until series are removed. The wait lets Prometheus scrape their last values. */
+/**
+ * How many calls of `sweep`, one a minute, a series may go without a request before it is removed. The wait lets
+ * Prometheus scrape its last values.
+ */
 const DELETED_ROUTE_SWEEPS = 2;
 const IDLE_SWEEPS = 24 * 60;
 

@@ -1,4 +1,4 @@
-/** Serves `/metrics` in chunks, and lets the event loop receive records between them. */
+/** Serves `/metrics` in chunks, and lets the event loop receive HAProxy's request records between them. */
 import { pipeline } from "node:stream/promises";
 import type { Registry } from "prom-client";
 import { listenPlain, type PlainServer } from "../common/plain-server.ts";

@@ -1,4 +1,7 @@
-/** Exports a server span for each sampled request, and a client span if it was sent to a pod. Loaded only with an endpoint. */
+/**
+ * Exports a server span for each sampled request, and a client span if it was sent to a pod. Loaded only with an
+ * endpoint.
+ */
 import {
   type Attributes,
   ROOT_CONTEXT,
@@ -28,7 +31,10 @@ export interface SpanWriter {
   close(): Promise<void>;
 }
 
-/** What the snippet `telemetry-trace-fields` writes for a sampled request: its flags are odd. */
+/**
+ * Matches the trace fields that the snippet `telemetry-trace-fields` logs, for a sampled request only. Its W3C trace
+ * flags have the lowest bit set.
+ */
 const SAMPLED = new RegExp(
   String.raw`^[\da-f][13579bdf] (?<traceId>[\da-f]{32}) (?<parentId>[\da-f]{16}|-) (?<serverId>[\da-f]{16}) ` +
     String.raw`(?<clientId>[\da-f]{16}) (?<startMs>\d+) (?<headersMs>-?\d+) (?<address>\S+) (?<port>\S+) ` +
@@ -39,7 +45,7 @@ type TraceFields = Record<Field | "address" | "port" | "scheme" | "method" | "ho
 
 const METHODS = new Set(["GET", "HEAD", "POST", "PUT", "DELETE", "CONNECT", "OPTIONS", "TRACE", "PATCH"]);
 const MAX_PENDING_SPANS = 4_096;
-/** Small, because no record is received while a batch is serialized. */
+/** Spans per export. It is small, because HAProxy's request records cannot be received while a batch is serialized. */
 const BATCH_SIZE = 256;
 
 export function createSpanWriter(options: OtlpOptions, registry: Registry, log: Logger): SpanWriter {

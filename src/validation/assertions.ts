@@ -20,7 +20,7 @@ export interface Subject {
   context(): unknown;
 }
 
-/** HAProxy lists every keyword that it knows before it names the wrong one. */
+/** Shortens alerts in which HAProxy lists every keyword that it knows before it names the wrong one. */
 export function shortenAlerts(message: string): string {
   return message.replaceAll(/expects (?:'[^']+', ){10,}but got/g, "expects a known keyword, but got");
 }

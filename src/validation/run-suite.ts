@@ -1,4 +1,4 @@
-/** Runs the validation tests of a configuration. The command line and the controller's gates share this runner. */
+/** Runs the validation tests of a configuration. The command line and the controller share this runner. */
 import { availableParallelism } from "node:os";
 import { GLOBAL_TEST, type HAProxyTemplateConfigSpec } from "../config/index.ts";
 import { capabilitiesOf } from "../haproxy/index.ts";

@@ -30,7 +30,10 @@ function findSkipReason({ minHAProxyVersion = "0" }: ValidationTest, version: st
     : undefined;
 }
 
-/** Deployed settings may reject single fixtures by design, so only a failure of the whole render counts. */
+/**
+ * Renders the test's fixtures with the configuration's real `extraContext` instead of the test's. Those settings may
+ * reject single fixtures by design, so only a failure of the whole render counts.
+ */
 async function checkDeployed(
   test: ValidationTest,
   scenario: Scenario,

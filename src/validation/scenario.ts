@@ -1,4 +1,4 @@
-/** The inputs of one test, layered over `_global`, ready to render. */
+/** The inputs of one test, merged over the `_global` entry that all tests share, ready to render. */
 import {
   dataplaneOf,
   GLOBAL_TEST,
@@ -63,7 +63,7 @@ export class Scenario {
     };
   }
 
-  /** Whether the deployed `extraContext` gives other values than the test's. */
+  /** Whether the configuration's real `extraContext` has other values than the test's. */
   get differsFromDeployed(): boolean {
     return !sameJson(this.#testValues, this.#deployedValues);
   }
@@ -72,7 +72,8 @@ export class Scenario {
   async render(values: "test" | "deployed" = "test"): Promise<Rendered> {
     const { spec, program, signal } = this.#environment;
     const overrides = { extraContext: values === "test" ? this.#testValues : this.#deployedValues };
-    // Unmocked URLs are allowed if they may come from deployed values or, in an isolated test, the user's templates.
+    // A URL without a mock is an error, unless the test's author could not know it: it may come from the real
+    // `extraContext` or, in a bundled library's test, from the user's templates.
     const external = mockHttp(
       this.#layers.flatMap(({ httpResources = [] }) => httpResources),
       { strict: values === "test" && !this.#isIsolated },

@@ -48,7 +48,8 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
   }
   // Objects of different kinds can share a name. Each gets one line.
   const statuses = effects.statusPatches.values().flatMap(({ object, variants }) =>
-    // `deployed` also names the `enforced` variant, which the bundled libraries use for it.
+    // The target `deployed` falls back to the `enforced` status variant, which the bundled libraries write instead of
+    // `deployed`.
     Object.entries({ ...("enforced" in variants && { deployed: variants.enforced }), ...variants }).map(
       ([phase, status]) => ({
         target: `status:${object.namespace}/${object.name}:${phase}`,
@@ -61,7 +62,10 @@ function* effectOutputs(result: RenderResult, k8sTemplates: readonly string[]): 
 }
 
 export class Rendered {
-  /** False when a root template failed. A failed incremental snippet leaves the rest of the output. */
+  /**
+   * False if a template that produces a whole file or resource failed. If a snippet fails for one object, the rest of
+   * the output remains.
+   */
   readonly hasOutput: boolean;
   readonly files: readonly PlanFile[];
   readonly outputs = new Map<string, Output>();

@@ -1,4 +1,7 @@
-/** The state of one apply request, and the builders of the apply and state response bodies. */
+/**
+ * The state of one apply request, and the builders of the apply and state response bodies. An apply is a request from
+ * the controller that updates the pod's HAProxy files and runtime state.
+ */
 import type { OpOutcome, ReloadVerdict, WorkerInfo } from "../../haproxy/index.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AgentState, AppliedMode, ApplyResult, HaproxyIdentity, Manifest, OwnReload } from "../api.ts";
@@ -33,9 +36,9 @@ export interface ApplyContext {
   entry?: EntryRecord;
   /** Why a reload is needed although no operation was rejected. */
   failure?: string;
-  /** The draining server or backend whose name the operations need. */
+  /** A server or backend that the operations add, while an old one of the same name still drains its connections. */
   nameInUse?: string | undefined;
-  /** True once the model includes this request's file set. */
+  /** True once the agent's in-memory state includes this request's files. */
   taken?: boolean;
   ops: readonly Op[];
   outcomes: readonly OpOutcome[];

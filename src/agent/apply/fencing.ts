@@ -1,5 +1,6 @@
 /**
- * Fencing: decides whether a manifest may be applied, by comparing it with the agent's model (checkpoint plus journal).
+ * Fencing: rejects an update from a former leader, or one that was computed for other files or another worker state
+ * than the pod has. It compares the request's manifest with the model, which is the agent's in-memory state.
  */
 import type { Conflict, Manifest, Token } from "../api.ts";
 import type { Model } from "../state/model.ts";

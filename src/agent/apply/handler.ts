@@ -1,6 +1,7 @@
 /**
  * Connects HTTP apply requests to the state machines. The machines carry only a request ID; each method here is one
- * step that they invoke, and finds the request's data in its ApplyContext.
+ * step that they invoke, and finds the request's data in its ApplyContext. An apply is a request from the controller
+ * that updates the pod's HAProxy files and runtime state.
  */
 import { rmSync } from "node:fs";
 import { AgentRequestError } from "../../common/errors.ts";
@@ -71,7 +72,7 @@ export class ApplyHandler {
         respond: (given) => {
           this.#contexts.delete(id);
           resolve(given);
-          // The checkpoint has hard-linked the staged files that it needs.
+          // Delete the request's temporary files. Those that are still needed have been hard-linked into the file set.
           for (const part of [...body.parts.values(), body.plan])
             if (part !== undefined && "path" in part) rmSync(part.path, { force: true });
         },
@@ -80,7 +81,9 @@ export class ApplyHandler {
     return { id, response };
   }
 
-  /** Runs the fencing checks on the manifest alone, so that a rejected request's body is not staged. */
+  /**
+   * Checks from the manifest alone whether the request is outdated, so that the body of such a request is not stored.
+   */
   preview(manifest: Manifest): AgentResponse | undefined {
     const verdict = admit(this.#store.model, manifest, this.#store.tree);
     return verdict.ok ? undefined : { status: 409, body: verdict.conflict };
@@ -119,7 +122,10 @@ export class ApplyHandler {
     }
   }
 
-  /** Runs before the entry is written, so that a redo after a crash never adopts an object with another definition. */
+  /**
+   * Frees or reuses the names of draining servers and backends that the operations add again. This runs before the
+   * change is journaled, so that a replay after a crash never mistakes an old object of that name for the new one.
+   */
   async #reclaimNames(context: ApplyContext): Promise<"operate" | "reload"> {
     const { ops, in_place_ops: inPlace, op_batches: batches = [] } = context.manifest;
     [context.nameInUse] = await reclaimNames(this.#store, [...ops, ...inPlace, ...batches.flat()], context.manifest);
@@ -171,7 +177,10 @@ export class ApplyHandler {
     context.taken = true;
   }
 
-  /** Stores the file set for a later reload, runs the in-place operations and responds with `scheduled`. */
+  /**
+   * Stores the file set for a later reload, runs the operations that need not wait for it and responds with
+   * `scheduled`.
+   */
   async schedule(id: number): Promise<void> {
     const context = this.#context(id);
     if (context.taken !== true) {
@@ -186,7 +195,8 @@ export class ApplyHandler {
       context.outcomes = outcomes;
       changes.commitEntry(this.#store, context.entry, set);
       if (this.#store.removals.add(context.ops, manifest)) this.#options.onRemovals();
-      // A missing server or certificate affects only itself. A missing map entry may be the guard of a later route.
+      // Force a reload if a map or ACL operation failed. A missing server or certificate affects only itself, but a
+      // missing map entry may be the access restriction of a route that is added later.
       if (outcomes.some(({ ok }, index) => !ok && /^(map|acl)_/.test(context.ops[index]!.kind)))
         this.#store.append({
           type: "owed",
@@ -300,7 +310,8 @@ export class ApplyHandler {
     const result = resultOf(this.#store, context, mode, times, error, scheduledAt);
     const { inventory, options } = this.#store;
     Object.assign(result, reportInventory(options.baseDir, inventory, context.manifest.inventory_generation));
-    // A recovery reload is reported only once, and the controller does not publish `noop` responses.
+    // A reload that the agent started itself is reported only once. Save it for another response than `noop`, which the
+    // controller does not write to the status.
     const own = mode === "noop" ? undefined : this.ownReloads.takeUnreported();
     if (own !== undefined) result.own_reload = own;
     this.#store.lastApply = result;
@@ -314,7 +325,9 @@ export class ApplyHandler {
   }
 }
 
-/** Handles `PUT /v1/plan`. The blob is stored only if its plan is the applied one both before and after the upload. */
+/**
+ * Handles `PUT /v1/plan`. The serialized plan is stored only if it is the applied one both before and after the upload.
+ */
 export async function storePlan(
   store: StateStore,
   plans: PlanStore,

@@ -1,4 +1,7 @@
-/** Turns a manifest and its body parts into file changes, verifying each new block's digest and each file's digest. */
+/**
+ * Turns a manifest and its body parts into file changes, verifying each new block's digest and each file's digest. A
+ * block is a run of whole lines of a file, identified by its digest.
+ */
 import { readFile } from "node:fs/promises";
 import { AgentRequestError } from "../../common/errors.ts";
 import { totalSize } from "../../plan/index.ts";
@@ -19,7 +22,10 @@ export interface StagedSet {
   /** The new blocks' bytes, in the order in which `journal` lists them. */
   readonly blocks: Uint8Array[];
   readonly removed: string[];
-  /** True if content is in staged files or too large for the journal. A checkpoint must then precede the operations. */
+  /**
+   * True if content is in temporary files or too large for the journal. The complete file set must then be written to
+   * disk before the runtime operations run.
+   */
   readonly large: boolean;
 }
 
@@ -27,7 +33,7 @@ export type StagingOutcome =
   | { readonly ok: true; readonly set: StagedSet }
   | { readonly ok: false; readonly missing: string[] };
 
-/** Changes larger than this many bytes go straight to a checkpoint instead of into the journal. */
+/** Changes larger than this many bytes skip the journal, and are written to disk as a complete file set. */
 const JOURNAL_LIMIT = 1024 * 1024;
 
 /** @throws AgentRequestError when a digest or size is not what the manifest says. */

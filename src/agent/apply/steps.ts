@@ -1,4 +1,9 @@
-/** The steps of an apply, a reload and a rollback. The agent's state machines decide their order. */
+/**
+ * The steps of an apply, a reload and a rollback. The agent's state machines decide their order. An apply is a request
+ * from the controller that updates the pod's HAProxy files and runtime state. An entry is its record in the journal,
+ * and the model is the agent's in-memory state. A checkpoint writes the journaled changes to disk as a complete set of
+ * HAProxy's files.
+ */
 import { AgentRequestError, AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
 import {
   masterReload,
@@ -27,7 +32,10 @@ export type StageOutcome =
 
 const NOTHING: StagedSet = { changes: new Map(), journal: [], blocks: [], removed: [], large: false };
 
-/** Promotes a validated plan, runs the fencing checks and verifies the content. The new set is not applied yet. */
+/**
+ * Prepares an apply without changing the active files: makes a validated plan the rollback target, rejects an outdated
+ * request and verifies the content.
+ */
 export async function stageApply(
   store: StateStore,
   manifest: Manifest,

@@ -24,7 +24,7 @@ export interface BasicIdentity {
 
 export type AgentIdentity = TlsIdentity | BasicIdentity;
 
-/** Returns an error response if the client is not allowed; otherwise undefined. */
+/** Checks a request's credentials. Returns an error response if the client is not allowed; otherwise undefined. */
 export type Gate = (request: IncomingMessage) => AgentResponse | undefined;
 
 /** Checks the client certificate, once per connection. */

@@ -1,17 +1,25 @@
 /**
  * Decides which servers of one backend leave and rejoin the rotation. Pure: callers supply counters, probes and time.
+ *
+ * A server with failed requests is a suspect. The agent probes it with a connection of its own, and may eject it from
+ * the rotation. In a trial, an ejected server gets one real request at a time to show that it has recovered.
  */
 import type { ServerStats } from "../../haproxy/index.ts";
 
-/** Consecutive failures that make a server a suspect, not counting the failure that marked its backend. */
+/**
+ * Consecutive failures that make a server a suspect, not counting the first one, which made HAProxy report its backend.
+ */
 const THRESHOLD = 2;
 const MIN_EJECTION_MS = 5_000;
-/** Waits before a trial, for a server that fails requests but passes probes. */
+/**
+ * The initial wait before a trial, for a server that fails requests but passes probes. It doubles after each failed
+ * trial.
+ */
 const FIRST_TRIAL_MS = 10_000;
 const MAX_TRIAL_WAIT_MS = 60_000;
-/** A server may be healthy although it never passes a probe. */
+/** The wait before a trial for a server that fails probes. It gets one too, because it may serve requests anyway. */
 const UNPROBED_TRIAL_MS = 300_000;
-/** A trial that has no request in flight after this time ends in the server's favor. */
+/** A server that has not failed its trial after this time, and has no request in flight, returns to the rotation. */
 const IDLE_TRIAL_MS = 60_000;
 
 export interface Action {
@@ -65,7 +73,7 @@ export class BackendHealth {
         this.#servers.set(stats.name, { stats, phase: SERVING, errors: 0, abandoned: 0, failedTrials: 0 });
       else this.#update(server, stats, now, isNewWorker);
     }
-    // Endpoints may have left, or failed their health checks, since the ejections.
+    // Restore servers if too many are out. Other servers may have been removed or marked down since the ejections.
     const excess = Math.max(0, -this.#room);
     const ejected = [...this.#servers.values()].filter(({ phase }) => phase !== SERVING);
     for (const server of ejected.slice(0, excess)) this.#restore(server);
@@ -89,7 +97,8 @@ export class BackendHealth {
         if (isAlive === true) this.#restore(server);
         else if (now - server.phase.since >= trialWaitMs(server, server.phase.failsProbes)) this.#try(server, now);
       } else if (isAlive === true && !(server.stats.isHttp && server.errors >= THRESHOLD)) {
-        // Impatient clients, and retries on a status code, say nothing about a server that is alive.
+        // The server passed its probe, so forget the requests that clients aborted or HAProxy retried. They may be due
+        // to impatient clients or a retry on a status code.
         server.abandoned = 0;
         if (!server.stats.isHttp) server.errors = 0;
       } else if (isAlive !== undefined && this.#room > 0) {
@@ -119,7 +128,8 @@ export class BackendHealth {
     server.errors += Math.max(0, stats.errors - before.errors);
     server.abandoned += Math.max(0, stats.abandoned - before.abandoned);
     if (phase.kind !== "trial") return;
-    // Sticky requests queue behind the trial request instead of going to another server.
+    // Queued requests fail the trial too, because sticky requests wait behind the trial request instead of going to
+    // another server.
     if (failures(server) > 0 || stats.queued > 0) {
       server.failedTrials += 1;
       this.#eject(server, now, false);

@@ -1,6 +1,7 @@
 /**
- * Takes failing servers out of the worker's rotation. It reads only the backends that HAProxy has marked, and those
- * with an ejected server. It changes a server's operational state, which no plan sets and no read-back compares.
+ * Takes failing servers out of HAProxy's rotation. HAProxy marks a backend in a map when one of its requests fails.
+ * Only marked backends and those with an ejected server are read. An ejection changes the server's operational state,
+ * which deployments neither set nor verify.
  */
 import { readServerStats, sameWorker } from "../../haproxy/index.ts";
 import type { RuntimeSession, ServerStats, WorkerIdentity } from "../../haproxy/index.ts";
@@ -8,7 +9,10 @@ import type { Note } from "../telemetry/events.ts";
 import { type Action, BackendHealth } from "./backend-health.ts";
 import { probe } from "./probe.ts";
 
-/** See charts/haptic/charts/libraries/base/ejection.yaml. */
+/**
+ * An in-memory map. HAProxy adds the key BACKEND after a failure, and the agent adds BACKEND/SERVER while that server
+ * is ejected. See charts/haptic/charts/libraries/base/ejection.yaml.
+ */
 const MAP = "virt@haptic-ejection";
 const TCP_FAILURE = "proc.haptic.failure";
 const NAME = /^[\w.:-]+$/;
@@ -67,7 +71,7 @@ export class Ejector {
     return backends.length > 0;
   }
 
-  /** Probes the suspects of this round concurrently. Each backend gets an equal share of the probes. */
+  /** Probes the servers with recent failures concurrently. Each backend gets an equal share of the probes. */
   async probe(): Promise<void> {
     const backends = this.#round?.backends ?? [];
     const share = Math.floor(MAX_PROBES / backends.length);
@@ -136,7 +140,10 @@ export class Ejector {
   }
 }
 
-/** The map entry lets a restarted agent undo the change. A passing health check would undo it too early. */
+/**
+ * The runtime API commands for an action. An ejection is recorded in the map, so that a restarted agent can undo it. It
+ * also disables the health check, which would otherwise restore the server too early.
+ */
 function commandsFor(name: string, { kind, maxconn, configuredMaxconn }: Action): string[] {
   if (!name.split("/").every((part) => NAME.test(part))) return [];
   const limit = maxconn === undefined ? [] : [`set maxconn server ${name} ${maxconn}`];

@@ -9,7 +9,7 @@ export interface BodyTimeouts {
   readonly totalMs: number;
 }
 
-/** The largest body needs about 4 MiB/s. */
+/** With these timeouts, a client must send about 4 MiB/s to deliver the largest allowed body. */
 export const BODY_TIMES: BodyTimeouts = { idleMs: 10_000, totalMs: 60_000 };
 
 export interface BodyTimeout {

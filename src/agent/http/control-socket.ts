@@ -1,6 +1,6 @@
 /**
  * The agent's pod-local Unix socket and file tree lock. The socket serves state and health without credentials, and the
- * start wrapper's requests to prepare the files.
+ * requests of the start wrapper, which is the command that prepares the files and then starts HAProxy.
  *
  * Only the lock holder listens, so the agent and the wrapper never write at once. The lock is an abstract socket named
  * after the directory's inode, which the kernel grants to one process and releases when it exits. A socket path alone

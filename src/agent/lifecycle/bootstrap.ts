@@ -32,7 +32,10 @@ frontend haptic-bootstrap
 `;
 }
 
-/** The model of the bootstrap set. Its plan ID is empty on purpose, so that the first apply sends the full set. */
+/**
+ * The agent's state for the bootstrap configuration. Its plan ID is empty on purpose, so that the controller's first
+ * update sends all files.
+ */
 export function bootstrapModel(options: BootstrapOptions): Model {
   const block = blockOf(Buffer.from(bootstrapConfig(options)));
   const file: StoredFile = {
@@ -48,7 +51,7 @@ export function bootstrapModel(options: BootstrapOptions): Model {
   return model;
 }
 
-/** Writes the bootstrap set as the first checkpoint. */
+/** Writes the bootstrap configuration to disk as the first file set. */
 export async function ensureSet(tree: Tree, options: BootstrapOptions): Promise<Model> {
   const model = bootstrapModel(options);
   await tree.checkpoint(model);

@@ -75,7 +75,8 @@ export async function drain(options: DrainOptions): Promise<Drained> {
 async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<DrainReading> {
   const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
   try {
-    // The master still relays to a stopping worker, which cannot exit until the agent disconnects.
+    // The master still relays commands to a stopping worker. Disconnect, because this connection would keep it from
+    // exiting.
     if (session.info.stopping) throw new RuntimeError("the worker is stopping");
     await session.enableExperimental(LOOK_TIMEOUT_MS);
     await session.command(SET_DRAINING, undefined, LOOK_TIMEOUT_MS);
@@ -95,7 +96,10 @@ const hasOldWorkers = ({ masterSocket }: HaproxySockets): Promise<boolean> =>
     () => false,
   );
 
-/** Old workers count too: they use the internal listeners of the current one. */
+/**
+ * Tells HAProxy to close connections after their next response, and counts the idle client connections. Those of old
+ * workers count too, because old workers use the current worker's internal listeners.
+ */
 async function countIdle({ ignoredFrontends, ...sockets }: DrainOptions): Promise<number> {
   const session = await connectWorker(sockets, LOOK_TIMEOUT_MS);
   try {

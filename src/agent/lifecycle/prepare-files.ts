@@ -1,4 +1,7 @@
-/** Prepares the files for an HAProxy start: either all accepted changes, or the last known good set. */
+/**
+ * Prepares the files for an HAProxy start: either all accepted changes, or the last known good set. A checkpoint writes
+ * the journaled changes to disk as a complete set of HAProxy's files.
+ */
 import { join } from "node:path";
 import { bootstrapModel } from "./bootstrap.ts";
 import type { StateStore } from "../state/state-store.ts";

@@ -1,4 +1,7 @@
-/** Handles the start wrapper's requests to a running agent: write a checkpoint, or restore the last known good set. */
+/**
+ * Handles the requests that HAProxy's start command sends to a running agent: write all accepted changes to disk, or
+ * restore the last known good files.
+ */
 import { AgentTreeError } from "../../common/errors.ts";
 import type { StateStore } from "../state/state-store.ts";
 import { checkpointForStart, returnToLastGood } from "./prepare-files.ts";

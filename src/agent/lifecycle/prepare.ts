@@ -1,7 +1,7 @@
 /**
- * The start wrapper's work before `exec haproxy`: checkpoint the journal, validate with HAProxy, fall back to the last
- * known good set, and return the configuration's path. If an agent is running, it writes the files, so that there is
- * only one writer.
+ * The work of the start wrapper, the command that runs before `exec haproxy`. It writes the journaled changes to disk,
+ * validates the files with HAProxy, falls back to the last known good ones if needed, and returns the configuration's
+ * path. If an agent is running, it writes the files, so that there is only one writer.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
  * Stops old workers that hold only idle connections. Such a worker would serve each connection's next request with its
- * outdated endpoints and guards, and HAProxy has no command that closes idle connections alone.
+ * outdated endpoints and access rules, and HAProxy has no command that closes idle connections alone.
  */
 import { readFile } from "node:fs/promises";
 import { basename } from "node:path";

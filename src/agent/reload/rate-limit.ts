@@ -1,6 +1,7 @@
 /**
  * Rate limit for reloads. Each reload leaves an old worker until its last connection ends (or `hard-stop-after`), so
- * frequent reloads with long connections would fill the pod with workers.
+ * frequent reloads with long connections would fill the pod with workers. The interval between reloads therefore grows
+ * with the number of old workers.
  */
 import { readFile } from "node:fs/promises";
 import { masterProcesses } from "../../haproxy/index.ts";

@@ -1,4 +1,7 @@
-/** Tracks the reloads that the agent starts itself: the reason for each, and whether a response has reported it. */
+/**
+ * Tracks the reloads that the agent starts itself to repair the worker's state: the reason for each, and whether a
+ * response has reported it.
+ */
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { OwnReload } from "../api.ts";
 import { recoveryReason, type Model } from "../state/model.ts";
@@ -28,7 +31,7 @@ export class RecoveryReloads {
 
   /** `at` in milliseconds since 1970. */
   ended(end: ReloadEnd, planId: string, at: number): void {
-    // If the result was lost, the reload is still pending.
+    // If HAProxy reported no result, the reload is still pending.
     if (this.#reason === undefined || end === "lost") return;
     this.last = { at: new Date(at).toISOString(), plan_id: planId, reason: this.#reason, ok: end === "loaded" };
     this.#reason = undefined;

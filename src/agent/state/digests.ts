@@ -1,4 +1,7 @@
-/** Digests of blocks and of files as lists of blocks, as the manifest defines them. */
+/**
+ * Digests of blocks and of files as lists of blocks, as the manifest defines them. A block is a run of whole lines of a
+ * file, identified by its digest.
+ */
 import { hash } from "node:crypto";
 
 export { rootDigest } from "../../plan/index.ts";

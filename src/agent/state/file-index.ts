@@ -52,7 +52,7 @@ export function changeFiles<F extends IndexedFile>(files: Map<string, F>, change
   }
 }
 
-/** The `plan_proof` that `files` would have after `changes`. */
+/** The checksum (`plan_proof` in the API) that `files` would have after `changes`. */
 export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
   let { sum } = indexOf(files);
   for (const [path, file] of changes) sum += termOf(file) - termOf(files.get(path));

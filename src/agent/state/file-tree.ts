@@ -2,6 +2,9 @@
  * The file sets on disk. Each set is a directory whose unchanged files are hard links. The link `current` points to the
  * active set, and files change only by atomically replacing that link.
  *
+ * A checkpoint writes the agent's in-memory state (the model) as a new set. Each set has a state file that describes
+ * it, with the digests of its files' blocks (runs of whole lines).
+ *
  * - BASE/current -> .haptic/sets/12
  * - BASE/haproxy.cfg, BASE/maps … -> current/…
  * - BASE/.haptic/{journal, lkg -> sets/9, sets/, staging/, plan}
@@ -250,7 +253,7 @@ export class Tree {
     for (const file of snapshot.files.values()) {
       if (present?.get(file.path) === file) continue;
       const target = join(dir, file.path);
-      // A directory that lost its files may be in the way.
+      // In a reused set, an emptied directory may exist at the path of this file.
       if (present !== undefined) rmSync(target, { recursive: true, force: true });
       const folder = dirname(target);
       if (!made.has(folder)) {
@@ -373,7 +376,8 @@ export class Tree {
           if (next.bytes !== undefined || offsets.get(next.digest) !== start + size) break;
           size += next.size;
         }
-        // Identical blocks share one offset, so the run above can end at its first block.
+        // `offsets` has one position for each digest, so with identical blocks the loop above can match none. Copy one
+        // block then.
         if (size === 0) {
           size = block.size;
           i += 1;
@@ -411,7 +415,8 @@ export class Tree {
   /** Deletes all sets except the active one, the last known good one, the rollback target and those being read. */
   #prune(former: string | null): void {
     const keep = new Set([this.#lastCheckpoint?.name, this.#lkg?.name, former, ...(this.#read ?? [])]);
-    // Two, because a promotion keeps a set out of the rotation and releases another one later.
+    // Keep two directories for reuse. A set that becomes the last known good one is unavailable for a while, and the
+    // set that it replaces becomes free later.
     this.#obsolete = [...this.#reusable.keys()].filter((name) => !keep.has(name)).slice(-2);
     for (const name of readdirSync(this.#private("sets"))) {
       if (keep.has(name) || this.#obsolete.includes(name)) continue;

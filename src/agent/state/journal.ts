@@ -1,6 +1,7 @@
 /**
- * The write-ahead journal of accepted changes that are not yet in a checkpoint. Each record has a length and a CRC-32,
- * so that one torn by a crash is detected and dropped. No operations have run for a torn record.
+ * The write-ahead journal of accepted changes that are not yet in a checkpoint, a complete copy of the files on disk.
+ * Each record has a length and a CRC-32, so that one torn by a crash is detected and dropped. No runtime API operations
+ * have run for a torn record.
  *
  * Record: uint32 length, uint32 CRC-32 of the payload, payload.
  * Payload: uint32 header length, JSON header, the inserted blocks' bytes in the header's order.
@@ -71,7 +72,7 @@ export type JournalRecord =
   | { readonly type: "loaded"; readonly seq: number; readonly plan_id: string; readonly worker: WorkerIdentity }
   /** A reload is pending, for example because an operation failed. */
   | { readonly type: "owed"; readonly seq: number; readonly reason: string }
-  /** The same plan under a later token. */
+  /** The controller sent the applied plan again with a newer fencing token (leader epoch and render number). */
   | { readonly type: "token"; readonly seq: number; readonly token: Token }
   /** These draining servers and backends were deleted from the worker. */
   | { readonly type: "deleted"; readonly seq: number; readonly names: readonly string[] };

@@ -1,6 +1,7 @@
 /**
  * The agent's in-memory model: the file set, its plan, the worker's state and any pending reload. After a crash, the
- * last checkpoint's state file and the journal rebuild the same model.
+ * last checkpoint's state file and the journal rebuild the same model. A checkpoint writes the journaled changes to
+ * disk as a complete set of HAProxy's files. An entry is the journal record of one accepted change.
  */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import type { FileKind } from "../../plan/types.ts";
@@ -34,7 +35,7 @@ export interface Model {
   /** "" = unknown: the next apply must bring the full set and reload. */
   planId: string;
   token: Token;
-  /** The highest epoch ever seen; survives a roll back. */
+  /** The highest leader epoch ever seen, which increases with each change of leader. It survives a rollback. */
   maxEpoch: number;
   runningPlanId: string;
   workerOpsPlanId: string;
@@ -129,7 +130,8 @@ function fileFromJournal(
 export function replay(model: Model, { record, blocks }: ReadRecord, checkpointName: string | null): boolean {
   if (record.seq <= model.seq) return true;
   if (record.type === "entry") {
-    // A staged entry's checkpoint was never written, so none of its operations ran. Skip it.
+    // The files of a staged entry are only in its checkpoint. That was never written, so none of the entry's operations
+    // ran. Skip it.
     if (record.staged) return true;
     const changes = new Map<string, StoredFile | null>();
     const bytes = blocks.values();

@@ -1,4 +1,7 @@
-/** File set checksums (`*_proof` in the API) of the applied plan and of the older plans that the worker still runs. */
+/**
+ * File set checksums (`*_proof` in the API) of the applied plan and of the older plans that the worker still runs. A
+ * plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
+ */
 import { type IndexedFile, checksumOfFiles } from "./file-index.ts";
 
 /** The model fields that the checksums depend on. */

@@ -1,6 +1,10 @@
 /**
- * The agent's state: model, file tree, journal and worker connection. Writes are ordered so that a crash at any point
- * leaves either the old or the new file set. The state machines decide when each step runs.
+ * The agent's state: its in-memory model, the files on disk, the journal and the connection to the HAProxy worker. An
+ * entry is the journal record of one accepted change, with its runtime API operations. A checkpoint writes the
+ * journaled changes to disk as a complete set of HAProxy's files.
+ *
+ * Writes are ordered so that a crash at any point leaves either the old or the new file set. The state machines decide
+ * when each step runs.
  */
 import { join } from "node:path";
 import { AgentTreeError, RuntimeError, RuntimeTokenError } from "../../common/errors.ts";
@@ -49,7 +53,7 @@ export class StateStore {
   inventory: Inventory = emptyInventory();
   lastApply: ApplyResult | undefined;
   readonly knownBad = new RejectionCache();
-  /** Operations that the worker accepted and that have not been verified by a read-back yet. */
+  /** Operations that the worker accepted, and whose effect has not been read back from it and verified yet. */
   operated: Op[] = [];
   readonly removals: RemovalSchedule;
   /** Called when the current worker connection closes or its worker is stopping. */
@@ -174,7 +178,8 @@ export class StateStore {
   }
 
   /**
-   * Rechecks suspect files. Damage makes the plan unknown, so the controller resends it. No apply may be in progress.
+   * Rechecks files that may have been modified outside the agent. If any is damaged, the applied plan becomes unknown,
+   * so that the controller sends it again. No apply may be in progress.
    */
   async settleSuspicion(): Promise<void> {
     if (!this.suspect) return;

@@ -24,8 +24,8 @@ export type AgentNote =
   | { readonly what: "rollback" }
   | { readonly what: "operation refused"; readonly kind: OpKind }
   /**
-   * Deletion of drained servers or backends: waiting (`deferred`), completed (`done`), made unnecessary by a reload or
-   * a reuse of the name (`superseded`), or rejected by HAProxy (`abandoned`).
+   * The deletion of drained servers or backends: waiting (`deferred`), completed (`done`), made unnecessary by a reload
+   * or a reuse of the name (`superseded`), or rejected by HAProxy (`abandoned`).
    */
   | {
       readonly what: "removal";
@@ -39,7 +39,7 @@ export type AgentNote =
       readonly backend: string;
       readonly server: string;
     }
-  /** A read-back found that the worker's state differs from the result expected of its operations. */
+  /** The worker's state, as read back after runtime operations, differs from their expected result. */
   | ({ readonly what: "divergence" } & Difference)
   | { readonly what: "broken"; readonly invariant: Invariant };
 

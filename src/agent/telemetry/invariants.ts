@@ -1,4 +1,7 @@
-/** Checks an apply's response against the state observed before and after it, independently of the apply code. */
+/**
+ * Checks an apply's response against the state observed before and after it, independently of the apply code. An apply
+ * is a request from the controller that updates the pod's HAProxy files and runtime state.
+ */
 import type { WorkerIdentity } from "../../haproxy/index.ts";
 import { sameWorker } from "../../haproxy/index.ts";
 import type { ApplyResult } from "../api.ts";

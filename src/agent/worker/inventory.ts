@@ -14,7 +14,7 @@ export interface Inventory {
   readonly caFiles: Set<string>;
   readonly crlFiles: readonly string[];
   readonly crtLists: readonly string[];
-  /** The generation that a response last reported for this worker, and the changes since. */
+  /** The version of this inventory that a response last reported to the controller, and the changes since. */
   reported?: { readonly generation: number; readonly changes: InventoryChange[] };
 }
 
@@ -101,7 +101,10 @@ export function recordOps(
   }
 }
 
-/** The inventory fields of an apply response: only the changes if the controller has the generation reported last. */
+/**
+ * The inventory fields of an apply response. If the controller has the version that was reported last, only the changes
+ * since then are included.
+ */
 export function reportInventory(
   baseDir: string,
   inventory: Inventory,

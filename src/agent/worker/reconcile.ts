@@ -1,4 +1,7 @@
-/** Brings the worker up to the applied plan after the agent starts or the worker is replaced. */
+/**
+ * Brings the HAProxy worker up to date after the agent starts or the worker is replaced. The journal has an entry, with
+ * runtime API operations, for each change since the last checkpoint, when the files were last written to disk.
+ */
 import type { StateStore } from "../state/state-store.ts";
 import { adoptStarted, operateEntry } from "../apply/steps.ts";
 import { differsFrom } from "./verify.ts";

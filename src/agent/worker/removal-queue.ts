@@ -20,7 +20,7 @@ export const backendOf = (name: string): string => name.split("/", 1)[0]!;
 export const isPending = (pending: Pending, name: string): boolean =>
   (isServerName(name) ? pending.pendingServers : pending.pendingBackends).has(name);
 
-/** A deletion puts a name on its list, and an addition takes it off. */
+/** Adds the servers and backends that these operations delete to the pending sets, and removes those that they add. */
 export function notePending({ pendingServers, pendingBackends }: Pending, ops: readonly Op[]): void {
   for (const op of ops) {
     const name = subjectOf(op);
@@ -85,7 +85,7 @@ export class RemovalSchedule {
     return entry?.lingers === true && this.#now() - entry.since < this.#graceMs;
   }
 
-  /** Keeps exactly the pending names. */
+  /** Updates the schedule so that it holds exactly the servers and backends that wait for deletion. */
   sync(pending: Pending): void {
     for (const name of this.#entries.keys()) if (!isPending(pending, name)) this.#entries.delete(name);
     const since = this.#now();

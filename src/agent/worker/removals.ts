@@ -1,6 +1,6 @@
 /**
- * Deletes drained servers and backends from the worker. It uses the connection of the applies, so a deletion cannot
- * overtake an operation that takes the same name back into service.
+ * Deletes drained servers and backends from the worker. It shares its runtime API connection with the controller's
+ * updates (applies), so a deletion cannot overtake an operation that takes the same name back into service.
  */
 import {
   type Removal,
@@ -39,7 +39,10 @@ export async function removePending(store: StateStore, signal: AbortSignal): Pro
   return removals.delayMs;
 }
 
-/** Unpublishes the lingering backends of these names. Returns those in which a request has no server yet. */
+/**
+ * Stops new requests to the backends of these names that were left in traffic after their deletion. Returns the
+ * backends in which a request still waits for a server.
+ */
 async function backendsWithWaitingRequests(
   store: StateStore,
   session: RuntimeSession,
@@ -95,7 +98,8 @@ export async function reclaimNames(
     const servers = isServerName(name) ? [] : [...model.pendingServers].filter((each) => each.startsWith(`${name}/`));
     const definition = removals.definitionOf(name);
     if (definition !== undefined && definition === definitions[name]) {
-      // The servers of a lingering backend are still enabled. The operations enable those that are wanted.
+      // A deleted backend that was left in traffic still has enabled servers. Disable them all; the operations then
+      // enable those that are wanted.
       await session.batch(servers.map((each) => `disable server ${safeWord("server", each)}`));
       removals.revived.add(name);
       noteRemoval(store, name, "superseded");
@@ -109,7 +113,10 @@ export async function reclaimNames(
   return inUse;
 }
 
-/** Leaves out the operations that would put a draining object back into traffic, unless it was reclaimed. */
+/**
+ * Leaves out the operations that would put a draining object back into traffic, unless `reclaimNames` has returned it
+ * to service.
+ */
 export function withoutDraining(store: StateStore, ops: readonly Op[]): Op[] {
   const isDraining = (name: string): boolean => isPending(store.model, name) && !store.removals.revived.has(name);
   return ops.filter(

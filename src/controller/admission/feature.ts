@@ -30,7 +30,10 @@ export function admissionFeature(services: ControllerServices): Feature {
   const { server } = webhook;
   const pending = new Map<number, PendingReview>();
   let lastId = 0;
-  /** Resolves when the machine lets the waiting review continue. */
+  /**
+   * Starts a search for invalid stored objects. Resolves when the search ends or after a short wait, so that the
+   * admission review that needs it can continue.
+   */
   let awaitIsolation = (): Promise<void> => Promise.resolve();
   const waitingReviews: (() => void)[] = [];
   const metrics = new AdmissionMetrics(services.observation.metrics.registry, {

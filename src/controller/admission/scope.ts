@@ -1,11 +1,14 @@
-/** The webhook's view of the serving iteration. */
+/** Gives the admission webhook the watches, objects and validators of the active configuration. */
 import type { ReviewScope } from "../../admission/index.ts";
 import { toTemplateSources, watchSpecs } from "../../config/index.ts";
 import type { Iteration } from "../config/iteration.ts";
 import type { CheckFiles } from "../gate/change-checker.ts";
 import type { ControllerServices } from "../services.ts";
 
-/** `checkFiles` is admission's own HAProxy slot, so that neither it nor the render gate waits for the other. */
+/**
+ * `checkFiles` runs `haproxy -c` for admission alone, so that admission and the validation of deployments never wait
+ * for each other.
+ */
 export function followReviewScope(
   { iterations, planChecker, bus }: ControllerServices,
   checkFiles: CheckFiles,

@@ -1,4 +1,7 @@
-/** The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. */
+/**
+ * The part of the agent's HTTP API that the controller uses. `connection.ts` implements it, and tests use fakes. An
+ * apply is the request that updates a pod to a plan, which is the output of one render.
+ */
 import type { AgentState, ApplyResult, Conflict, Manifest } from "../../agent/api.ts";
 
 export type ApplyAnswer =

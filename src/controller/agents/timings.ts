@@ -49,7 +49,10 @@ export function withTimings(
   };
 }
 
-/** The API server fills in the CRD's defaults, so the default text counts as unset and leaves the agent's flag in effect. */
+/**
+ * Returns the reload timings that override the agent's flags. The API server fills in the CRD's defaults, so a value
+ * equal to the default counts as unset.
+ */
 function reloadTimings(spec: HAProxyTemplateConfigSpec): ReloadTimings {
   const isSet = (field: "minDeploymentInterval" | "reloadVerificationTimeout"): boolean =>
     dataplaneOf(spec)[field] !== dataplaneOf({})[field];

@@ -1,4 +1,7 @@
-/** Wires `apiMonitor` to a watch of CRD names, and serves the current resolution. */
+/**
+ * Connects the `apiMonitor` state machine to a watch of CRD names, and exposes which API version each watched resource
+ * resolved to.
+ */
 import { fromCallback, fromPromise } from "xstate";
 import { apiMonitorMachine } from "../../../machines/controller/apiMonitor.ts";
 import { onBus } from "../runtime/component.ts";

@@ -20,7 +20,10 @@ export class ApiResolver {
     this.#kube = kube;
   }
 
-  /** Rejects when discovery fails or a required resource has no served version. `object` names the configuration in errors. */
+  /**
+   * Rejects when discovery fails or a required resource has no served version. `object` names the configuration in
+   * errors.
+   */
   async resolve(input: Assembled, object: string, signal: AbortSignal): Promise<ResolvedConfig> {
     this.#last = await this.#observe(input, signal);
     const { resolved } = this.#last;

@@ -1,11 +1,15 @@
-/** `haptic dev` runs pods as local processes, each in a directory of its own instead of the configured base directory. */
+/**
+ * `haptic dev` runs pods as local processes, each in a directory of its own instead of the configured base directory.
+ */
 import { posix } from "node:path";
 import { dataplaneOf, toTemplateSources } from "../../config/index.ts";
 import type { Assembled } from "../../config/index.ts";
 
 const DIRECTIVE = String.raw`default-path\s+origin|stats\s+socket`;
 
-/** Points `default-path origin` and `stats socket` at HAProxy's working directory, where they name the base directory. */
+/**
+ * Points `default-path origin` and `stats socket` at HAProxy's working directory, where they name the base directory.
+ */
 export function withRelativeBaseDir(assembled: Assembled): Assembled {
   const { spec } = assembled;
   // Paths that start with an environment variable relocate themselves.

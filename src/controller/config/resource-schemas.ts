@@ -6,7 +6,10 @@ import { resourceTypes, type RenderSpec } from "../../render/index.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
 
-/** Whether templates see an alias's objects as typed. If not, they are `any`, and `why` gives the reason. */
+/**
+ * Whether templates see the objects of a `watchedResources` entry as typed. If not, they are `any`, and `why` gives the
+ * reason.
+ */
 export interface ResourceTyping {
   readonly alias: string;
   /** For example `networking.k8s.io/v1 ingresses`. */

@@ -28,8 +28,9 @@ const describe = (problems: readonly TemplateProblem[]): string =>
   problems.length === 0 ? "the templates are invalid" : problems.map((problem) => problem.text).join("\n");
 
 /**
- * Resolves API versions, compiles, runs the tests, syncs the watches, renders and runs `haproxy -c`. Throws, with all watches released, when a step
- * could not run: the signal was aborted, a required resource is not served, or HAProxy did not start.
+ * Resolves API versions, compiles, runs the tests, syncs the watches, renders and runs `haproxy -c`. Throws, with all
+ * watches released, when a step could not run: the signal was aborted, a required resource is not served, or HAProxy
+ * did not start.
  */
 export async function validateConfig(
   loaded: LoadedConfig,

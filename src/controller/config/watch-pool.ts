@@ -1,7 +1,8 @@
 /**
  * Shares watches and their stores by reference count, so a new configuration that watches the same resources, or fewer,
  * does not list them again. Aliases for the same objects share one stream, with separate stores if their index, ignored
- * fields or field selector differ. Each watch has a `watcher` actor that runs until the watch is released.
+ * fields or field selector differ. Each watch has a `watcher` actor that runs until the watch is released. An alias is
+ * a key of `spec.watchedResources`.
  */
 import { exhaustMap, Subject } from "rxjs";
 import { createActor, fromCallback } from "xstate";
@@ -157,7 +158,8 @@ function openWatch(
   const [first] = requests.values();
   const { alias, apiVersion, resource, namespace, namespaces, windowMs } = first!;
   const target = { apiVersion, resource, ...(namespace !== undefined && { namespace }) };
-  // Published objects must not come back as input: a template that copies every Secret would never stop.
+  // Exclude the objects in which the controller publishes its output. Otherwise a template that copies every Secret
+  // would trigger renders forever.
   const labelSelector = [first!.labelSelector, `!${CFG_LABEL}`].filter((part) => part !== "").join(",");
   const failedReads = new Subject<void>();
   const createStore = (request: WatchRequest): ObjectStore => {
@@ -177,7 +179,7 @@ function openWatch(
   let stores = [...byKey.values()];
   let count = 0;
   const named = new Set<string>();
-  /** STREAM.DIRTY was sent, and the watcher has not yet taken the changes. */
+  /** True while the `watcher` actor has been told of changes (STREAM.DIRTY) and has not collected them yet. */
   let isDirtyReported = false;
   let isSynced = false;
   let fault: Error | undefined;
@@ -261,7 +263,8 @@ function openWatch(
           throw error;
         },
       });
-    // A failed on-demand read fails its render, and no watch event may follow to trigger another.
+    // Trigger another render after a failed read of an on-demand object. The read failed its render, and no watch event
+    // may follow.
     const retries = failedReads.pipe(exhaustMap(() => sleep(clock, READ_RETRY_MS)));
     subscription.add(retries.subscribe({ next: () => changed(1), error: () => changed(1) }));
     return () => {

@@ -1,4 +1,7 @@
-/** Builds the apply request that takes a pod from its known state to a plan. It does no I/O. */
+/**
+ * Builds the apply request, which tells a pod's agent how to get from its known state to a plan. A plan is the output
+ * of one render: haproxy.cfg, its other files and a description of its backends. This module does no I/O.
+ */
 import { API_VERSION, IDENTITY_VERSION, LIMITS, PLAN_SCHEMA_VERSION, SMALL_SET_LIMITS } from "../../agent/api.ts";
 import type { AgentState, ApplyResult, Manifest, ManifestFile, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -40,7 +43,7 @@ export interface PodState {
   readonly haproxyVersion: string;
   readonly agentOps: AgentState["agent_ops"];
   readonly features: readonly string[];
-  /** Set if the agent's version cannot apply deltas, with the reason. */
+  /** Set if the agent's version needs the full file set each time, with the reason. */
   readonly skew: string | undefined;
   /** File digests by path, from the last state read. Undefined once an apply has changed the files. */
   readonly files: Readonly<Record<string, { readonly digest: string }>> | undefined;
@@ -219,7 +222,9 @@ export function deltaDelivery(
   };
 }
 
-/** @throws ControllerError if the pod's agent would reject the request for its size. The pod keeps its current files. */
+/**
+ * @throws ControllerError if the pod's agent would reject the request for its size. The pod keeps its current files.
+ */
 export function assertWithinLimits({ manifest, parts }: Delivery, pod: PodState): void {
   const isCurrent = pod.features.includes("large_sets");
   const limits = isCurrent ? LIMITS : SMALL_SET_LIMITS;

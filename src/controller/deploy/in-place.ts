@@ -1,4 +1,7 @@
-/** Chooses the operations that a pod runs at once if it has to defer its reload. Pure. */
+/**
+ * Chooses the in-place operations: the runtime API changes that a pod makes at once if it has to defer its reload. It
+ * does no I/O.
+ */
 import { LIMITS } from "../../agent/api.ts";
 import {
   definitionsOf,
@@ -45,8 +48,8 @@ export const definitionsBetween = (ops: readonly Op[], before: RenderPlan, after
   );
 
 /**
- * After a failed operation, `workerOps` is "" until the reload. Changes still reach that worker, but its view counts as
- * assumed.
+ * Returns the operations and the worker states that can result. After a failed operation, `workerOps` is "" until the
+ * reload. That worker still gets changes, but its state is marked as assumed rather than known.
  */
 export function inPlaceChange({ plan, baseline, diff, options, workerOps, known }: InPlaceRequest): InPlaceChange {
   const isLarge = diff.reloads.some(({ rule }) => rule === "many-operations" || rule === "many-backends");

@@ -1,4 +1,9 @@
-/** Keeps a connection and the last reported state for each pod, and sends the requests of the `podApply` machine. */
+/**
+ * Keeps a connection and the last reported state for each pod, and sends the requests of the `podApply` machine. A plan
+ * is the output of one render: haproxy.cfg, its other files and a description of its backends. An apply is the request
+ * that brings a pod to a plan. The epoch is a number that increases with each change of leader. Agents reject requests
+ * with an older one.
+ */
 import type { PodRef } from "../../../machines/controller/events.ts";
 import type { AgentState, ApplyResult, Manifest, OwnReload, Token } from "../../agent/api.ts";
 import { ControllerError } from "../../common/errors.ts";
@@ -49,9 +54,9 @@ export interface ApplyRecord {
 export interface PodSessionsDeps {
   readonly connect: AgentConnect;
   readonly plans: PlanCache;
-  /** Epoch of the present term. */
+  /** The epoch of this replica's current leadership. */
   readonly epoch: () => number;
-  /** Number of the newest render of the term. */
+  /** The number of the newest render since this replica became leader. */
   readonly seq: () => number;
   readonly now: () => number;
   /** Called for every apply response, including promotions and reverts. */
@@ -88,8 +93,8 @@ export class PodSessions {
   readonly #deps: PodSessionsDeps;
   readonly #sessions = new Map<string, Session>();
   /**
-   * The last blob's buffer, free for reuse. Allocating one for each change would cause a full V8 heap mark every eighth
-   * change.
+   * The buffer of the last serialized plan, free for reuse. Allocating one for each change would cause a full V8 heap
+   * mark every eighth change.
    */
   #room: Buffer | undefined;
   /** The last epoch in which this process wrote to an agent. */
@@ -122,7 +127,7 @@ export class PodSessions {
   }
 
   /**
-   * Records that this term wrote to an agent outside these sessions, so that finding its epoch there is not mistaken
+   * Records that this leader wrote to an agent outside these sessions, so that finding its epoch there is not mistaken
    * for a second leader.
    */
   noteEpochUsed(): void {
@@ -186,7 +191,8 @@ export class PodSessions {
     if (session.state === undefined) return { kind: "moved" };
     const started = this.#deps.now();
     const { token } = session.state;
-    // Reuse the applied plan's token, so that the promotion does not invalidate an apply in flight.
+    // Reuse the epoch and render number of the applied plan, so that the agent does not reject an apply in flight as
+    // outdated.
     const isOurs = token.leader_epoch === this.#deps.epoch();
     const manifest = promotion(planId, session.state, isOurs ? token : this.#token(this.#deps.seq()));
     const answer = await session.port.apply(manifest, [], signal);
@@ -301,7 +307,9 @@ export class PodSessions {
     if (state !== undefined) this.#deps.plans.hold(`pod:${session.pod.id}`, state.applied);
   }
 
-  /** Whether another leader used this term's epoch. That happens when the Lease is deleted and its counter restarts. */
+  /**
+   * Whether another leader used this leader's epoch. That happens when the Lease is deleted and its counter restarts.
+   */
   #isTaken({ leader_epoch: epoch }: Token): boolean {
     return epoch === this.#deps.epoch() && this.#served !== epoch;
   }
@@ -346,7 +354,7 @@ export class PodSessions {
       this.#deps.plans.put(plan);
       return plan;
     } catch {
-      // A blob of another version or a damaged one: the pod gets the full set.
+      // The stored plan is damaged or has another format version, so the pod gets all files.
       return undefined;
     }
   }

@@ -1,4 +1,7 @@
-/** Restores the last accepted configuration on empty pods: from memory, or after a restart from the published HAProxyCfg. */
+/**
+ * Restores the last accepted configuration on empty pods: from memory, or after a restart from the published
+ * HAProxyCfg.
+ */
 import { fromPromise } from "xstate";
 import type { RetainedConfigEmitted } from "../../../machines/controller/events.ts";
 import { retainedConfigMachine, retainedConfigReads } from "../../../machines/controller/leader/retainedConfig.ts";
@@ -15,7 +18,10 @@ import type { ControllerServices } from "../services.ts";
 import { refusalOf } from "./apply-error.ts";
 import { fullDelivery, podStateOf } from "./apply-request.ts";
 
-/** The published files as a plan without declared structure, so the first regular deployment after it reloads. */
+/**
+ * Builds a plan from the files of the published HAProxyCfg. It has no description of its backends, so the first regular
+ * deployment after it reloads HAProxy.
+ */
 async function loadPublished({ ports, planChecker }: ControllerServices, signal: AbortSignal): Promise<RenderPlan> {
   const published = await readPublished(ports.kube, ports.namespace, ports.configName, signal);
   if (published === undefined) throw new ControllerError("no configuration has been accepted and published yet");
@@ -41,7 +47,10 @@ async function listAgents({ ports, source, iterations }: ControllerServices): Pr
   return candidates?.map(({ address }) => address) ?? [];
 }
 
-/** False when the pod has a configuration or is not up yet. The agent's fencing rejects this if a regular apply comes first. */
+/**
+ * Sends the retained configuration to an empty pod. Returns false if the pod has a configuration or is not up yet. The
+ * agent rejects the request if a regular deployment comes first.
+ */
 async function restorePod(
   { ports, term, sessions }: ControllerServices,
   address: string,

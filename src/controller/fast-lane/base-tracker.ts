@@ -1,8 +1,12 @@
-/** Tracks the newest plan of this term that the fast lane can build on, from bus events. */
+/**
+ * Tracks, from bus events, the newest plan that the fast lane can build on. A plan is the output of one render:
+ * haproxy.cfg, its other files and a description of its backends. The fast lane deploys endpoint and map changes on top
+ * of such a plan while other changes wait for validation.
+ */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
-/** A complete plan and its position in the order of releases. */
+/** A fully rendered plan, and its position in the order in which plans were released for deployment. */
 interface Released {
   readonly plan: RenderPlan;
   readonly position: number;
@@ -15,7 +19,7 @@ const newer = (a: Released | undefined, b: Released | undefined): Released | und
   (b?.position ?? -1) > (a?.position ?? -1) ? b : a;
 
 export class BaseTracker {
-  /** The plan that the scheduler got last, from the render gate or the fast lane. */
+  /** The plan that was last handed to the deployment scheduler, whether fully rendered or built by the fast lane. */
   scheduled = "";
   readonly #planOf: (planId: string) => RenderPlan | undefined;
   readonly #released = new WeakMap<RenderPlan, Released>();

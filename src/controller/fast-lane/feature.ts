@@ -1,4 +1,6 @@
-/** Runs the `fastLane` machine on the serving iteration. */
+/**
+ * Runs the `fastLane` state machine, which deploys endpoint and map changes while other changes wait for validation.
+ */
 import { fromPromise } from "xstate";
 import { fastLaneMachine, fastLaneReads } from "../../../machines/controller/leader/fastLane.ts";
 import { onBus } from "../runtime/component.ts";

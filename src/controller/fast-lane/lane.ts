@@ -1,4 +1,7 @@
-/** Builds a plan from a deployed one and those later changes that leave its structure alone. See docs/adr/0026-fast-lane.md. */
+/**
+ * Builds a plan (the output of a render) from a deployed one, plus those later object changes that alter only servers
+ * and map entries. Other changes have to wait for validation. See docs/adr/0026-fast-lane.md.
+ */
 import type { RenderPlan } from "../../plan/types.ts";
 import type { RenderContext, TransactionSource } from "../../render/types.ts";
 import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
@@ -14,8 +17,8 @@ export interface LaneOptions {
   /** Decides whether the plan that results from a change may be deployed. */
   readonly isDeployable: (plan: RenderPlan, signal: AbortSignal) => Promise<boolean>;
   /**
-   * Keys of the inputs that an earlier lane deployed. They are all tried in the first pass, so that none is rolled
-   * back.
+   * Keys of the changed objects that an earlier `Lane` deployed. They are all tried in the first pass, so that none is
+   * rolled back.
    */
   readonly deployed?: ReadonlySet<string> | undefined;
 }
@@ -51,7 +54,7 @@ export class Lane {
     for (const input of [...first, ...interleave(rest).slice(0, PASS_SIZE)]) {
       if (await this.#try(entriesOf(target, input.fallback), signal)) this.included.add(input.key);
       else {
-        // A new route that has to wait still claims its paths.
+        // A new route that has to wait gets a placeholder, so that no other route receives the requests for its paths.
         if (isClosed(input)) await this.#try(input.fallback, signal);
         this.#held.set(input.key, revisionOf(input));
       }
@@ -66,8 +69,8 @@ export class Lane {
     const { result, isolated } = transaction.outcome;
     const isData = result !== undefined && isolated.length === 0 && hasSameStructure(this.plan, result.plan);
     if (!isData || (result.plan.id !== this.plan.id && !(await isDeployable(result.plan, signal)))) {
-      // Continue from this trial. It is closer to the next one than the render service's state, which includes all
-      // changes.
+      // Let the next attempt build on this rejected render. It differs less from that attempt than the render service's
+      // state, which includes all changes.
       if (this.#source === this.options.service) this.#source = transaction;
       return false;
     }

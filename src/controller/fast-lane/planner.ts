@@ -1,4 +1,8 @@
-/** Chooses the plan to deploy while the render gate holds the newest one, or no render succeeds. */
+/**
+ * Chooses the plan to deploy while the newest one waits for `haproxy -c` or was rejected, or while renders fail. A plan
+ * is the output of one render: haproxy.cfg, its other files and a description of its backends. An expedited plan is one
+ * that this module builds from a deployed plan and later endpoint and map changes.
+ */
 import { LRUCache } from "lru-cache";
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { FastLaneResult } from "../../../machines/controller/leader/fastLane.ts";
@@ -26,8 +30,8 @@ export class FastLanePlanner {
   #target: { readonly snapshot: StoreSnapshot; readonly plan: RenderPlan | undefined } | undefined;
   #lane: Lane | undefined;
   /**
-   * Set after pods rejected an expedited plan. HAProxy then checks each change, until the render gate releases a plan
-   * again.
+   * Set after pods rejected an expedited plan. HAProxy then checks each change, until a regular plan is released for
+   * deployment again.
    */
   #isCareful = false;
 
@@ -59,7 +63,7 @@ export class FastLanePlanner {
     const [{ serving }, { base }, target] = [this.#deps.iterations, this.#tracker, this.#target];
     if (serving === undefined || target === undefined) return NOTHING;
     const { inputs, service } = serving;
-    // A plan of another configuration has no context here.
+    // The objects that a plan was rendered from are unknown if another configuration rendered it.
     const context = base && inputs.contextOf(base);
     if (base === undefined || context === undefined) return this.#expediteWhole(target.plan, inputs.validatedPlan);
     if (this.#lane?.options.base !== base) {

@@ -1,7 +1,10 @@
 import { backendDigest, fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 
-/** haproxy.cfg counts as data here, because its structure is compared through the structure and backend trees. */
+/**
+ * Whether a change of this file can be ignored here. That includes haproxy.cfg, whose sections and backends are
+ * compared separately.
+ */
 const isData = (file: PlanFile | undefined): boolean => file?.kind === "map" || file?.kind === "config";
 
 /** The plans differ only in map entries and in the servers of backends that both have. */

@@ -1,6 +1,6 @@
 /**
- * Validates a plan by checking only the parts that changed. See
- * docs/adr/0024-check-changes-on-a-reduced-configuration.md.
+ * Validates a plan (the output of a render) with a reduced check, which runs `haproxy -c` on only the parts that differ
+ * from a baseline plan. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
 import { LRUCache } from "lru-cache";
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
@@ -55,7 +55,10 @@ export class ChangeChecker {
     return verdict;
   }
 
-  /** A fault that the plan shares with the baseline goes unnoticed, unless it is in a shared section. */
+  /**
+   * Checks the difference from a baseline plan. An error that both plans have goes unnoticed, unless it is in a section
+   * that is always checked, such as `global` or a frontend.
+   */
   async checkDifference(
     plan: RenderPlan,
     comparison: Comparison,
@@ -74,8 +77,8 @@ export class ChangeChecker {
   }
 
   /**
-   * Falls back to full checks if a reduced check misses the render gate's last failure. A search could never find its
-   * cause otherwise.
+   * Switches to full checks if a reduced check accepts the plan that last failed a full check. Otherwise the search for
+   * the object that caused the failure could never find it.
    */
   async #confirmRejection(run: CheckFiles, signal: AbortSignal): Promise<void> {
     const plan = this.#rejected;

@@ -1,4 +1,7 @@
-/** Runs HAProxy's check at most once for each plan, and remembers the verdicts. */
+/**
+ * Runs HAProxy's check at most once for each plan, and remembers the verdicts. A plan is the output of one render:
+ * haproxy.cfg, its other files and a description of its backends.
+ */
 import type { CheckVerdict } from "../../../machines/controller/leader/renderGate.ts";
 import { ControllerError } from "../../common/errors.ts";
 import type { RenderPlan } from "../../plan/types.ts";
@@ -53,8 +56,8 @@ export class PlanChecker {
   }
 
   /**
-   * Checks the whole plan, one plan at a time. The plan must be in the cache and is pinned there, because a check may
-   * outlast many renders and the receivers of its result need the plan.
+   * Checks the whole plan, one plan at a time. The plan must be in the cache and is protected from eviction, because a
+   * check may outlast many renders and the receivers of its result need the plan.
    */
   async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     this.#asked += 1;

@@ -1,4 +1,9 @@
-/** Decides which response of each HTTP source an iteration renders. See docs/adr/0016-accept-http-content-beside-reconciliation.md. */
+/**
+ * Decides which response of each HTTP source a configuration renders. A source is a URL that templates fetch, together
+ * with its credentials. Its newest response is a candidate until a trial render with it passes validation; then it is
+ * promoted to accepted content. An object is quarantined while its newest revision is kept out of renders because it
+ * breaks the configuration. See docs/adr/0016-accept-http-content-beside-reconciliation.md.
+ */
 import type { Contents, ContentStore } from "../../httpcontent/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 import type { HttpRequest, RenderEffects, RenderResult, RenderTransaction } from "../../render/index.ts";
@@ -42,7 +47,10 @@ export class AcceptedContent {
   readonly rejections = new Map<string, Rejection>();
   readonly #deps: AcceptedContentDeps;
   readonly #rendered = new WeakMap<RenderPlan, Contents>();
-  /** The content of the last reconcile render that passed its check. */
+  /**
+   * Preloading takes several rounds, because a template stops at the first missing source that it fetches as
+   * `critical`, and content can name further URLs.
+   */
   #confirmed: Contents | undefined;
   #reads: RenderEffects["externalReads"] | undefined;
   /** The result of `#openRequests()` at the last promotion. */
@@ -102,7 +110,8 @@ export class AcceptedContent {
       await sources.waitFor(recent, AbortSignal.any([signal, deadline]));
       const critical = needed.filter((request) => request.critical);
       if (transaction.outcome.result === undefined) await sources.waitFor([...sourcesOf(critical)], signal);
-      // Nothing valid exists to compare these with; the configuration's own check validates them.
+      // Accept the first content of required sources without a trial, because no valid render exists to compare with.
+      // The configuration's own check validates it.
       this.#accept(this.#candidates(critical));
       if (this.store.accepted === before) await this.promote(signal);
       if (this.store.accepted === before && critical.length === 0) this.#accept(this.#candidates(needed));
@@ -110,7 +119,10 @@ export class AcceptedContent {
     }
   }
 
-  /** Accepts the candidates that are valid, and drops requests that nothing makes any more. Throws when a check cannot run. */
+  /**
+   * Accepts the candidates that are valid, and drops requests that nothing makes any more. Throws when a check cannot
+   * run.
+   */
   async promote(signal: AbortSignal): Promise<void> {
     const { inputs, sources, observed } = this.#deps;
     const open = this.#openRequests();
@@ -120,8 +132,8 @@ export class AcceptedContent {
     const trials = new ContentTrials(this.#deps, this.store, signal);
     const baseline = await trials.render(this.store.accepted);
     const read = readBy(baseline);
-    // The baseline does not read these candidates. Only a quarantined object or another candidate can need them, so
-    // include them in every trial.
+    // The render with the accepted content does not read these candidates. Only a quarantined object or another
+    // candidate can need them, so include them in every trial.
     const unread = pick(candidates, (source) => !read.has(source));
     const hasNewUnread = [...due].some((source) => !read.has(source));
 
@@ -136,7 +148,8 @@ export class AcceptedContent {
       if (tried.size === 0) return;
       const message = await trials.findProblem(transaction);
       if (message === undefined) return this.#accept(tried);
-      // A bad object is not the content's fault. Quarantining it makes another promotion due.
+      // If the render fails without the candidates too, an object is to blame. They are tried again once it is
+      // quarantined.
       if ((await trials.findProblem(baseline)) !== undefined) return;
       if (group.size > 1) {
         await attempt(new Map([...group].slice(0, group.size >> 1)));
@@ -153,7 +166,7 @@ export class AcceptedContent {
       for (const rejection of inputs.quarantine.list())
         await attempt(new Map(), inputs.quarantine.apply(observed(), [rejection]));
     this.#decided = open;
-    // A failed render may have stopped before its requests.
+    // Keep all requests after a failed render, which may have stopped before it made them.
     if (baseline.outcome.result === undefined) return;
     const unused = [...open.keys()].filter(({ key, source }) => due.has(source) && !trials.requested.has(key));
     this.store.drop(
@@ -166,7 +179,7 @@ export class AcceptedContent {
 
   /**
    * Reverts to the last confirmed content if newer content makes the render invalid. Objects can change between a trial
-   * and the deployment; if the two fail together, no object is blamed.
+   * and the deployment; if an object and the content fail only in combination, no object is blamed.
    */
   async revoke(signal: AbortSignal): Promise<void> {
     const [confirmed, { accepted }] = [this.#confirmed, this.store];

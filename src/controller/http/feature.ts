@@ -1,4 +1,4 @@
-/** Wires the `httpContent` machine, and reports the state of each source. */
+/** Wires the `httpContent` state machine, and reports the state of each URL that templates fetch. */
 import { fromCallback, fromPromise } from "xstate";
 import { httpContentMachine, httpContentReads } from "../../../machines/controller/httpContent.ts";
 import { redactUrl } from "../../render/index.ts";

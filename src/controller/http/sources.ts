@@ -1,4 +1,7 @@
-/** The process's downloads, driven by the requests of every live iteration. */
+/**
+ * Downloads the URLs that templates fetch, for the active configuration and any that is being tested. A source is a URL
+ * that templates fetch, together with its credentials.
+ */
 import { EventEmitter, once } from "node:events";
 import { AllowList, ContentStore, download, Downloads } from "../../httpcontent/index.ts";
 
@@ -38,7 +41,7 @@ export class HttpSources extends EventEmitter<SourceEvents> {
     if (this.stores.delete(store) && store.requests.size > 0) this.notify();
   }
 
-  /** Deferred, because requests arrive from inside a running template. */
+  /** Emits `changed` in a microtask, because requests arrive from inside a running template. */
   notify(): void {
     if (this.#isNotifying) return;
     queueMicrotask(() => {
@@ -54,7 +57,7 @@ export class HttpSources extends EventEmitter<SourceEvents> {
     return latest !== undefined && latest.body.digest !== store.accepted.get(source)?.body.digest;
   }
 
-  /** See `Downloads.schedule`. */
+  /** Starts the downloads that are due. Returns the milliseconds until the next one, or Infinity. */
   schedule(serving: ContentStore | undefined): number {
     const used = new Set(serving?.used.values().map(({ source }) => source));
     return this.downloads.schedule(

@@ -1,4 +1,7 @@
-/** Uncommitted renders and checks of candidate content, all on the same objects. */
+/**
+ * Renders and validates newly fetched HTTP content without deploying it. All these trial renders use the same
+ * Kubernetes objects.
+ */
 import type { Contents, ContentStore } from "../../httpcontent/index.ts";
 import type {
   CheckPlan,

@@ -1,4 +1,9 @@
-/** Decides which revision of each watched object an iteration renders. See docs/concepts/isolation.md. */
+/**
+ * Decides which revision of each watched object (an input) a configuration renders. An object is quarantined while its
+ * newest revision is kept out of renders because it breaks the configuration. Renders then use an earlier revision or a
+ * placeholder, or omit it. The accepted inputs are the watched objects with these replacements. See
+ * docs/concepts/isolation.md.
+ */
 import type { RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import type { RenderContext, RenderOutcome, RenderService, TransactionSource } from "../../render/types.ts";
@@ -42,7 +47,10 @@ export class AcceptedInputs {
   /** The newest inputs that rendered. */
   #rendered: StoreSnapshot | undefined;
 
-  /** The last render in which the quarantined snippets failed. A retry builds on it, so only those whose inputs changed run again. */
+  /**
+   * The last render in which the quarantined snippets failed. A retry builds on it, so only those whose inputs changed
+   * run again.
+   */
   #failed: TransactionSource | undefined;
 
   constructor(deps: AcceptedInputsDeps) {
@@ -64,7 +72,7 @@ export class AcceptedInputs {
 
   /**
    * Takes over the previous configuration's quarantine and validated inputs, and returns those inputs. Objects of newly
-   * watched aliases count as unvalidated.
+   * watched resources count as unvalidated.
    */
   inherit(previous: AcceptedInputs): StoreSnapshot {
     const { catalog } = this;
@@ -74,7 +82,8 @@ export class AcceptedInputs {
       const [input] = rejection.input.fallback.flatMap((key) => catalog.input(key, observed, accepted) ?? []);
       if (input !== undefined) this.quarantine.set({ ...rejection, input }, observed);
     }
-    // Stores are not shared when their options differ, so the baseline is rebuilt on this iteration's stores.
+    // The two configurations may have different stores, so rebuild the validated inputs from this configuration's
+    // stores.
     const pending = new Set(previous.catalog.changes(accepted, previous.#validated).map(({ key }) => key));
     const current = this.quarantine.apply(observed);
     const isUnwatched = (alias: string): boolean => accepted.alias(alias) === undefined;
@@ -85,7 +94,10 @@ export class AcceptedInputs {
     return this.#validated;
   }
 
-  /** Takes over the quarantine of another process. An object that changed since is tried, and falls back to the recorded revision. */
+  /**
+   * Takes over the quarantine of another process. An object that changed since is tried, and falls back to the recorded
+   * revision.
+   */
   restore(records: readonly QuarantineRecord[]): void {
     const { snapshot: observed } = this.#observe();
     // The previous leader may have deployed a fix that this replica has not retried yet.
@@ -101,8 +113,8 @@ export class AcceptedInputs {
   }
 
   /**
-   * Renders and commits. An object with a failing snippet is quarantined as a whole: its other snippets must not deploy a route
-   * without the policy that the failing one adds. The outcome therefore has no isolated faults.
+   * Renders and commits. An object with a failing snippet is quarantined as a whole: its other snippets must not deploy
+   * a route without the policy that the failing one adds. The outcome therefore reports no per-object snippet errors.
    */
   async render(signal: AbortSignal): Promise<RenderOutcome> {
     const { catalog, service, check } = this.#deps;
@@ -148,7 +160,8 @@ export class AcceptedInputs {
     if (this.quarantine.size > 0) await this.#deps.beforeSearch?.(signal);
     const scope = this.#scope(signal);
     const { revision } = this.quarantine;
-    // A sweep reruns every failed snippet, because one may only have timed out on an overloaded host.
+    // With `all`, rerun every failed snippet even if its inputs are unchanged, because one may only have timed out on
+    // an overloaded node.
     this.#failed = await retrySnippetFailures(this.#scope(signal, all ? undefined : this.#failed));
     // Deploy the released objects first. Their render triggers the next retry.
     if (this.quarantine.revision !== revision && !all) return;
@@ -168,7 +181,8 @@ export class AcceptedInputs {
     // Newer inputs passed meanwhile. Quarantining now would replace a fix with an older revision.
     if ((this.#validated?.revision ?? 0) > snapshot.revision) return undefined;
     if (failure !== undefined) {
-      // The failure may come from a retained revision, so try the observed objects without any quarantine.
+      // The failure may come from an earlier revision that replaces a quarantined one, so try the objects as they are
+      // in the cluster.
       if (this.quarantine.size === 0 || (await trials.validate(observed)) !== undefined) return failure;
       for (const { input } of this.quarantine.list()) this.quarantine.release(input.key);
       return undefined;

@@ -1,4 +1,7 @@
-/** Finds the objects that caused HAProxy's alerts, without running further checks. */
+/**
+ * Finds the objects that caused HAProxy's alerts, without running further checks. An input is one watched Kubernetes
+ * object. A plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
+ */
 import { findLocations, type Location, splitDiagnostics } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { Attribution, RenderTransaction } from "../../render/types.ts";
@@ -13,7 +16,9 @@ export interface Rejection {
   readonly input: Input;
   readonly reason: Failure["reason"] | "TemplateFailed";
   readonly message: string;
-  /** Objects whose change may make it valid: those it read, and those it conflicts with. */
+  /**
+   * Objects whose change may make the rejected object valid: those that its snippets read, and those it conflicts with.
+   */
   readonly related: readonly ObjectKey[];
 }
 
@@ -35,7 +40,7 @@ const sourcesOf = (origins: readonly Attribution[]): ObjectKey[] => origins.flat
 const isKeyMaterial = ({ file, line }: Location): boolean =>
   file.kind === "cert" || file.kind === "ca" || (file.kind === "general" && file.secret && line === undefined);
 
-/** Returns the suspects for each alert. The caller must confirm them with a trial that excludes them. */
+/** Returns the suspected objects for each alert. The caller must confirm them by validating a render without them. */
 export async function attribute(
   { reason, message, transaction }: Failure,
   scope: AttributionScope,
@@ -43,8 +48,8 @@ export async function attribute(
   const plan = transaction.outcome.result?.plan;
   if (plan === undefined) return [];
   const found = new Map<string, Rejection>();
-  // Search for each word and file only once: it costs a pass over the output, and a bad root template can cause
-  // thousands of alerts.
+  // Search for each word and file only once: it costs a pass over the output, and a mistake in the main template can
+  // cause thousands of alerts.
   const seenWords = new Set<string>();
   const seenFiles = new Set<PlanFile>();
   for (const alert of splitDiagnostics(message)) {
@@ -89,7 +94,7 @@ function findQuoted(
   const found = [];
   for (const location of findWord(transaction.outcome.result!.plan, word)) {
     const origins = locateLines([location], transaction);
-    // A word that a root template writes, such as the name of a frontend, says nothing about an object.
+    // A word that no per-object snippet wrote, such as the name of a frontend, says nothing about an object.
     if (sourcesOf(origins).length === 0) return [];
     const author = findAuthor(alert, [location], origins, scope);
     if (author !== undefined && containsWord(author.object, word)) found.push({ author, origins });
@@ -98,9 +103,12 @@ function findQuoted(
 }
 
 /**
- * A snippet can write text that another object published or that it read. The author is the object that contains most of the rejected
- * line, above all the words that HAProxy quotes; without such evidence it is the snippet's source. An unchanged route is a suspect if it
- * contains a quoted word: its text was not in the output until another object, such as a certificate or an endpoint, arrived.
+ * Finds the object to blame for a rejected line. A snippet runs for one object, but can write text that comes from
+ * others. The author is the object that contains most of the line, above all the words that HAProxy quotes. Without
+ * such evidence, it is the object that the snippet ran for.
+ *
+ * An unchanged route is a suspect too if it contains a quoted word, because its text may have reached the output only
+ * when another object, such as a certificate or an endpoint, arrived.
  */
 function findAuthor(
   alert: string,
@@ -171,7 +179,7 @@ async function findSupplier(
       : [all[await bisect(all.length, async (count) => hasFile(await renderWithout(all.slice(count))))]!];
   const size = sizeWithout(plan, file.path);
   let best: { input: Input; impact: number } | undefined;
-  // An earlier revision comes first, so that it wins a tie against absence.
+  // Try going back to an object's earlier revision before leaving the object out, so that the former wins a tie.
   for (const input of [...suspects.flatMap(({ key }) => changes.get(key) ?? []), ...suspects]) {
     const other = await renderWithout([input]);
     if (other === undefined || hasFile(other)) continue;

@@ -39,7 +39,10 @@ export function findWord(plan: RenderPlan, word: string): Location[] {
 const stringsOf = (value: unknown): string[] =>
   typeof value === "string" ? [value] : typeof value === "object" ? Object.values(value ?? {}).flatMap(stringsOf) : [];
 
-/** Whether the object has the body of the file's PEM blocks, as text or in base64. Templates may rewrap and reorder them. */
+/**
+ * Whether the object has the body of the file's PEM blocks, as text or in base64. Templates may rewrap and reorder
+ * them.
+ */
 export function holdsPem(object: KubeObject, file: PlanFile): boolean {
   const lines = joinBlocks(file.blocks)
     .toString()

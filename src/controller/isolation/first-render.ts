@@ -1,4 +1,7 @@
-/** The first render of a configuration, which has to tell a bad configuration from bad objects. */
+/**
+ * The first render of a configuration, which has to tell a bad configuration from bad objects. An object is quarantined
+ * while its newest revision is kept out of renders because it breaks the configuration.
+ */
 import type { RefusalReason } from "../../../machines/controller/events.ts";
 import { annotateAlerts } from "../../plan/index.ts";
 import type { RenderPlan } from "../../plan/types.ts";
@@ -19,7 +22,7 @@ export interface FirstRenderOptions {
   readonly wasRejected: boolean;
   /** A controller has already served this generation, so any number of failures is the objects' fault. */
   readonly wasValidated?: boolean;
-  /** The quarantine of the last leader; used at a cold start. */
+  /** The objects that the last leader had quarantined. Used only when this process has no active configuration yet. */
   readonly records?: readonly QuarantineRecord[];
   readonly check: CheckPlan;
 }

@@ -1,19 +1,17 @@
 /**
  * Keeps the revisions of each object since its last validated one. Deployment runs ahead of validation, so a bad edit
  * must fall back to the revision right before it. The last validated one may lack a protection, such as authentication,
- * that is already deployed.
+ * that is already deployed. The closed form of an object is a placeholder that keeps its hosts and paths reserved but
+ * serves no traffic.
  */
 import type { KubeObject, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { entriesOf, type Input, type InputCatalog, isRetained } from "./inputs.ts";
 import type { Quarantine } from "./quarantine.ts";
 
-/** One revision of an object, with an entry for each alias that watches it. */
+/** One revision of an object, with an entry for each `watchedResources` entry that watches it. */
 type Revision = readonly OverlayEntry[];
 
-/**
- * After more bad revisions in a row than this, the object is served in its closed form: it keeps its claims but gets no
- * traffic.
- */
+/** After more bad revisions in a row than this, the object falls back to its closed form. */
 const MAX_REVISIONS = 8;
 
 const objectOf = (revision: Revision): KubeObject | undefined => revision.find(({ object }) => object)?.object;
@@ -40,7 +38,8 @@ export class RevisionHistory {
       const [was, is] = [objectOf(previous), objectOf(current)];
       if (was === undefined || is === undefined || was.metadata.uid !== is.metadata.uid) this.#revisions.delete(key);
       else if (was !== is) {
-        // The revisions that came during a quarantine were never served.
+        // Revisions that arrived while the object was rejected were never served, so none of them may become a
+        // fallback.
         const rejected = quarantine.get(key)?.input;
         const served = rejected && (isRetained(rejected) ? [rejected.fallback] : []);
         this.#revisions.set(

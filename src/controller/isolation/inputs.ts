@@ -1,4 +1,8 @@
-/** Watched objects as isolation sees them: one object is one input, however many aliases hold it. */
+/**
+ * Describes the watched objects that can be excluded from a render because they break the configuration. One object is
+ * one input, however many aliases (keys of `spec.watchedResources`) hold it. The closed form of an object is a
+ * placeholder that keeps its hosts and paths reserved but serves no traffic.
+ */
 import { closedFormOf, isClosedForm, originalOf } from "../../stores/index.ts";
 import type { KubeObject, ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 
@@ -15,7 +19,7 @@ export interface Input {
 export interface InputPolicy {
   /** Aliases whose earlier revisions are never served. */
   readonly failClosed: ReadonlySet<string>;
-  /** Aliases whose rejected objects are rendered in a closed form, which keeps their claims but serves no traffic. */
+  /** Aliases whose rejected objects are rendered in their closed form. */
   readonly closable: ReadonlySet<string>;
 }
 
@@ -72,7 +76,7 @@ export class InputCatalog {
     return this.keysOf(at).some(({ alias }) => this.#policy.failClosed.has(alias));
   }
 
-  /** The entries of a revision without those that must not be retained. */
+  /** Blanks the entries of an earlier revision for the aliases that must never serve one. */
   retainable(entries: readonly OverlayEntry[]): OverlayEntry[] {
     return entries.map((entry) => (this.#policy.failClosed.has(entry.alias) ? { ...entry, object: undefined } : entry));
   }

@@ -1,4 +1,7 @@
-/** Runs the `isolator` machine on the serving iteration, and reports its quarantine as faults, Events and a debug variable. */
+/**
+ * Runs the `isolator` state machine on the active configuration. It quarantines objects that break the configuration,
+ * which keeps their newest revision out of renders. They are reported as faults, Events and a debug variable.
+ */
 import { fromPromise } from "xstate";
 import { isolatorMachine, isolatorReads } from "../../../machines/controller/isolator.ts";
 import type { IsolationReport } from "../../../machines/controller/isolator.ts";
@@ -82,8 +85,8 @@ export function isolatorFeature(services: ControllerServices): Feature {
       isolate: fromPromise(({ signal }) => run((inputs) => inputs.isolate(signal))),
       retry: fromPromise<IsolationReport, { all: boolean }>(({ input, signal }) =>
         run(async (inputs) => {
-          // A standby replica has no render gate. It validates on each sweep, so that its last accepted revisions are
-          // recent at a failover.
+          // A standby replica does not validate its renders. Validate at each periodic retry instead, so that it knows
+          // recent valid revisions at a failover.
           if (input.all && actors.state("coordinator") === undefined) await inputs.isolate(signal);
           await inputs.retry(input.all, signal);
         }),

@@ -1,4 +1,7 @@
-/** Reads from a configuration how the objects of each alias are quarantined. */
+/**
+ * Reads from a configuration what replaces a rejected object of each watched resource: an earlier revision, a
+ * placeholder or nothing.
+ */
 import { type HAProxyTemplateConfigSpec, watchSpecs } from "../../config/index.ts";
 import { InputCatalog } from "./inputs.ts";
 
@@ -7,7 +10,8 @@ export function createCatalog(spec: HAProxyTemplateConfigSpec): InputCatalog {
   const resources = watches.map(
     ({ alias, target }) => [alias, target.apiVersion.replace(/[^/]*$/, target.resource)] as const,
   );
-  // An on-demand store holds only stubs. It has no earlier content to retain, and none to build a closed form from.
+  // An on-demand store holds only the metadata and indexed fields of objects, so it can supply neither an earlier
+  // revision nor a placeholder.
   const onDemand = watches.filter((watch) => watch.onDemand === true).map(({ alias }) => alias);
   const declared = watches.map(({ alias }) => alias).filter((alias) => spec.watchedResources?.[alias]?.failClosed);
   const closable = Object.values(spec.templateSnippets ?? {})

@@ -1,4 +1,7 @@
-/** Keeps the leader's quarantine in one Secret. See docs/adr/0025-rejected-objects-fail-closed.md. */
+/**
+ * Keeps the leader's quarantine in one Secret: the rejected objects, and the earlier revisions that are served in their
+ * place. See docs/adr/0025-rejected-objects-fail-closed.md.
+ */
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import { API_VERSION, CONFIG_KIND } from "../../config/index.ts";
@@ -45,7 +48,10 @@ export class QuarantineStore {
     this.#name = `${ports.configName.slice(0, 240)}-quarantine`;
   }
 
-  /** Identifies a configuration together with the programs that validated it: an upgrade of either can break valid objects. */
+  /**
+   * Identifies a configuration together with the programs that validated it: an upgrade of either can break valid
+   * objects.
+   */
   markOf(configVersion: string): string {
     return sha256(`${this.#ports.version ?? ""} ${this.#ports.haproxyVersion} ${configVersion}`);
   }

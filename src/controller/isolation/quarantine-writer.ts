@@ -1,4 +1,7 @@
-/** Runs the `quarantineWriter` machine on the serving iteration. */
+/**
+ * Runs the `quarantineWriter` state machine, which saves the active configuration's rejected objects for the next
+ * leader.
+ */
 import { fromPromise } from "xstate";
 import {
   quarantineWriterMachine,

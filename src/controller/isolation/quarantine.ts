@@ -1,4 +1,8 @@
-/** The rejected inputs of one iteration: an overlay that turns the observed objects into the accepted ones. */
+/**
+ * The watched objects (inputs) that one configuration has rejected. Applying the quarantine to the objects observed in
+ * the cluster yields the accepted inputs, in which each rejected one is replaced or left out. The closed form of an
+ * object is a placeholder that keeps its hosts and paths reserved but serves no traffic.
+ */
 import type { KubeObject, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
 import { exclude, findObject, type InputCatalog, isRetained } from "./inputs.ts";

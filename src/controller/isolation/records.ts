@@ -1,4 +1,4 @@
-/** Serializes quarantine entries, so that another controller process can restore them. */
+/** Serializes rejected objects and their replacements, so that another controller process can restore them. */
 import { canonicalJson, sha256 } from "../../plan/index.ts";
 import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
@@ -10,15 +10,15 @@ export interface QuarantineRecord extends Pick<Rejection, "reason" | "message" |
   readonly uid: string;
   readonly isDeletion: boolean;
   readonly isClosed: boolean;
-  /** The retained revision, by alias. */
+  /** The earlier revision that is served in place of the rejected one, by `watchedResources` key. */
   readonly retained: Readonly<Record<string, KubeObject>>;
   /** A digest of the object and its related objects at the time of the rejection. */
   readonly digest: string;
 }
 
 /**
- * Returns the content to digest. It omits the resourceVersion, which can differ between replicas, except for an
- * on-demand stub, which has no content.
+ * Returns the content to digest. It omits the resourceVersion, which can differ between replicas, except for an object
+ * of an on-demand store, whose content is not in memory.
  */
 function contentOf(object: KubeObject | undefined): unknown {
   if (object === undefined) return null;

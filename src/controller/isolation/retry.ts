@@ -1,4 +1,7 @@
-/** Tries quarantined inputs again, and releases those that are valid now. */
+/**
+ * Tries quarantined objects again, and releases those that are valid now. An object is quarantined while its newest
+ * revision is kept out of renders because it breaks the configuration.
+ */
 import type { RenderTransaction } from "../../render/types.ts";
 import type { StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
@@ -18,7 +21,8 @@ export interface RetryScope {
 
 /**
  * Retries the objects that were quarantined for a failing snippet. A snippet error names its object, so one render
- * decides them all; the render gate checks the released ones later. Returns that render if a snippet still fails.
+ * decides them all; `haproxy -c` checks the released ones later, with the regular render. Returns that render if a
+ * snippet still fails.
  */
 export async function retrySnippetFailures({
   catalog,
@@ -46,8 +50,8 @@ export async function retrySnippetFailures({
 }
 
 /**
- * Retries the rejections together, then one by one. The accepted inputs must be valid, or another object's error would
- * be blamed on these.
+ * Retries the rejections together, then one by one. The remaining objects must be valid, or another object's error
+ * would be blamed on these.
  */
 export async function retryRejections(due: readonly Rejection[], scope: RetryScope): Promise<void> {
   const { quarantine, trials, observed } = scope;
@@ -64,7 +68,10 @@ export async function retryRejections(due: readonly Rejection[], scope: RetrySco
   }
 }
 
-/** A new error may be another object's fault, such as a bad certificate that nothing used while the route was quarantined. */
+/**
+ * Searches again for the cause when a retried object fails with a new error. It may be another object's fault, such as
+ * a bad certificate that nothing used while the route was quarantined.
+ */
 async function attributeAgain(rejection: Rejection, { reason, message }: Failure, scope: RetryScope): Promise<void> {
   const { quarantine, observed } = scope;
   const { key } = rejection.input;

@@ -1,4 +1,7 @@
-/** Finds a small set of inputs without which the rest renders and passes HAProxy's check. */
+/**
+ * Finds a small set of inputs without which the rest renders and passes HAProxy's check. An input is one watched
+ * Kubernetes object. Excluding it replaces it with an earlier revision or a placeholder, or leaves it out.
+ */
 import type { ObjectKey, OverlayEntry, StoreSnapshot } from "../../stores/types.ts";
 import { attribute } from "./attribution.ts";
 import type { Rejection } from "./attribution.ts";
@@ -13,7 +16,7 @@ export interface SearchOptions {
   readonly trials: Trials;
   readonly history: RevisionHistory;
   readonly observed: StoreSnapshot;
-  /** The inputs to validate: `observed` with the quarantine applied. */
+  /** The inputs to validate: `observed`, with the objects that are already rejected excluded. */
   readonly snapshot: StoreSnapshot;
   /** Inputs that are known to be valid; undefined at a cold start. */
   readonly baseline: StoreSnapshot | undefined;
@@ -52,13 +55,15 @@ export async function search(options: SearchOptions): Promise<SearchResult> {
     for (const suspect of suspects) {
       const input = history.stepDown(suspect.input, current);
       const reads = input.fallback.flatMap((key) => failure?.transaction.readsOf(key) ?? []);
-      // The first message is about the observed revision, which is the one that its owner can fix.
+      // Keep an object's first message. It is about the revision in the cluster, which is the one that its owner can
+      // fix.
       const { reason, message } = found.get(input.key) ?? suspect;
       found.set(input.key, { input, reason, message, related: [...suspect.related, ...reads] });
     }
     if (suspects.length === 0 || isExcessive([...found.values()])) return { rejections: [], failure: first };
   }
-  // One bad line can cause alerts on its neighbours, and a bisection can cut an object off from one that it needs.
+  // Take back the exclusions that prove unnecessary. One bad line can cause alerts on its neighbours, and a bisection
+  // can separate an object from one that it needs.
   if (found.size <= MAX_CONFIRMED) {
     for (const key of found.keys())
       if (found.size > 1 && (await trials.validate(without(key))) === undefined) found.delete(key);
@@ -70,7 +75,8 @@ async function findSuspects(
   failure: Failure,
   { catalog, trials, observed, snapshot, baseline }: SearchOptions,
 ): Promise<Rejection[]> {
-  // An object that the quarantine leaves out only looks deleted. Skip it, or its validated revision would come back.
+  // An object that is already excluded only looks deleted. Skip it, or undoing that deletion would bring back its last
+  // validated revision.
   const changes = catalog
     .changes(snapshot, baseline)
     .filter(({ isDeletion, fallback }) => !isDeletion || findObject(observed, fallback) === undefined);
@@ -79,8 +85,8 @@ async function findSuspects(
   const located = await attribute(failure, { catalog, trials, snapshot, changes: byKey });
   if (located.length > 0) return located;
   const bisected = await bisectChanges(trials, snapshot, [...changes], failure);
-  // Excluding the changes does not always restore the baseline: fail-closed objects get no earlier revision, and new
-  // objects leave a closed form.
+  // Excluding the changes does not always restore the baseline: `failClosed` objects get no earlier revision, and new
+  // objects leave a placeholder.
   const isBaselineLost = changes.some((input) => isClosed(input) || catalog.failsClosed(input.fallback[0]!));
   if (bisected.length > 0 || !isBaselineLost) return bisected;
   const everything = catalog

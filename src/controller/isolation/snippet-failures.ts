@@ -1,4 +1,7 @@
-/** Decides what to quarantine when incremental snippets fail. No output of an earlier run is served: its inputs may be revoked. */
+/**
+ * Decides which objects to exclude from renders (quarantine) when snippets that run once per object fail. A snippet's
+ * earlier output is never served instead, because it may rest on access that has since been revoked.
+ */
 import type { IsolatedFault } from "../../render/types.ts";
 import type { ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import type { Rejection } from "./attribution.ts";
@@ -41,8 +44,8 @@ export async function blameSnippetFailures(
   const close = (fault: IsolatedFault): Rejection => reject(catalog.input(sourceOf(fault), snapshot)!, fault);
   const closable = faults.filter((fault) => catalog.isClosable(sourceOf(fault)));
   if (closable.length > 0) return closable.map(close);
-  // The failing object has no closed form, and others may depend on it. So quarantine the change that broke it, if
-  // there is one.
+  // The failing object cannot be replaced by a placeholder, and others may depend on it. So quarantine the change that
+  // broke it, if there is one.
   const fault = faults[0]!;
   const cause = await findCause(fault, scope);
   return [cause === undefined ? close(fault) : reject(history.stepDown(cause, snapshot), fault, [sourceOf(fault)])];

@@ -1,4 +1,6 @@
-/** Uncommitted renders and HAProxy checks of candidate inputs. */
+/**
+ * Renders sets of watched objects and checks the output with HAProxy, without deploying it. Each attempt is a trial.
+ */
 import type { RenderPlan } from "../../plan/types.ts";
 import { type CheckPlan, dryRun } from "../../render/index.ts";
 import type { RenderContext, RenderTransaction, TransactionSource } from "../../render/types.ts";

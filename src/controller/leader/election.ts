@@ -1,4 +1,7 @@
-/** Implements the `leaderElection` machine's actors: watching, acquiring, renewing and releasing the Lease. */
+/**
+ * Implements the `leaderElection` machine's actors: watching, acquiring, renewing and releasing the Lease. The epoch is
+ * a number that increases with each change of leader.
+ */
 import { fromCallback, fromPromise } from "xstate";
 import type { ElectionSettings } from "../../../machines/controller/events.ts";
 import { leaderElectionMachine, leaderElectionReads } from "../../../machines/controller/leaderElection.ts";

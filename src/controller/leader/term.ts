@@ -4,19 +4,19 @@ export interface TermRender {
   readonly seq: number;
   readonly planId: string;
   readonly effects: RenderEffects;
-  /** False when an object was left out, so that its effects may be missing. */
+  /** False if a rejected object was left out of the render, so that its status patches and resources may be missing. */
   readonly isComplete: boolean;
 }
 
 /**
  * The current leadership term: its epoch, the number of its newest render, and the highest epoch seen on any agent or
- * Lease.
+ * Lease. The epoch is a number that increases with each change of leader.
  */
 export class Term {
   highestSeen = 0;
   epoch = 0;
   seq = 0;
-  /** Whether this term has restored the previous leader's quarantine. */
+  /** Whether this leader has loaded the previous leader's list of rejected objects. */
   isRestored = false;
   lastRender: TermRender | undefined;
 

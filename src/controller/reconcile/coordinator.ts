@@ -14,7 +14,10 @@ import type { Log } from "../ports.ts";
 import type { FaultReporter } from "../status/fault-reporter.ts";
 import type { Term } from "../leader/term.ts";
 
-/** Endpoint changes wait for the stored quarantine at most this long. */
+/**
+ * The timeout for reading the previous leader's rejected objects. The first render, with any endpoint changes, waits
+ * for it.
+ */
 const RESTORE_MS = 2_000;
 
 export interface CoordinatorDeps {
@@ -27,7 +30,10 @@ export interface CoordinatorDeps {
   readonly log: Log;
 }
 
-/** A standby may have started after an object broke, and then lacks the revision that the previous leader served. */
+/**
+ * Loads the objects that the previous leader rejected, with the earlier revisions that it served instead. This replica
+ * lacks such a revision if it started after the object broke.
+ */
 async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Promise<void> {
   try {
     const { records } = await deps.quarantineStore.read(AbortSignal.any([signal, AbortSignal.timeout(RESTORE_MS)]));
@@ -50,7 +56,8 @@ export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal):
     return { kind: "failed", iteration: count, message: problems.map((problem) => problem.text).join("\n") };
   }
   const { plan, cacheState, stats } = result;
-  // The render gate may release a plan before HAProxy's check, so the validators run before it learns of the plan.
+  // Run the validator sidecars before announcing the plan, because it may then be deployed before `haproxy -c` has
+  // finished.
   if (!serving.validators.isEmpty) {
     const verdict = await serving.validators.check(plan, signal).catch((error: unknown) => {
       if (error instanceof ValidatorError) return error;

@@ -1,4 +1,7 @@
-/** Supplies `currentConfig` and `currentFiles`: the published files at first, then this leader's own renders. */
+/**
+ * Supplies the template globals `currentConfig` and `currentFiles`, which describe the previous deployment: the
+ * published files at first, then this leader's own renders.
+ */
 import { KubeError, PublishError } from "../../common/errors.ts";
 import { assemblePlan, ChunkedTree, emptyTrees, fileDigest } from "../../plan/index.ts";
 import { readPublished } from "../../publish/index.ts";
@@ -78,7 +81,7 @@ export class DeployedStateTracker {
       );
       return deployedStateFromPlan(assemblePlan({ ...emptyTrees(), files }));
     } catch (error) {
-      // Only a new render can repair a damaged publication, so it must not block rendering.
+      // Only a new render can repair a damaged HAProxyCfg, so failing to read it must not block rendering.
       const permanent =
         error instanceof PublishError || (error instanceof KubeError && (error.status === 403 || error.status === 404));
       if (!permanent) throw error;

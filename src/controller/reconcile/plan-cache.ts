@@ -1,6 +1,7 @@
 /**
- * An LRU cache of plans by id, for pod baselines and pending deployments. Held plans are never evicted: a pod whose
- * baseline was lost in a burst of renders would need the full file set and a reload.
+ * An LRU cache of plans (render outputs) by id: those that pods run, and those about to be deployed. Held plans are
+ * never evicted, because a pod whose current plan was lost in a burst of renders would need the full file set and a
+ * reload.
  */
 import type { RenderPlan } from "../../plan/types.ts";
 

@@ -4,7 +4,7 @@ import type { AnyActorLogic, AnyStateMachine, CallbackActorLogic, EventObject, I
 import { supervisorMachine } from "../../../machines/controller/supervisor.ts";
 import type { Clock } from "../../kube/index.ts";
 
-/** `process` components run on every replica, `term` components only while it leads. */
+/** `process` components run on every replica, `term` components only while the replica is the leader. */
 export type Lifetime = "process" | "term";
 
 export interface Component {

@@ -51,7 +51,8 @@ export function noteEvent(state: ConditionState, event: BusEvent): ConditionStat
     case "ITERATION.ACCEPTED":
       return { generation: event.generation, config: PASSED, render: "", refusal: "" };
     case "RENDER.FAILED": {
-      // Each change renders again and repeats a rejection that was already attributed to the configuration.
+      // Keep blaming the configuration if a validator's rejection was already attributed to it. Every later render
+      // repeats that rejection.
       const isAttributed =
         event.cause === "validatorRejected" && state.render !== "" && state.renderCause === undefined;
       return { ...state, render: event.message, renderCause: isAttributed ? undefined : event.cause };

@@ -43,7 +43,7 @@ export class EventQueue {
 
   /**
    * Sets the active warnings of a source. Its earlier warnings that are missing get a Normal Event with
-   * `resolvedReason`.
+   * `resolvedReason`. A source is any name under which a caller groups its warnings.
    */
   state(source: string, warnings: readonly Warning[], resolvedReason = "Resolved"): void {
     const before = this.#standing.get(source);
@@ -77,8 +77,9 @@ export class EventQueue {
   }
 
   /**
-   * Discards the waiting Events, which the previous leader has written, and queues the active warnings, which it may
-   * not have. Set `keepNotes` if no other leader has seen the waiting notes.
+   * Call when this replica becomes leader. Discards the waiting Events, which the previous leader has written, and
+   * queues the active warnings, which it may not have written. Set `keepNotes` if no other leader has seen the waiting
+   * one-time Events.
    */
   beginTerm(keepNotes: boolean): void {
     this.#repeats.clear();

@@ -10,7 +10,10 @@ import type { ControllerServices } from "../services.ts";
 const FINAL: ReadonlySet<number> = new Set([403, 404, 422]);
 const statusOf = (error: unknown): number => (error as { status?: number }).status ?? 0;
 
-/** The machine pauses for a second after a full batch. Five repeats a second keep 18,000 warnings from expiring. */
+/**
+ * The `eventRecorder` state machine pauses for a second after a full batch. Events expire after an hour, so five
+ * repeats a second keep 18,000 warnings visible.
+ */
 const BATCH = 100;
 const REPEATS_PER_BATCH = 5;
 

@@ -1,4 +1,7 @@
-/** A queue that takes turns between namespaces, and within a namespace between objects. One object's items keep their order. */
+/**
+ * A queue that takes turns between namespaces, and within a namespace between objects. One object's items keep their
+ * order.
+ */
 
 export interface QueuePosition {
   readonly namespace: string;

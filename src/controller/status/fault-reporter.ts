@@ -1,4 +1,7 @@
-/** Derives faults, the Validated condition, Events and counters from the events on the bus. */
+/**
+ * Derives faults, the Validated condition, Events and counters from the events on the bus. A fault is an unresolved
+ * problem, listed at `/debug/vars/faults`. An apply is a request that updates one HAProxy pod.
+ */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import { INITIAL_CONDITION_STATE, noteEvent } from "./condition.ts";
 import type { ConditionState } from "./condition.ts";
@@ -168,7 +171,7 @@ export class FaultReporter {
         return this.eventQueue.state("contested", [], "LeadershipUndisputed");
       case "TERM.BEGAN":
         this.eventQueue.beginTerm(this.#deps.observedGeneration() !== this.#conditionState.generation);
-        // Resolve the write failures of the previous term, whose writers have stopped.
+        // Resolve the write failures from when this replica last led. Those writers have stopped.
         faults.state("publication", []);
         faults.state("unpublishable", []);
         faults.state("status", []);
@@ -247,10 +250,13 @@ export class FaultReporter {
     }
   }
 
-  /** Applies that found no HAProxy yet, by pod. The first success uses up the allowance. */
+  /**
+   * The number of applies that failed because HAProxy had not started yet, by pod. After a pod's first success, no
+   * further failure is excused.
+   */
   readonly #startupFailures = new Map<string, number>();
 
-  /** Counts a failure against the pod's startup allowance. False if it is a fault. */
+  /** Whether a failed apply is excused because the pod's HAProxy is still starting. Only a limited number are. */
   #excuseStartup(pod: string, message: string): boolean {
     const failures = this.#startupFailures.get(pod) ?? 0;
     if (failures >= STARTUP_APPLY_FAILURES || !message.includes("HAProxy is not running")) return false;

@@ -1,4 +1,7 @@
-/** Reports the warnings that renders raise on single objects as faults and Events. A render costs only the warnings it changed. */
+/**
+ * Reports the warnings that renders raise on single objects as faults and Events. Only the warnings that changed since
+ * the last render are processed.
+ */
 import type { EventSubject } from "../../kube/index.ts";
 import type { FaultRegistry } from "../../observe/index.ts";
 import type { EffectTable, TemplateEvent } from "../../render/types.ts";
@@ -10,7 +13,7 @@ export class ObjectWarnings {
   readonly #faults: FaultRegistry;
   readonly #queue: EventQueue;
   #table: EffectTable<TemplateEvent> | undefined;
-  /** The table's entries, by object. */
+  /** The `recordEvent` calls of the latest render, by object. */
   readonly #byObject = new Map<string, Map<string, TemplateEvent>>();
 
   constructor(faults: FaultRegistry, queue: EventQueue) {

@@ -1,4 +1,4 @@
-/** Tracks which plan is to be published, from bus events. */
+/** Tracks from bus events which rendered configuration is to be published as a HAProxyCfg. */
 import { compressionThresholdOf } from "../../config/index.ts";
 import { Publisher, type PublishUpdate } from "../../publish/index.ts";
 import type { Bus } from "../runtime/bus.ts";

@@ -11,9 +11,12 @@ export interface DeployedRender {
   /** `extraContext` of the active configuration. */
   readonly settings: Readonly<Record<string, unknown>>;
   readonly faults: readonly Fault[];
-  /** Changes its identity whenever the render's inputs change, because warnings can change while the plan does not. */
+  /**
+   * A new object whenever the watched objects change, because their warnings can change while the rendered files do
+   * not.
+   */
   readonly inputs: object | undefined;
-  /** Replays the render on a fork of its state. Undefined if it fails. */
+  /** Renders again on a copy of the render state, to get the Events and status patches. Undefined if that fails. */
   loadEffects(signal: AbortSignal): Promise<RenderEffects | undefined>;
 }
 

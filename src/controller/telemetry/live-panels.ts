@@ -43,7 +43,10 @@ export function livePanels({
   publishing,
   lastApplies,
 }: PanelSources): Panels {
-  /** The gate's state while this replica leads: open, closed, holding, pinned. */
+  /**
+   * The state of `haproxy -c` validation while this replica leads. `open`: renders are deployed before their check.
+   * `closed`: they must pass first. `holding`: the newest one was rejected. `pinned`: two in a row were.
+   */
   const gate = (): string => {
     const value = actors.state("renderGate");
     return typeof value === "object" && value !== null

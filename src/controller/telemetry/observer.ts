@@ -2,8 +2,8 @@
  * Feeds bus events to the event history, correlation, render traces, metrics, logs and the live page.
  *
  * Events on a change's path to the pods are only timestamped and queued. They are processed two event loop turns later,
- * so that telemetry never delays a deployment. Any other event, such as a fault or the end of a term, flushes the queue
- * and is processed at once, so that it is logged even if the process dies. Order is preserved.
+ * so that telemetry never delays a deployment. Any other event, such as a fault or a loss of leadership, flushes the
+ * queue and is processed at once, so that it is logged even if the process dies. Order is preserved.
  */
 import {
   ActorStates,
@@ -43,7 +43,7 @@ const ON_THE_WAY: ReadonlySet<string> = new Set([
   "RECONCILE.TRIGGERED",
   "PLAN.RENDERED",
   "PLAN.RELEASED",
-  // For an already checked plan, this event comes before the deployment.
+  // If HAProxy has checked the same output before, this event comes before the deployment.
   "PLAN.PASSED",
   "DEPLOYMENT.SCHEDULED",
 ]);
@@ -170,7 +170,8 @@ export class ControllerObserver {
     this.#atOnce(() => {
       this.traces.applied(note);
       this.metrics.applied(note);
-      // A no-op, such as a promotion, must not hide the last real apply.
+      // A request that changed nothing, such as one that only sets the rollback target, must not hide the last real
+      // update.
       if (note.mode === "noop" && this.lastApplies.has(note.pod)) return;
       this.lastApplies.set(note.pod, { mode: note.mode, ok: note.ok, tookMs: note.tookMs, at: this.#at.wall });
     });

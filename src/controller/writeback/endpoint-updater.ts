@@ -1,6 +1,6 @@
 /**
- * Keeps the `endpoints` of labelled EndpointSlices equal to the HAProxy pods. It works from its own watches and needs no render,
- * so traffic follows the pods while the configuration is invalid or a check is slow.
+ * Keeps the `endpoints` of labelled EndpointSlices equal to the HAProxy pods. It works from its own watches and needs
+ * no render, so traffic follows the pods while the configuration is invalid or a check is slow.
  */
 import { ignoreNotFound } from "../../kube/index.ts";
 import type { KubeClient } from "../../kube/types.ts";
@@ -80,7 +80,8 @@ export class EndpointUpdater {
       project: (slice) => ({ ...slice, metadata: { ...slice.metadata, managedFields: undefined } }),
       onChange: (slice) => this.#queueSlice(objectId(slice)),
       onSynced: () => this.#queueAll(),
-      // The resourceApplier watches the same objects and reports failures.
+      // Ignore watch failures here. The component that applies `k8sResources` watches the same objects and reports
+      // them.
       onHealth: () => {},
     });
     this.#slices.set(namespace, cache);

@@ -1,4 +1,7 @@
-/** Wires the `rolloutMonitor` and the three `writeBack` actors: `statusPatcher`, `resourceApplier` and `endpointUpdater`. */
+/**
+ * Wires the `rolloutMonitor` and the three `writeBack` actors: `statusPatcher`, `resourceApplier` and
+ * `endpointUpdater`.
+ */
 import { hash } from "node:crypto";
 import { writeBackMachine, writeBackReads } from "../../../machines/controller/leader/writeBack.ts";
 import type { WriteBackInput } from "../../../machines/controller/leader/writeBack.ts";
@@ -25,7 +28,7 @@ interface WriterContext {
   readonly onWrite: (key: string, action: "applied" | "removed") => void;
 }
 
-/** Fills a work queue during one leadership term. */
+/** Queues writes to Kubernetes objects while this replica is the leader. */
 interface Writer {
   readonly refresh: () => void;
   readonly start: () => void;
@@ -84,7 +87,7 @@ export function writeBackFeature(services: ControllerServices): Feature {
       inventory,
       now,
       isComplete: () => {
-        // Refresh first, because the actor receives bus events later than the render progress does.
+        // Refresh the desired objects first. The writer may not have received the bus event for the latest render yet.
         refresh();
         return isComplete();
       },

@@ -45,12 +45,13 @@ export function contains(whole: unknown, part: unknown): boolean {
 }
 
 /**
- * Whether applying `desired` would leave `live` unchanged. `owned` is the manager's FieldsV1 set at this position; an apply removes
- * owned fields that it omits. A value that the server normalizes counts as different, which costs one request and no change.
+ * Whether applying `desired` would leave `live` unchanged. `owned` is the manager's FieldsV1 set at this position; an
+ * apply removes owned fields that it omits. A value that the server normalizes counts as different, which costs one
+ * request and no change.
  */
 export function isApplied(desired: unknown, live: unknown, owned: unknown): boolean {
   const members = Object.entries(isObject(owned) ? owned : {}).filter(([key]) => key !== ".");
-  // Atomic, or owned by another manager.
+  // No owned subfields are listed, so the value is atomic or belongs to another manager. Compare it as a whole.
   if (members.length === 0) return sameJson(desired ?? null, live ?? null);
   if (isObject(desired)) {
     return (
@@ -70,7 +71,7 @@ function isItemApplied(desired: readonly unknown[], live: readonly unknown[], ke
   const identity: unknown = JSON.parse(key.slice(2));
   if (!isObject(identity)) return desired.includes(identity);
   const liveItem = live.find((item) => contains(item, identity));
-  // A key field that the template omits has its default.
+  // If the template omits one of the list's key fields, assume that the API server's default matches.
   return desired.some(
     (item) => isObject(item) && contains({ ...identity, ...item }, identity) && isApplied(item, liveItem, owned),
   );

@@ -1,4 +1,7 @@
-/** Keeps status lists for a while after their template has emptied them. The periods start again with each leader. */
+/**
+ * Keeps the entries of a status list for a grace period after the template has emptied the list. The periods start
+ * again with each leader.
+ */
 import { asList, getPath, withPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
 

@@ -1,4 +1,7 @@
-/** The kinds that this configuration has written to, kept in `status.writeBack`. A later leader looks there for objects to clean up. */
+/**
+ * Records the kinds that this configuration has written to, in `status.writeBack`. A later leader looks there for
+ * objects to clean up.
+ */
 import { ControllerError } from "../../common/errors.ts";
 import type { KubeClient } from "../../kube/types.ts";
 import { sameJson } from "../../stores/index.ts";
@@ -25,7 +28,10 @@ export class Inventory {
     return asList(getPath(config, "status", "writeBack", this.#field)) as Scope[];
   }
 
-  /** A merge patch, because a CRD from an earlier release then drops the unknown field instead of rejecting the write. */
+  /**
+   * Saves the list with a merge patch. If the installed CRD lacks the field, the API server then drops it instead of
+   * rejecting the write.
+   */
   async save(scopes: readonly Scope[], signal: AbortSignal): Promise<void> {
     if (sameJson(scopes, this.load())) return;
     const { config } = this.#source;

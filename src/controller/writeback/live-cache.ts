@@ -1,4 +1,7 @@
-/** The live objects of one scope. Template stores cannot serve here: they drop ignored fields and keep old resourceVersions. */
+/**
+ * Caches the live objects of one watch, to compare them with the desired ones. The stores that templates read cannot
+ * serve here, because they drop ignored fields and keep old resourceVersions.
+ */
 import type { Subscription } from "rxjs";
 import type { KubeClient, ResourceTarget, WatchSignal } from "../../kube/types.ts";
 import { objectId } from "../../stores/index.ts";

@@ -3,7 +3,10 @@ import type { KubeObject } from "../../stores/types.ts";
 import { asList, getPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
 
-/** On a rendered EndpointSlice, hands its `endpoints` to the controller. */
+/**
+ * A rendered EndpointSlice with this label gets its `endpoints` from the controller, which lists the HAProxy pods
+ * there.
+ */
 export const ENDPOINTS_LABEL = "haproxy-haptic.org/endpoints";
 export const HAPROXY_PODS = "haproxy-pods";
 

@@ -1,4 +1,7 @@
-/** Tracks which plan each HAProxy worker serves, and which ready pods are behind the last scheduled deployment. No I/O. */
+/**
+ * Tracks which plan each HAProxy worker serves, and which ready pods are behind the last scheduled deployment. No I/O.
+ * A plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
+ */
 import type { BusEvent, PodRef } from "../../../machines/controller/events.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import { getPath } from "./fields.ts";
@@ -95,7 +98,7 @@ export class PodRollout {
       this.#agents = new Map(event.pods.map((pod) => [nameOf(pod), this.#find(pod.id) ?? { pod, ...initial }]));
       this.#selectReady();
     } else if (event.type === "TERM.ENDED") {
-      // Another leader may deploy to the pods before the next term.
+      // Forget the pods' plans, because another leader may deploy to them before this replica leads again.
       this.#target = "";
       for (const progress of this.#agents.values()) progress.serving = progress.applied = "";
     } else if (event.type === "DEPLOYMENT.SCHEDULED") this.#target = event.planId;

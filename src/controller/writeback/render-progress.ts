@@ -1,8 +1,12 @@
-/** Tracks which of a term's renders is the latest, and which were last validated, deployed to a pod and enforced by all pods. */
+/**
+ * Tracks this leader's renders: the latest one, the last that passed `haproxy -c`, the last that was deployed to a pod,
+ * and the last that all ready pods serve (enforced). A plan is the output of one render: haproxy.cfg, its other files
+ * and a description of its backends.
+ */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 import type { TermRender } from "../leader/term.ts";
 
-/** Effect tables share their structure, so a render costs only what it changed. */
+/** The most renders to remember. They share their unchanged data, so each takes memory only for what it changed. */
 const MAX_HISTORY = 4_096;
 
 export class RenderProgress {
@@ -13,7 +17,10 @@ export class RenderProgress {
   enforced: TermRender | undefined;
   /** The ready pods that hold `enforced` back for longer than a reload usually takes. */
   lagging: readonly string[] = [];
-  /** The newest render of each plan, oldest first. Different effects may come with the same plan. */
+  /**
+   * The newest render of each plan, oldest first. Renders with the same plan can differ in their status patches, Events
+   * and resources.
+   */
   readonly #history = new Map<string, TermRender>();
   readonly #failedPods = new Set<string>();
   #podCount = 0;
@@ -44,7 +51,10 @@ export class RenderProgress {
     }
   }
 
-  /** Advances `enforced` to the oldest of the ready pods' plans. It never moves back for a pod that joins with an older one. */
+  /**
+   * Advances `enforced` to the oldest of the ready pods' plans. It never moves back for a pod that joins with an older
+   * one.
+   */
   noteServedPlans(planIds: readonly string[]): void {
     const renders = planIds.map((planId) => this.#history.get(planId));
     if (renders.every((render) => render !== undefined))

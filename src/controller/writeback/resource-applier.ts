@@ -70,14 +70,15 @@ export class ResourceApplier implements WriteStrategy<RenderedResource> {
       );
     }
     for (const field of createOnlyFields) body = withLiveValue(body, live, field);
-    // The endpointUpdater's list is newer than that of a validated render.
+    // Keep the live endpoints. They are updated directly from the HAProxy pods, and are newer than those of a validated
+    // render.
     if (object.metadata.labels?.[ENDPOINTS_LABEL] === HAPROXY_PODS) body = withLiveValue(body, live, "endpoints");
     // Identity fields never appear in managedFields.
     const { name: _name, namespace: _namespace, ...metadata } = body.metadata;
     const { metadata: _metadata, ...content } = body;
     const compared = Object.keys(metadata).length === 0 ? content : { ...content, metadata };
     if (isApplied(compared, live, appliedBy(live, FIELD_MANAGER)[0]?.fieldsV1)) return undefined;
-    // The write fails if the object was scaled or replaced since it was read.
+    // Include the resourceVersion, so that the write fails if the object was scaled or replaced since it was read.
     return withPath(body, ["metadata", "resourceVersion"], live.metadata.resourceVersion) as KubeObject;
   }
 

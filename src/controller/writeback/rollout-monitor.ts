@@ -1,4 +1,7 @@
-/** Keeps a term's `RenderProgress` current, runs the `rolloutMonitor` machine, and reports lagging pods on the configuration. */
+/**
+ * Tracks how far the leader's renders have reached the pods, runs the `rolloutMonitor` state machine, and reports
+ * lagging pods on the configuration.
+ */
 import { fromPromise } from "xstate";
 import type { PodRef } from "../../../machines/controller/events.ts";
 import { rolloutMonitorMachine, rolloutMonitorReads } from "../../../machines/controller/leader/rolloutMonitor.ts";
@@ -13,7 +16,7 @@ const RETRY_MS = 1_000;
 
 export interface RolloutMonitor {
   readonly component: Component;
-  /** Returns the current term's render progress. */
+  /** Returns how far this leader's renders have progressed. */
   readonly progress: () => RenderProgress;
 }
 
@@ -40,7 +43,8 @@ export function createRolloutMonitor(services: ControllerServices): RolloutMonit
   });
 
   async function probe({ id, address }: PodRef, signal: AbortSignal): Promise<void> {
-    // A separate connection: a session's state is the baseline of its applies, and must not be replaced while one is in flight.
+    // Use a separate connection. Reading through the deployment's connection would replace the pod state that an update
+    // in flight relies on.
     const agent = ports.connect(address);
     try {
       const state = await agent.state({ verify: false, plan: false }, signal);

@@ -1,4 +1,7 @@
-/** Watches written objects only in the namespaces in which the configuration watches their resource, so that Roles suffice. */
+/**
+ * Watches written objects only in the namespaces in which the configuration watches their resource, so that Roles
+ * suffice.
+ */
 import { distinctUntilChanged, map, startWith, Subject, switchMap } from "rxjs";
 import { watchedNamespaces } from "../../config/index.ts";
 import type { KubeClient } from "../../kube/types.ts";

@@ -1,4 +1,8 @@
-/** Builds the status to apply from a template's variants and the live status. Pure functions. */
+/**
+ * Builds the status to apply from the live status and a template's variants. A template gives one variant of the status
+ * for each phase of a rollout, such as `rendered`, `deployed` (to one pod) or `enforced` (by all ready pods). Pure
+ * functions.
+ */
 import { ControllerError } from "../../common/errors.ts";
 import type { StatusPatch, StatusVariant } from "../../render/types.ts";
 import { asList, contains, getPath, isObject, withPath } from "./fields.ts";
@@ -19,8 +23,9 @@ function overlay(layers: readonly (JsonObject | undefined)[]): JsonObject {
 const SUCCESS: readonly StatusVariant[] = ["rendered", "deployed", "enforced"];
 
 /**
- * The status for a phase: its variant over `rendered`, and `enforced` over both `rendered` and `deployed`. Undefined means "leave it
- * as it is". Fields that only a later phase of a successful rollout sets keep their live value; the apply would remove them otherwise.
+ * Returns the status for a phase, or undefined to leave the status as it is. The phase's variant is merged over
+ * `rendered`, and `enforced` also over `deployed`. Fields that only a later phase of a successful rollout sets keep
+ * their live value, because server-side apply would otherwise remove them.
  */
 export function selectStatus(
   variants: StatusPatch["variants"],
@@ -47,8 +52,8 @@ export const finalPhase = (variants: StatusPatch["variants"]): "deployed" | "enf
   variants.enforced === undefined ? "deployed" : "enforced";
 
 /**
- * The status while pods lag: the live values of the fields that the patch manages, with the conditions of `lagging` added at any depth.
- * `suffix` is appended to their messages.
+ * The status while some pods are behind: the live values of the fields that the template manages, plus the conditions
+ * of the `lagging` variant at any depth. `suffix` is appended to their messages.
  */
 export function laggingStatus(variants: StatusPatch["variants"], live: unknown, suffix: string): JsonObject {
   const current = selectStatus({ ...variants, rendered: variants.rendered ?? {} }, "rendered", live);
@@ -131,7 +136,10 @@ export function hasOwnedEntries(live: unknown, ownership: JsonObject): boolean {
   );
 }
 
-/** Adds other controllers' entries to each shared list. They keep their positions, so that controllers do not fight over the order. */
+/**
+ * Adds other controllers' entries to each shared list. They keep their positions, so that controllers do not fight over
+ * the order.
+ */
 export function withForeignEntries(desired: unknown, live: unknown, ownership: JsonObject): unknown {
   return Object.entries(ownership).reduce((status, [dotted, selector]) => {
     const path = dotted.split(".");

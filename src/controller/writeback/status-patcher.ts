@@ -1,4 +1,7 @@
-/** Writes the status that templates declare with `statusPatch`. */
+/**
+ * Writes the status that templates declare with `statusPatch`. A patch has one variant of the status for each phase of
+ * a rollout, such as `rendered`, `deployed` (to one pod) or `enforced` (by all ready pods).
+ */
 import type { KubeClient, ResourceTarget } from "../../kube/types.ts";
 import type { EffectTable, StatusPatch, StatusVariant } from "../../render/types.ts";
 import { sameJson } from "../../stores/index.ts";
@@ -23,7 +26,7 @@ import type { JsonObject, ObjectAddress, Scope, WriteStrategy } from "./types.ts
 const MAX_NAMED_PODS = 5;
 
 interface DesiredStatus {
-  /** Key in the effect table. */
+  /** The patch's key among the status patches of a render. */
   readonly key: string;
   readonly patch: StatusPatch;
 }
@@ -31,7 +34,10 @@ interface DesiredStatus {
 export interface StatusPatcherDeps {
   readonly kube: KubeClient;
   readonly progress: RenderProgress;
-  /** Unique to the configuration: several installations may watch the same objects, and each cleans up only its own fields. */
+  /**
+   * Unique to the configuration: several installations may watch the same objects, and each cleans up only its own
+   * fields.
+   */
   readonly fieldManager: string;
   readonly events: EventQueue;
   readonly now: () => number;
@@ -137,7 +143,8 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
 
   apply(target: ResourceTarget, body: KubeObject, signal: AbortSignal): Promise<KubeObject> {
     const { kube, fieldManager } = this.#deps;
-    // An apply of `status: {}` that removes a custom resource's last field yields `status: null`, which fails validation.
+    // An apply of `status: {}` that removes a custom resource's last field yields `status: null`, which fails
+    // validation.
     const status = sameJson(body["status"], {}) ? undefined : body["status"];
     return kube.apply(target, { ...body, status }, { subresource: "status", fieldManager, force: true, signal });
   }
@@ -170,7 +177,7 @@ export class StatusPatcher implements WriteStrategy<DesiredStatus> {
     const earlier = this.#enforced?.get(key);
     if (earlier?.variants.enforced === undefined || earlier.object.uid !== patch.object.uid) return undefined;
     const status = selectStatus(earlier.variants, "enforced", live["status"]) ?? {};
-    // Only the latest patch ends a grace period.
+    // Skip this older status if it would empty a list that has a grace period. Only the latest patch may do that.
     const hasEmptyList = (path: string): boolean => asList(getPath(status, ...path.split("."))).length === 0;
     return Object.keys(earlier.gracePeriodsMs ?? {}).some(hasEmptyList) ? undefined : status;
   }

@@ -1,4 +1,8 @@
-/** Keeps live objects equal to their desired state, and cleans up those that are no longer desired. Lives for one term. */
+/**
+ * Keeps live objects equal to their desired state, and cleans up those that are no longer desired. It exists while this
+ * replica leads. A scope is the kind and namespace that one watch covers. The inventory records the scopes in the
+ * configuration's status, so that a later leader can clean up.
+ */
 import { hash } from "node:crypto";
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import { ignoreNotFound } from "../../kube/index.ts";
@@ -34,7 +38,7 @@ interface Group {
   cache?: LiveCache;
   /** Nothing is written before the scope is in the inventory. */
   isRecorded?: boolean;
-  /** Orphans from earlier terms have been queued. */
+  /** True once the objects that earlier leaders wrote, and that are no longer desired, have been queued for cleanup. */
   isSwept?: boolean;
 }
 
@@ -43,7 +47,7 @@ interface Entry<Desired> {
   group: Group;
   /** Undefined = to be cleaned up. */
   desired: Desired | undefined;
-  /** The cached object is stale while its resourceVersion is lower. */
+  /** The resourceVersion of the last write or direct read. The cached object is stale while its own is lower. */
   minVersion: number;
   lastWrite?: { readonly fingerprint: string; readonly at: number };
   /** Recent writes for the same desired state. More than one means that someone else overwrites it. */
@@ -65,7 +69,10 @@ const addressIn = ({ scope }: Group, { metadata: { name, namespace = "" } }: Kub
   name,
 });
 
-/** Identifies a request together with its result, so that a value that the server normalizes is not applied again and again. */
+/**
+ * Identifies a request together with its result, so that a value that the server normalizes is not applied again and
+ * again.
+ */
 function fingerprint(...objects: readonly KubeObject[]): string {
   const contents = objects.map((object) => ({
     ...object,
@@ -183,7 +190,7 @@ export class Synchronizer<Desired> {
       group.isSwept = true;
     }
     const isGone = error instanceof KubeError && error.status === 404;
-    // Without permission for a kind that is no longer rendered there is nothing to report. It stays in the inventory.
+    // A missing permission is not reported for a kind that is no longer rendered. The kind stays in the inventory.
     this.#reportWatch(group);
     if (group.members.size === 0 && (group.isSwept === true || isGone)) this.#close(group);
     else if (group.isSwept !== true) this.#queueGroup(group, SWEEP_DELAY_MS);
@@ -210,7 +217,7 @@ export class Synchronizer<Desired> {
       onSynced: () => this.#queueMembers(group),
       onHealth: () => {
         this.#reportWatch(group);
-        // Writes do not depend on the permission to watch.
+        // Queue the writes even if the watch fails, because they do not need the permission to watch.
         if (group.cache?.objects === undefined) this.#queueMembers(group);
       },
     });

@@ -19,7 +19,10 @@ export interface ObjectAddress {
   /** "" for a cluster-scoped object. */
   readonly namespace: string;
   readonly name: string;
-  /** Jointly managed: polled instead of watched, and never cleaned up. */
+  /**
+   * True if the template manages only some fields of the object. It is then polled instead of watched, and never
+   * cleaned up.
+   */
   readonly isPartial?: boolean;
 }
 

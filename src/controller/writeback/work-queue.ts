@@ -1,4 +1,7 @@
-/** Keyed tasks with per-key backoff. Tasks of one key are coalesced and never run concurrently. The `writeBack` machine owns the timer. */
+/**
+ * Keyed tasks with per-key backoff. Tasks of one key are coalesced and never run concurrently. The `writeBack` machine
+ * owns the timer.
+ */
 import { KubeError } from "../../common/errors.ts";
 
 type Task = (signal: AbortSignal) => Promise<void> | void;
@@ -13,7 +16,10 @@ export interface WorkQueueOptions {
   readonly onError: (key: string, error: Error | undefined) => void;
 }
 
-/** A conflict only means that the cached object was stale. */
+/**
+ * The number of conflicts that are retried without being reported. A conflict only means that the cached object was
+ * stale.
+ */
 const SILENT_CONFLICTS = 3;
 /** Bounds the rate of repeated retries when thousands of keys fail, as with a missing RBAC rule. */
 const RETRY_SPACING_MS = 20;

@@ -39,7 +39,7 @@ export class CheckLoop {
     symlinkSync("/dev/stdin", this.#pipe);
   }
 
-  /** Checks the mirror's current content. Calls must not overlap. */
+  /** Checks the files that are now in the mirror directory. Calls must not overlap. */
   async run(signal: AbortSignal): Promise<SpawnResult> {
     signal.throwIfAborted();
     const shell = (this.#shell ??= this.#start());
@@ -49,7 +49,7 @@ export class CheckLoop {
       text += chunk;
       const end = new RegExp(`${this.#marker}(\\d+)\\n`).exec(text);
       if (end !== null) resolve({ code: Number(end[1]), text: text.slice(0, Math.min(end.index, MAX_OUTPUT)) });
-      // The tail may hold the start of the marker.
+      // Truncate long output but keep its tail, which may hold the start of the end-of-check marker.
       else if (text.length > 2 * MAX_OUTPUT) text = text.slice(0, MAX_OUTPUT) + text.slice(-64);
     };
     const onLost = (cause?: unknown): void => reject(new HaproxyBinaryError("the check's shell exited", { cause }));

@@ -1,6 +1,6 @@
 /**
- * Validates a configuration with `haproxy -c` in a mirror of the pod's file layout. Any [ALERT] is a rejection, even
- * with exit status 0, which 3.4 returns for an invalid character in a section name.
+ * Validates a configuration with `haproxy -c` in a mirror, a temporary directory with the pod's file layout. Any
+ * [ALERT] is a rejection, even with exit status 0, which 3.4 returns for an invalid character in a section name.
  */
 import { HaproxyBinaryError } from "../../common/errors.ts";
 import { redactSecrets } from "../../plan/index.ts";

@@ -1,6 +1,7 @@
 /**
  * A directory with a plan's files in the pod's layout, for `haproxy -c`. It is kept between checks, so only changed
- * files are written. It is on tmpfs if possible, because it contains private keys.
+ * files are written. It is on tmpfs if possible, because it contains private keys. A block is a run of whole lines of a
+ * file, identified by its digest.
  */
 import { accessSync, constants, mkdirSync, writeFileSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
@@ -74,7 +75,8 @@ function inside(directory: string, path: string): string {
 async function write(directory: string, file: PlanFile): Promise<void> {
   const path = inside(directory, file.path);
   mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
-  // For a certificate, three trips through the thread pool cost several times the write itself.
+  // Write a small file such as a certificate synchronously. An asynchronous open, write and close would cost several
+  // times the write itself.
   if (file.path !== CONFIG && file.blocks.length === 1)
     return writeFileSync(path, file.blocks[0]!.bytes, { mode: 0o600 });
   const handle = await open(path, "w", 0o600);

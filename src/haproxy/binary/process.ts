@@ -1,4 +1,4 @@
-/** Runs `haproxy -c` as a plain child process, for the start wrapper. */
+/** Runs `haproxy -c` as a plain child process, for the command that prepares a pod's files and starts HAProxy. */
 import { execFile } from "node:child_process";
 import { dirname } from "node:path";
 

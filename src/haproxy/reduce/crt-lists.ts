@@ -1,4 +1,4 @@
-/** Chooses the entries of a crt-list that HAProxy has to load. */
+/** Chooses the entries of a crt-list that `haproxy -c` has to load to validate a change. */
 import { sha256 } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import { firstEntry, newEntries, type Piece, selectEntries } from "./excerpt.ts";
@@ -36,7 +36,7 @@ export const needsCertificate = (list: PlanFile, shared: readonly Section[]): bo
 
 export interface CrtListChange {
   readonly list: PlanFile;
-  /** Undefined when no earlier result applies. */
+  /** The previous version of the list; undefined if its validation result cannot be reused. */
   readonly before: PlanFile | undefined;
   readonly settings: string;
   readonly needsEntry: boolean;

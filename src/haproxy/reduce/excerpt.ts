@@ -1,4 +1,4 @@
-/** A file with only some of its lines. */
+/** Cuts a file down to some of its lines, so that `haproxy -c` reads only what a change affects. */
 import { blockOf, planFile } from "../../plan/index.ts";
 import type { Block, PlanFile } from "../../plan/types.ts";
 import { cached, countLines, textOf } from "./words.ts";
@@ -21,7 +21,7 @@ const withText = (file: PlanFile, text: string): PlanFile =>
 export const compact = ({ file, pieces }: Excerpt, head: string): PlanFile =>
   withText(file, head + pieces.map(({ text }) => text).join(""));
 
-/** Omitted lines become empty ones. */
+/** Builds the file with an empty line for each omitted one, so that line numbers stay the same. */
 export function padded({ file, pieces }: Excerpt): PlanFile {
   let [text, lines] = ["", 0];
   for (const piece of pieces) {

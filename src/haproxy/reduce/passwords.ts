@@ -7,7 +7,8 @@ import { linesOf, type Section } from "./sections.ts";
 const isUserlist = ({ keyword }: Section): boolean => keyword === "userlist";
 
 /**
- * Returns a function that gives a section's text without the hashes that the baseline already had. Its users remain.
+ * Returns a function that gives a section's text without the password hashes that were already in the validated
+ * `baseline`. The users themselves remain.
  */
 export function omitKnownHashes(baseline: readonly Section[]): (section: Section) => string {
   const known = new Set(baseline.filter(isUserlist).flatMap(linesOf));

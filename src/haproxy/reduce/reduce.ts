@@ -1,7 +1,7 @@
 /**
- * Reduces a plan to what HAProxy must read to validate its difference from another plan: the shared sections, and the
- * backends, profiles, map entries and certificates that the difference touches. See
- * docs/adr/0024-check-changes-on-a-reduced-configuration.md.
+ * Reduces a plan (the output of a render) to what HAProxy must read to validate its difference from another plan:
+ * shared sections such as `global` and the frontends, plus the backends, named `defaults` sections, map entries and
+ * certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
 import { fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
@@ -22,7 +22,7 @@ export interface Comparison {
 }
 
 interface ReduceOptions {
-  /** Whether one of an earlier reduction's `certificates` has passed. */
+  /** Whether the crt-list entry with this digest has passed an earlier check. */
   readonly hasPassed: (digest: string) => boolean;
   /** Yields to the event loop. */
   readonly pause: () => Promise<void>;
@@ -120,7 +120,10 @@ const sharedSections = (index: readonly Span[]): Section[] =>
 const wordsInFiles = (files: readonly PlanFile[]): string[] =>
   files.flatMap(({ kind, blocks }) => (kind === "general" ? blocks.flatMap((block) => [...wordsOfBlock(block)]) : []));
 
-/** The line that names a map decides how its entries are parsed, so a new line needs all of them. */
+/**
+ * Returns the words of the new configuration lines. The line that names a map decides how its entries are parsed, so
+ * all entries of a map that a new line names must be checked.
+ */
 function wordsOfNewLines(added: readonly Section[], others: readonly Section[]): Set<string> {
   if (added.length === 0) return new Set();
   const lines = new Set(added.flatMap(linesOf));
@@ -129,7 +132,7 @@ function wordsOfNewLines(added: readonly Section[], others: readonly Section[]):
   return wordsOf([...lines].join("\n"));
 }
 
-/** `crt` also takes a directory, whose certificates no text names. */
+/** Whether a `crt` keyword names a directory. HAProxy then loads certificates that the configuration does not name. */
 function loadsDirectory(sections: ReadonlySet<Section>, index: FileIndex): boolean {
   return [...sections]
     .filter((section) => referencesOf(section).has("crt"))

@@ -1,6 +1,7 @@
 /**
- * Locates a plan's declared backends and profiles in haproxy.cfg. The text is only cut at section headers and searched
- * for names. The index is cached by block, so a plan costs only the blocks that earlier plans lacked.
+ * Splits haproxy.cfg into sections, and finds the backends and profiles that templates declared to the controller. A
+ * profile is a named `defaults` section that backends share. The text is only cut at section headers and searched for
+ * names. The index is cached by block (a run of whole lines), so only new blocks are read.
  */
 import { meaningfulLines, sectionKeyword } from "../../plan/index.ts";
 import type { Block, RenderPlan } from "../../plan/types.ts";
@@ -11,9 +12,14 @@ export interface Section {
   readonly keyword: string;
   readonly name: string;
   readonly text: string;
-  /** A backend or profile of the plan. All other sections are shared. */
+  /**
+   * True for a backend or profile that a template declared. All other sections, such as frontends, are called shared.
+   */
   readonly isDeclared: boolean;
-  /** Shared, or a profile that later sections may inherit without naming it. */
+  /**
+   * True if every check needs this section: it is shared, or a profile that later sections may inherit without naming
+   * it.
+   */
   readonly isRequired: boolean;
 }
 
@@ -106,7 +112,10 @@ export function findClaims({ text }: Section): string[] {
   );
 }
 
-/** Leaves out the names and addresses of servers, which are most of the text and refer to nothing. */
+/**
+ * Returns the words by which a section may refer to others. Leaves out the names and addresses of servers, which are
+ * most of the text and refer to nothing.
+ */
 function findReferences(section: Section): Set<string> {
   const { text, isDeclared } = section;
   const words = wordsOf(text.replace(/^[ \t]*(?:#.*|server[ \t]+\S+[ \t]+\S+)/gm, ""));

@@ -1,4 +1,7 @@
-/** Chooses the sections of haproxy.cfg whose validity a change can affect, and those that they refer to. */
+/**
+ * Chooses the sections of haproxy.cfg whose validity a change can affect, and those that they refer to. A profile is a
+ * named `defaults` section that backends share.
+ */
 import { closesConditionals, findClaims, IMPLICIT_DEFAULTS, linesOf, referencesOf } from "./sections.ts";
 import type { Section, Span } from "./sections.ts";
 import { intersects } from "./words.ts";
@@ -10,12 +13,13 @@ export interface SectionChanges {
   readonly maps: ReadonlySet<string>;
   /** Base names of the other files that changed, appeared or disappeared. */
   readonly files: ReadonlySet<string>;
-  /** Those of `files` that the baseline had. */
+  /** Those of `files` that the previously validated configuration had too. */
   readonly replacedFiles: ReadonlySet<string>;
 }
 
 /**
- * Global directives that no backend depends on. Routes can cause them, so they must not cost a check of all backends.
+ * Global directives that no backend depends on. A route change can add or alter them, and that must not cause a check
+ * of all backends.
  */
 const INDEPENDENT = /^(?:set-var|set-var-fmt|maxconn|fd-hard-limit)\s/;
 
@@ -28,7 +32,8 @@ export function selectSections(
   const required = index.flatMap((span) => span.required);
   if (affectsAll(changes, required)) return new Set(index.flatMap(({ sections }) => sections));
   const selected = new Set([...required, ...changes.added, ...findDependents(index, changedNames(changes))]);
-  // HAProxy loads a map while it parses the line that names it, so a profile needs no backend for that.
+  // Add the sections that name a changed map. HAProxy loads the map while it parses that line, so the backends that
+  // inherit such a profile are not needed.
   for (const section of findReferrers(index, changes.maps)) selected.add(section);
 
   const seen = new Set<string>();
@@ -61,7 +66,8 @@ function affectsAll({ added, removed, replacedFiles }: SectionChanges, required:
 
 function changedNames({ added, removed, files }: SectionChanges): Set<string> {
   const names = new Set([...files, ...added.flatMap(findClaims)]);
-  // Backends can use only a frontend's existence and its stick table, and names such as "http" are also common words.
+  // Ignore a changed frontend whose name and stick table stay the same. Backends can use nothing else of it, and names
+  // such as "http" are also common words.
   const interfaceOf = (section: Section): string =>
     [section.name, ...linesOf(section).filter((line) => line.startsWith("stick-table"))].join("\n");
   const frontends = new Set(added.filter(({ keyword }) => keyword === "frontend").map(interfaceOf));
@@ -71,7 +77,10 @@ function changedNames({ added, removed, files }: SectionChanges): Set<string> {
   return names;
 }
 
-/** HAProxy resolves a profile's references only for the backends that inherit them. */
+/**
+ * Finds the sections that refer to these names, and the backends that inherit such a profile. HAProxy resolves a
+ * profile's references only for the backends that inherit it.
+ */
 function findDependents(index: readonly Span[], changed: ReadonlySet<string>): Set<Section> {
   const found = new Set<Section>();
   for (let names = changed; names.size > 0;) {

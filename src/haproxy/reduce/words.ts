@@ -1,4 +1,7 @@
-/** Finds the names that a text may refer to. A word that is no reference only makes a reduced configuration larger. */
+/**
+ * Finds the names that a configuration text may refer to. A false match is harmless: it only makes `haproxy -c` read
+ * more than it needs to.
+ */
 import type { Block } from "../../plan/types.ts";
 
 const WORD = /[^\s"'(),/[\]{}\\=%#<>]+/g;

@@ -127,7 +127,7 @@ async function runTransaction(
  */
 export async function unload(session: RuntimeSession, noun: Noun, name: string): Promise<OpOutcome> {
   const { text } = await session.command(`del ssl ${noun} ${name}`);
-  // The quote is needed, because a file in use gets "can't be deleted!".
+  // Match the quote before "deleted!", because the reply for a file in use ends in "can't be deleted!".
   if (/' deleted!/.test(text) || /doesn't exist/.test(text)) return done;
   return /in use/.test(text)
     ? { ok: true, output: "still in use: the next reload removes it" }

@@ -3,7 +3,9 @@ import { masterCommand, masterProcesses } from "./master.ts";
 
 const TIMEOUT_MS = 2_000;
 
-/** The runtime API and peers have streams too. Above this, a worker certainly serves requests. */
+/**
+ * The most streams that an idle worker may have for the runtime API and peers. With more, it certainly serves requests.
+ */
 const OWN_STREAMS = 4;
 
 /** Counts the HTTP/1 connections in `show fd` that are between two requests. HTTP/2 and HTTP/3 get GOAWAY instead. */

@@ -20,7 +20,7 @@ export interface OpsContext {
   readonly redo: boolean;
   /** A reload is pending anyway, so a rejected certificate does not stop the other operations. */
   readonly isInPlace?: boolean;
-  /** Backends that may still exist, with the wanted definition. */
+  /** Backends to add that may still exist from before their deletion, with the same definition. */
   readonly revived?: ReadonlySet<string>;
   /** Deleted backends that stay in traffic for now. */
   readonly lingering?: ReadonlySet<string>;
@@ -385,7 +385,8 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
   const steps = ops.map((op, at) => loneEntry(ops, at, context) ?? compile(op, context));
   const outcomes: OpOutcome[] = [];
   for (let at = 0, checked = 0; at < steps.length;) {
-    // HAProxy will probably reject the reload too, and its rollback would undo endpoint changes that had just gone live.
+    // Skip the remaining operations after a rejected certificate. HAProxy will probably reject the reload too, and the
+    // rollback would undo endpoint changes that had just gone live.
     const hasBadCertificate = outcomes
       .slice(checked)
       .some(({ ok }, index) => !ok && LOADS_CERTIFICATE.test(ops[checked + index]!.kind));

@@ -20,8 +20,8 @@ export async function removeServer(session: RuntimeSession, name: string, cut: b
 }
 
 /**
- * HAProxy 3.4 may lose the acknowledgement behind old messages of its thread. `unpublish` directly before empties that
- * buffer, and a second deletion confirms the result.
+ * Deletes a backend. In HAProxy 3.4, old messages in the thread's buffer can displace the reply to `del backend`.
+ * Sending `unpublish` directly before it empties that buffer, and a second deletion confirms the result.
  */
 export async function removeBackend(session: RuntimeSession, name: string): Promise<Removal> {
   const backend = safeWord("backend", name);
@@ -31,7 +31,10 @@ export async function removeBackend(session: RuntimeSession, name: string): Prom
   return /attached streams|streams attached|without server/.test(last) ? "busy" : "refused";
 }
 
-/** Keeps new requests away from a backend. Returns how many of its requests are queued, or still in its rules. */
+/**
+ * Keeps new requests away from a backend. Returns how many of its requests have no server yet, because they are queued
+ * or its rules are still running.
+ */
 export async function unpublishBackend(session: RuntimeSession, name: string): Promise<number> {
   const backend = safeWord("backend", name);
   const [, table] = await session.batch([`unpublish backend ${backend}`, `show stat ${backend} 6 -1`]);

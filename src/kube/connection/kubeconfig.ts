@@ -23,7 +23,8 @@ export function kubeconfigConnection(paths: string, contextName?: string): KubeC
     origin: `kubeconfig ${paths}, context ${name}`,
     namespace,
     async credentials(rejected, signal) {
-      // By name: after `kubectl config use-context`, another cluster's credentials must not be sent to this server.
+      // Load the context by its name, not as the current one. After `kubectl config use-context`, another cluster's
+      // credentials must not be sent to this server.
       const context = loadContext(paths, name);
       const { cluster, user, clusterDirectory, userDirectory } = context;
       const ca = await readPem(

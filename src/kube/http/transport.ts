@@ -47,8 +47,8 @@ interface Session {
 }
 
 /**
- * More than status writes, resource applies and on-demand reads use together, so that Lease renewal never queues behind
- * them.
+ * The connection limit. It exceeds what status writes, resource applies and on-demand reads use together, so that a
+ * Lease renewal never queues behind them.
  */
 const MAX_REQUEST_CONNECTIONS = 48;
 /** As in client-go. */

@@ -2,7 +2,8 @@
  * Summarizes XState's inspection events for the live page: each actor's current states, and the states, transitions and
  * events since the last update. Many states last less than a millisecond and would otherwise never be seen.
  *
- * It keeps only ids and event types, never context or payloads. Inspection starts only when `open` is called.
+ * It keeps only ids and event types, never context or payloads. Inspection starts only when `open` is called. The live
+ * page is the controller's web view at `/live`.
  */
 import type { AnyActorRef, AnyMachineSnapshot, AnyTransitionDefinition, InspectionEvent } from "xstate";
 

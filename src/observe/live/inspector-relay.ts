@@ -7,7 +7,10 @@ import { streamInspection } from "./inspector.ts";
 type Log = Record<"info" | "warn", (fields: object, message: string) => void>;
 
 const RECONNECT_MS = 1_000;
-/** The relay replays only its last 200 messages and does not report new clients, so definitions are repeated. */
+/**
+ * How often the machine definitions are sent again. The relay replays only its last 200 messages to a new client, and
+ * does not report that one has connected.
+ */
 const ANNOUNCE_MS = 10_000;
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 /** The relay echoes the messages of its other clients, which are discarded. */

@@ -1,4 +1,7 @@
-/** Stately's inspection protocol. Messages carry definitions, state values and event types, but no context, input, output or payload. */
+/**
+ * Stately's inspection protocol. Messages carry definitions, state values and event types, but no context, input,
+ * output or payload.
+ */
 import type { IncomingMessage, Server } from "node:http";
 import type { Duplex } from "node:stream";
 import { WebSocketServer } from "ws";
@@ -21,7 +24,10 @@ function definitionOf(actor: AnyActorRef): string {
   });
 }
 
-/** An actor with a generated id, such as `x:7`, or with the supervisor's id for its child is named after its machine. */
+/**
+ * The name to show for an actor. One with a generated id, such as `x:7`, or the generic id `component` is named after
+ * its state machine.
+ */
 function nameOf(actor: AnyActorRef): string {
   const { logic } = actor as unknown as { readonly logic?: { readonly id?: string } };
   return actor.id === actor.sessionId || actor.id === "component" ? (logic?.id ?? actor.id) : actor.id;

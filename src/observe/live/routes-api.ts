@@ -54,10 +54,12 @@ async function readQuery(request: IncomingMessage): Promise<ExplainQuery | undef
 
 async function explain(source: RouteSource, request: IncomingMessage, response: ServerResponse): Promise<RouteReply> {
   const { origin, host, "content-type": type, "content-length": length } = request.headers;
-  // The scheme is not compared, because a local proxy may add TLS.
+  // Accept only requests whose Origin matches their Host. The scheme is not compared, because a local proxy may add
+  // TLS.
   if (host === undefined || URL.parse(origin ?? "")?.host !== host)
     return failure(403, "Only the live page can ask for an explanation.", "Use haptic explain.");
-  // No form can send this type, and a script of another origin needs a preflight, which is never answered.
+  // This blocks cross-site requests. No form can send this type, and a script of another origin needs a CORS preflight,
+  // which is never answered.
   if (type !== "application/json") return failure(415, "The content type must be application/json.");
   if (!(Number(length) <= MAX_BODY_BYTES))
     return failure(413, `The request needs a Content-Length of at most ${MAX_BODY_BYTES} bytes.`);
@@ -76,7 +78,7 @@ export async function answerRoutes(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<RouteReply> {
-  // Another site could not read the answer, but it could cause the work.
+  // Reject requests from other sites. They could not read the response, but they could cause load.
   if (request.headers["sec-fetch-site"]?.endsWith("-site") === true)
     return failure(403, "Other sites cannot use this API.");
   const method = { "/live/api/routes": "GET", "/live/api/explain": "POST" }[pathname];

@@ -2,7 +2,8 @@
  * Assigns correlation ids to bus events. A change keeps one id through its trigger, render, validation and deployment.
  *
  * The state machines do not carry these ids. An event gets its id from the render, deployment or plan that it names, or
- * else from the event that caused it. A render takes the id of the first trigger that was waiting when it started.
+ * else from the event that caused it. A render takes the id of the first trigger that was waiting when it started. A
+ * plan is the output of one render: haproxy.cfg, its other files and a description of its backends.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 
@@ -77,7 +78,7 @@ export class Correlator {
         break;
       case "DEPLOYMENT.SCHEDULED":
         this.#byDeployment.set(event.deployment, id);
-        // Pod events name only the plan. Attribute them to its newest deployment.
+        // Pod events name only a plan, so attribute them to that plan's newest deployment.
         this.#byPlan.set(event.planId, id);
         this.#byDeployedPlan.set(event.planId, id);
         break;
@@ -122,7 +123,8 @@ export class Correlator {
       case "POD.APPLIED":
       case "POD.FAILED":
       case "POD.REVERTED":
-        // A later render of the same plan has not reached the pods yet.
+        // Prefer the id of the plan's deployment. A later render may have produced the same plan, but has not reached
+        // the pods yet.
         return this.#byDeployedPlan.get(event.planId) ?? this.#byPlan.get(event.planId);
       case "ITERATION.ACCEPTED":
       case "ITERATION.REFUSED":

@@ -2,7 +2,8 @@
  * Records a trace of each render: its triggers, timings, validation result and the outcome on each pod.
  *
  * Traces are built from bus events, plus three direct calls: render start, render statistics and apply duration. They
- * hold only names, counts and ids.
+ * hold only names, counts and ids. A plan is the output of a render, and an apply is the request that brings one pod to
+ * it.
  */
 import type { BusEvent } from "../../../machines/controller/events.ts";
 
@@ -259,7 +260,10 @@ export class RenderTraces {
     }
   }
 
-  /** A deployment waits only briefly for its pods, so a late answer also completes earlier renders of the plan. */
+  /**
+   * Records a pod's result. A deployment waits only briefly for its pods, so a late success also counts for earlier
+   * traces of the same plan that are still partly deployed.
+   */
   #podAnswered(event: Extract<BusEvent, { type: "POD.APPLIED" | "POD.FAILED" }>, id: string): void {
     const { pod, planId } = event;
     const apply = this.#take(pod, planId);

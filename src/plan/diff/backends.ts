@@ -1,4 +1,7 @@
-/** Computes the runtime operations or reload reasons for changed backends. */
+/**
+ * Computes the runtime operations or reload reasons for changed backends. A profile is a named `defaults` section that
+ * backends share.
+ */
 import type { DiffBuilder } from "./diff-builder.ts";
 import { backendDigest } from "../plan.ts";
 import { treeDifferences, type TreeDifference } from "../tree/keyed-tree.ts";

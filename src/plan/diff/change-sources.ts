@@ -1,4 +1,8 @@
-/** Attributes the differences between two plans to Kubernetes objects and templates, using the plans' `origins`. */
+/**
+ * Attributes the differences between two plans to Kubernetes objects and templates, using the plans' `origins`. A plan
+ * is the output of one render: haproxy.cfg, its other files and a description of its backends. The baseline is the
+ * older of the two.
+ */
 import type { RenderPlan } from "../types.ts";
 
 /** `Ingress default/web`; cluster-scoped objects have no namespace. `id` is `namespace/name`. */

@@ -35,7 +35,8 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
   if (affected === undefined) return requireReload("crt-list-lines", " changed in a way that cannot be compared");
   const [old, now] = affected;
   const grown = grownEntries(old, now);
-  // An entry that only gained names counts as kept; the gain is added as one more entry of its certificate.
+  // An entry that only gained server names counts as unchanged. The new names are added as another entry for the same
+  // certificate.
   const lineOf = (entry: CrtListEntry): string => grown.get(entry)?.line ?? entry.line;
   const oldLines = new Set(old.map((entry) => entry.line));
   const newLines = new Set(now.map(lineOf));

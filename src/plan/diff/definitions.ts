@@ -1,6 +1,6 @@
 /**
- * Digests of the properties that are fixed when a server or backend is created. The agent takes a draining object back
- * into service if an operation adds one with the same name and digest.
+ * Digests of the properties that are fixed when a server or backend is created. The agent takes a deleted object that
+ * still drains its connections back into service if an operation adds one with the same name and digest.
  */
 import { sha256 } from "../tree/digest.ts";
 import type { Op } from "../ops.ts";
@@ -15,12 +15,14 @@ export function definitionsOf(ops: readonly Op[], before: Lookup, after: Lookup)
     if (!/^(server|backend)_(add|del)$/.test(kind)) continue;
     const record = (kind.endsWith("_add") ? after : before)(backend);
     if (record === undefined) continue;
-    // A profile's text changes only by a reload, which ends all draining in the worker, so its name is enough.
+    // The name of the backend's `defaults` section (its profile) is enough. The section's text changes only by a
+    // reload, and the new worker has nothing draining.
     const { profile, mode, balance, hashType, guid, defaultServer, body } = record;
     const fixed: unknown[] = [profile, mode, balance, hashType, guid, defaultServer, body];
     if (server !== undefined) {
       const own = record.servers.find(({ name }) => name === server);
-      // Adding a server again sets its address, and its weight if it has one.
+      // The address and weight are left out, because adding the server again sets them. Only whether it has a weight
+      // matters.
       fixed.push(own?.guid, own?.extra?.trim() ?? "", own?.weight === undefined);
     }
     definitions.set(

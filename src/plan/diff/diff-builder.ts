@@ -1,9 +1,14 @@
-/** Collects the result of a plan diff: runtime operations in a safe order, and reload reasons. */
+/**
+ * Collects the result of comparing two rendered configurations: runtime API operations in a safe order, and reload
+ * reasons.
+ */
 import type { Op, OpKind } from "../ops.ts";
 import { MAX_REASONS, moreReasons, type ReasonDetails, reloadReason, type ReloadReason } from "../reasons/reasons.ts";
 import type { ReloadRuleName } from "../reasons/reload-rules.ts";
 
-/** The worker's inventory as the agent reports it; paths as in the manifest. */
+/**
+ * The files that the HAProxy worker has loaded, as its agent reports them. Paths are relative to the base directory.
+ */
 export interface LoadedFiles {
   readonly maps: ReadonlySet<string>;
   /** Pattern files of ACLs. */
@@ -22,7 +27,8 @@ export interface LoadedFiles {
  */
 const STAGES = [
   "certs",
-  // HAProxy validates a certificate only here, and a rejection must come before any endpoint changes.
+  // New crt-list entries come early, because HAProxy validates a certificate only when its entry is added, and a
+  // rejection must come before any endpoint changes.
   "crtAdd",
   "settings",
   "create",
@@ -146,8 +152,9 @@ export class DiffBuilder {
   }
 
   /**
-   * The server operations on backends that exist before and after a reload. They are safe on any worker that waits for
-   * it, and are used where `diffInPlace` cannot be.
+   * The server operations on backends that exist both before and after the reload. A worker whose reload is deferred
+   * can safely run them, whatever its state. They are the fallback for when the more complete `diffInPlace` cannot be
+   * used.
    */
   inPlace(): Op[] {
     const servers = this.#stages.get("servers") as Op[];

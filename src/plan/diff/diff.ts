@@ -1,6 +1,7 @@
 /**
  * Compares a plan with a pod's plan. The result is runtime operations, a file-only change, or a reload with reasons.
- * Trees are compared by digest, so the cost is proportional to the change.
+ * Trees are compared by digest, so the cost is proportional to the change. A plan is the output of one render:
+ * haproxy.cfg, its other files and a description of its backends.
  */
 import { diffBackends } from "./backends.ts";
 import { diffFiles } from "./files.ts";

@@ -91,7 +91,8 @@ function newFile(file: PlanFile, sources: ChangeSources, builder: DiffBuilder): 
       return file.reloadOnChange
         ? builder.reload("file", `file ${file.path} is new`, fileReason(file, sources, "reloadOnPush"))
         : undefined;
-    // A new map is loaded with the section that refers to it, and haproxy.cfg is compared by its structure tree.
+    // A new map needs nothing here, because it is loaded with the section that refers to it. haproxy.cfg is compared
+    // elsewhere, section by section.
     default:
       return undefined;
   }
@@ -113,7 +114,7 @@ interface FileContext {
   readonly builder: DiffBuilder;
 }
 
-/** For each file kind, the inventory lists whose files its runtime operations can update. */
+/** For each file kind, the lists of the worker's loaded files that its runtime operations can update. */
 const MANAGED: Partial<Record<PlanFile["kind"], readonly (keyof LoadedFiles)[]>> = {
   map: ["maps", "acls"],
   cert: ["certs"],

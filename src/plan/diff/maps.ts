@@ -1,4 +1,7 @@
-/** Computes the runtime operations that update a loaded map. */
+/**
+ * Computes the runtime operations that update a loaded map. A block is a run of whole lines of a file, identified by
+ * its digest.
+ */
 import { splices } from "../tree/chunks.ts";
 import type { DiffBuilder, Stage } from "./diff-builder.ts";
 import {
@@ -22,7 +25,7 @@ import type { PlanFile } from "../types.ts";
 /** Above this many entry changes, the whole map is replaced if they affect more than a third of it. */
 const ENTRY_OPS = 500;
 
-/** A backend's settings are added before the backend and deleted after it. */
+/** Entries of the maps that hold per-backend settings are added before the backend and deleted after it. */
 const SETTINGS_STAGES = { add: "settings", del: "settingsDel" } as const;
 const MAP_STAGES = { add: "mapAdd", del: "mapDel" } as const;
 

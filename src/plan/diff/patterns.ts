@@ -13,7 +13,10 @@ function patternsOf(blocks: readonly Block[]): Set<string> {
   return new Set(patterns.filter((pattern) => pattern !== ""));
 }
 
-/** Adds patterns before the routes that they may guard, and deletes them after those routes. */
+/**
+ * Updates a pattern file. Patterns are added before map entries and deleted after them, so that a route is never active
+ * without the ACL that may restrict it.
+ */
 export function changedPatterns(
   before: PlanFile,
   after: PlanFile,

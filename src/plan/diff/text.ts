@@ -1,4 +1,7 @@
-/** Computes the reload reasons for changed text in haproxy.cfg and for changed profiles. */
+/**
+ * Computes the reload reasons for changed text in haproxy.cfg and for changed profiles. A profile is a named `defaults`
+ * section that backends share.
+ */
 import { sha256 } from "../tree/digest.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import type { DiffBuilder } from "./diff-builder.ts";
@@ -19,7 +22,7 @@ import {
 } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";
 
-/** Sections in which changing values could be moved into maps. */
+/** The section types whose reloads could be avoided by moving their changing values into maps. */
 const ROUTING = new Set(["frontend", "listen", "backend"]);
 
 /** Compares the text outside declared backends and profiles, and records one reload reason per changed section. */

@@ -1,4 +1,4 @@
-/** Finds files that the configuration reads although the worker's inventory does not list them. */
+/** Finds files that the configuration reads although the runtime API does not list them as loaded. */
 import type { RenderPlan } from "../types.ts";
 
 const NAME_CHARACTER = /[\w.-]/;
@@ -22,7 +22,10 @@ export function isReferenced(path: string, plan: RenderPlan): boolean {
   return false;
 }
 
-/** A map converter does not count: the inventory lists its file if the worker has loaded that rule. */
+/**
+ * Whether the line names the file. Use in a map converter does not count, because the runtime API lists such a file
+ * once the worker has loaded that rule.
+ */
 function namesFile(line: string, path: string): boolean {
   if (line.trimStart().startsWith("#")) return false;
   const parts = line.split(path);

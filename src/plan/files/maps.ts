@@ -1,6 +1,7 @@
 /**
  * Map files as HAProxy reads them: one entry a line, key up to the first blank, the rest is the value; `#` begins a
- * comment line (configuration manual, section 11.1 and `show map`).
+ * comment line (configuration manual, section 11.1 and `show map`). A block is a run of whole lines of a file,
+ * identified by its digest.
  */
 import { commonEnds } from "../tree/chunks.ts";
 import type { Block, MapEntry } from "../types.ts";

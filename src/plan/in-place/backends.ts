@@ -1,4 +1,8 @@
-/** Keeps the backends of a worker that waits for a reload as close to the plan as the runtime API allows. */
+/**
+ * Keeps the backends of a worker that waits for a reload as close to the plan as the runtime API allows. The plan
+ * (`next`) is the newest render's output. A guard is a rule that can reject a request, such as authentication or an
+ * allow list.
+ */
 import { BackendEditor } from "../diff/backends.ts";
 import { canonicalJson } from "../tree/digest.ts";
 import { treeDifferences } from "../tree/keyed-tree.ts";

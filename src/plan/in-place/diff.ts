@@ -1,6 +1,6 @@
 /**
  * The operations for a worker whose reload is deferred. Endpoints, maps and certificates change at once. A route whose
- * backend is not loaded keeps its previous one if that is safe, and is closed otherwise.
+ * backend is not loaded keeps its previous backend if that is safe, and otherwise answers 503 until the reload.
  */
 import { definitionsOf } from "../diff/definitions.ts";
 import { createDiffBuilder, type DiffOptions } from "../diff/diff.ts";
@@ -25,7 +25,10 @@ export interface InPlaceDiff {
   readonly view: WorkerView;
 }
 
-/** Costs what changed since `view.base`, plus the exceptions in the view. */
+/**
+ * Computes the operations that bring the worker as close to `next` as possible. The time taken depends only on what
+ * changed since `view.base`, and on where the worker already differs from that.
+ */
 export function diffInPlace(next: RenderPlan, view: WorkerView, options: DiffOptions): InPlaceDiff {
   const builder = createDiffBuilder(options);
   const { files, maps, hasPendingFile } = diffFilesInPlace(next, view, options, builder);
@@ -64,7 +67,8 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
   const maps = new Map<string, InPlaceMap>();
   let hasPendingFile = false;
   const holdsMaps = mayHaveNewEncoding(next, view.running);
-  // As without a pending reload, templates can rely on maps changing in the order of their paths.
+  // Go through the files in path order. Templates may rely on maps changing in that order, whether or not a reload is
+  // pending.
   for (const path of [...new Set([...changed, ...view.files.keys(), ...view.entries.keys()])].toSorted()) {
     const before = view.files.has(path) ? view.files.get(path) : view.base.files.get(path);
     const after = next.files.get(path);
@@ -87,8 +91,9 @@ function diffFilesInPlace(next: RenderPlan, view: WorkerView, options: DiffOptio
 }
 
 /**
- * New templates can encode their maps in another way, which the loaded Lua code and rules cannot read. The signs are a
- * changed general file or another set of maps. Objects alone cause both too, but without changing the encoding.
+ * Whether changed templates may encode their maps in a way that the loaded Lua code and rules cannot read. The signs
+ * are a changed general file or another set of maps. They count only if the configuration changed, because watched
+ * objects can cause both without changing the encoding.
  */
 function mayHaveNewEncoding(next: RenderPlan, running: RenderPlan): boolean {
   const configuration = running.origins?.configuration.id;

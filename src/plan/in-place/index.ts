@@ -1,3 +1,3 @@
-/** Changes that a worker takes while it waits for a reload. */
+/** Computes the runtime changes that an HAProxy worker can take while its reload is deferred. */
 export { diffInPlace, type InPlaceDiff } from "./diff.ts";
 export { type WorkerView, workerView } from "./worker-view.ts";

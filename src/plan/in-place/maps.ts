@@ -1,4 +1,7 @@
-/** Updates one loaded map of a worker that waits for a reload. Entries can get other values than the file has. */
+/**
+ * Updates one loaded map of a worker that waits for a reload. An entry can get another value than in the new file, for
+ * example if it names a backend that is not loaded yet.
+ */
 import { changedEntries, changedMap, stagesOf } from "../diff/maps.ts";
 import { compareKeys } from "../tree/keyed-tree.ts";
 import type { DiffBuilder, Stage } from "../diff/diff-builder.ts";
@@ -19,7 +22,7 @@ export class InPlaceMap {
   readonly hasOversizedEntry: boolean;
   readonly #after: PlanFile;
   readonly #changedKeys: readonly string[];
-  /** The entries to decide, with `actual` as the worker has it before the operations. */
+  /** The entries that changed or already differ from the file. `actual` is the worker's value before the operations. */
   readonly #entries: Map<string, EntryOverride>;
   readonly #mustReplace: boolean;
 
@@ -74,7 +77,8 @@ export class InPlaceMap {
     let mustReplace = this.#mustReplace;
     for (const [key, known] of [...this.#entries].toSorted(([a], [b]) => compareKeys(a, b))) {
       const own = changedHere.has(key) ? identifiers(key) : [];
-      // A route's other entries are keyed by its key, by its host, or by an identifier in its value.
+      // Find out whether another entry of the same route may have changed, in any map. Such entries are keyed by this
+      // key, by its host, or by an identifier in its value.
       const links = [...identifiers(key), key.split("/", 1)[0]!, ...identifiers(known.original ?? "")];
       const isRelated = links.some((word) => (changes.get(word) ?? 0) > own.filter((each) => each === word).length);
       const entry = { ...known, hasRelatedChange: known.hasRelatedChange || isRelated };

@@ -1,9 +1,13 @@
 /**
- * Decides whether a loaded backend may stand in for one that needs a reload. Unknown rules are assumed to be guards.
+ * Decides whether a loaded backend may stand in for one that needs a reload. It must have the same guards: rules that
+ * can reject a request, such as authentication. Unknown rules are assumed to be guards. A profile is a named `defaults`
+ * section that backends share.
  */
 import type { BackendRecord, RenderPlan, ServerRecord } from "../types.ts";
 
-/** A `server` line in the body can lead to a frontend that holds the actual guard. */
+/**
+ * The lines that count as rules. They include `server`, because it can lead to a frontend that holds the actual guard.
+ */
 const RULE = /^(acl|filter|server|use-server|redirect|(http|tcp)-(request|response|after-response))\s/;
 const HARMLESS_ACTIONS = ["set-timeout", "disable-l7-retry", "wait-for-body", "inspect-delay", "content accept"];
 const isHarmless = (rule: string): boolean => {
@@ -54,7 +58,8 @@ export class Protections {
   }
 
   /**
-   * Whether `loaded` has the rules of `planned`. Rules common to all profiles are exempt, or every route would close.
+   * Whether `loaded` has the rules of `planned`. Rules common to all profiles are exempt, because a change to them
+   * would otherwise take every route out of service until the reload.
    */
   hasRules(loaded: BackendRecord, planned: BackendRecord): boolean {
     const profile = profileOf(planned, this.#next);

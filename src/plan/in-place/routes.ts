@@ -1,10 +1,17 @@
-/** Chooses the value of a map entry that names a backend, for a worker that waits for a reload. */
+/**
+ * Chooses the value of a map entry that names a backend, for a worker that waits for a reload. Such an entry is a
+ * route. If its backend is not loaded yet, a loaded one may stand in. A guard is a rule that can reject a request, such
+ * as authentication or an allow list.
+ */
 import type { BackendRecord, RenderPlan } from "../types.ts";
 import type { InPlaceBackends } from "./backends.ts";
 import { sectionNames } from "./sections.ts";
 import type { EntryOverride, WorkerView } from "./worker-view.ts";
 
-/** The base library answers 503 here. Without a backend of this name, HAProxy uses the frontend's default. */
+/**
+ * The backend for routes that must wait for the reload. The base template library makes it answer 503. If no backend
+ * has this name, HAProxy uses the frontend's default.
+ */
 const CLOSED = "haptic-reload-pending";
 
 const WORD = /[\w.:-]+/g;
@@ -46,7 +53,10 @@ export class InPlaceRoutes {
   /** The planned backends that each loaded one stands in for, because it has their endpoints. */
   readonly #successors = new Map<string, BackendRecord[]>();
 
-  /** With `hasPendingRules`, the reload may bring a guard for any new route. */
+  /**
+   * `hasPendingRules` is true if the reload changes rules that may guard any new route, so that new routes must wait
+   * for it.
+   */
   constructor(next: RenderPlan, view: WorkerView, backends: InPlaceBackends, hasPendingRules: boolean) {
     this.#next = next;
     this.#view = view;
@@ -83,15 +93,16 @@ export class InPlaceRoutes {
   #mayServe(name: string, previous: readonly string[]): boolean {
     if (!this.#isLoaded(name)) return false;
     if (!this.#hasPendingRules || previous.includes(name)) return true;
-    // A route that was absent, or led to an error page, is new. Error pages are not declared backends.
+    // New routes must wait. A route counts as new if it was absent or led to an error page. Error pages are recognized
+    // by not being among the backends that templates declared.
     const isDeclared = (each: string): boolean => this.#backends.get(each) !== undefined;
     return isDeclared(name) ? previous.some(isDeclared) : previous.length > 0;
   }
 
   /**
    * Picks a loaded backend to serve instead of `name`. One with the same endpoints qualifies if it has the same guards.
-   * One with other endpoints (`replaced`) also requires that nothing else of the route changed, because guards removed
-   * together with the move protected those endpoints.
+   * The route's previous backend (`replaced`) has other endpoints, and qualifies only if nothing else of the route
+   * changed too. Otherwise a guard that protected those endpoints may have been removed.
    */
   #standIn(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
     const planned = this.#next.backends.get(name)?.record;

@@ -1,10 +1,13 @@
-/** The sections of haproxy.cfg that are not declared backends or profiles. */
+/**
+ * Compares the sections of haproxy.cfg that templates write as plain text, such as frontends. Backends and `defaults`
+ * sections that templates declare to the controller are compared elsewhere.
+ */
 import { treeDifferences } from "../tree/keyed-tree.ts";
 import { structureDigest } from "../plan.ts";
 import { isDeferredRemoval, POST_PROCESSING, sectionKeyword, sectionOf } from "../structure.ts";
 import type { RenderPlan } from "../types.ts";
 
-/** Sections whose text can guard a route. */
+/** Sections that can hold rules which restrict access to a route. */
 const GUARDING = new Set(["frontend", "listen", "backend", "defaults", "userlist"]);
 
 const names = new WeakMap<RenderPlan["structure"], ReadonlySet<string>>();
@@ -19,7 +22,10 @@ export function sectionNames({ structure }: RenderPlan): ReadonlySet<string> {
   return found;
 }
 
-/** New sections do not count: traffic reaches them only through a changed section or a map entry. */
+/**
+ * Whether the pending reload changes a section that can restrict access. New sections do not count, because traffic
+ * reaches them only through a changed section or a map entry.
+ */
 export function hasChangedRules(next: RenderPlan, running: RenderPlan): boolean {
   for (const { key, after } of treeDifferences(running.structure, next.structure, structureDigest)) {
     if (isDeferredRemoval({ key, after })) continue;

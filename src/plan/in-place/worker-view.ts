@@ -1,4 +1,7 @@
-/** The state of a worker that waits for a reload: a plan, and the parts of it that the worker could not take. */
+/**
+ * The state of a worker that waits for a reload: a plan, and the parts of it that the worker could not take. A plan is
+ * the output of one render: haproxy.cfg, its other files and a description of its backends.
+ */
 import type { BackendRecord, PlanFile, RenderPlan } from "../types.ts";
 
 /** A map entry that differs from the plan. Undefined values stand for an absent entry. */
@@ -12,7 +15,7 @@ export interface EntryOverride {
 }
 
 export interface WorkerView {
-  /** The last plan that the worker ran completely. Its sections and profiles are the loaded ones. */
+  /** The last plan that the worker ran completely. The worker has loaded this plan's haproxy.cfg. */
   readonly running: RenderPlan;
   /** The plan that the fields below are exceptions to. */
   readonly base: RenderPlan;

@@ -33,7 +33,10 @@ const PAIRED = new Set(
   ),
 );
 
-/** Compares a section in both plans' haproxy.cfg. Undefined if it is too long, or a decoded plan lacks the text. */
+/**
+ * Compares a section in both plans' haproxy.cfg. Undefined if it is too long, or if a plan was read back from a pod and
+ * so lacks the text.
+ */
 export function changedLines(section: string, next: RenderPlan, baseline: RenderPlan): ChangedLines | undefined {
   const [before, after] = [sectionLines(section, baseline), sectionLines(section, next)];
   if (before === undefined || after === undefined) return undefined;

@@ -29,7 +29,10 @@ const filesIn = (text = ""): string[] =>
 
 const filesByChunk = new WeakMap<object, readonly string[]>();
 
-/** Files that the plan's servers refer to. Only backend chunks that no earlier plan had are searched. */
+/**
+ * The files that the plan's servers refer to. Results are cached for each chunk of backends, so only changed chunks are
+ * searched.
+ */
 export function namedByServers(plan: RenderPlan): ReadonlySet<string> {
   const paths = new Set([...plan.profiles.values()].flatMap(({ text }) => filesIn(text)));
   for (const chunk of plan.backends.chunks) {

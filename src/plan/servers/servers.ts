@@ -87,7 +87,7 @@ export function parseKeywords(text: string, version: VersionNumber): Keyword[] |
   return keywords;
 }
 
-/** Cache for `directiveLines`, because thousands of servers query the same few profiles. */
+/** Cache for `directiveLines`, because thousands of servers query the same few `defaults` sections. */
 const directives = new Map<string, Map<string, readonly string[]>>();
 const MOST_TEXTS = 64;
 

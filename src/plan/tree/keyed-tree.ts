@@ -1,7 +1,7 @@
 /**
- * A two-level Merkle tree of sorted entries. Chunks begin at keys with a certain hash, and the root digest covers the
- * chunks' digests. Chunk borders depend only on the keys, so equal content has equal chunks and digests regardless of
- * history. An update rebuilds only the changed chunks and the root.
+ * A two-level Merkle tree of sorted entries. Chunks begin at border keys, which are those with a certain hash, and the
+ * root digest covers the chunks' digests. Chunk borders depend only on the keys, so equal content has equal chunks and
+ * digests regardless of history. An update rebuilds only the changed chunks and the root.
  */
 import { commonEnds } from "./chunks.ts";
 import { field, sha256 } from "./digest.ts";

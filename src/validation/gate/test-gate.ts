@@ -58,7 +58,10 @@ function describeFailures({ tests, failedTests, totalTests }: SuiteResult): stri
 
 export class TestGate {
   readonly #onResult: (result: SuiteResult) => void;
-  /** A configuration is validated again when watched objects change. Its tests do not depend on them. */
+  /**
+   * The last result. A configuration is validated again when watched objects change, but its tests do not depend on
+   * them.
+   */
   #last: { readonly key: string; readonly failure: string | undefined } | undefined;
   #idle: Promise<unknown> = Promise.resolve();
 

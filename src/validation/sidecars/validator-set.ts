@@ -117,7 +117,7 @@ class Sidecar {
     signal.throwIfAborted();
     const frame = encodeRequest(file, data);
     if (frame === undefined) {
-      // Report this as an error in the output, so that the object that made it too large can be isolated.
+      // Report this as an error in the output, so that the object that made it too large can be found and excluded.
       const message = `request frame exceeds maximum size of ${MAX_FRAME_BYTES} bytes`;
       return { warnings: [], errors: [{ path: file.path, line: 0, column: 0, message }] };
     }

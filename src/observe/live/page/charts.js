@@ -1,4 +1,4 @@
-/** The running actors, and their charts with the present states lit. */
+/** Lists the controller's running actors, and shows their statechart diagrams with the active states highlighted. */
 import { flash, leaves, make } from "./dom.js";
 
 /** @typedef {import("./map.js").Actor} Actor */
@@ -6,7 +6,7 @@ import { flash, leaves, make } from "./dom.js";
 /** @type {Map<string, Promise<Element | undefined>>} */
 const loaded = new Map();
 
-/** The committed SVG of a chart, fetched once. @param {string} machine */
+/** Fetches a state machine's SVG diagram, once. @param {string} machine */
 function load(machine) {
   const known = loaded.get(machine);
   if (known !== undefined) return known;
@@ -19,7 +19,7 @@ function load(machine) {
   return loading;
 }
 
-/** One actor's chart on the page. */
+/** The statechart diagram of one actor. */
 class Chart {
   /** @param {Actor} actor */
   constructor(actor) {
@@ -45,7 +45,7 @@ class Chart {
     }
     const copy = document.importNode(svg, true);
     copy.setAttribute("aria-hidden", "true");
-    // A wide chart is scrolled rather than made too small to be read.
+    // Scroll a wide diagram instead of shrinking it until it is unreadable.
     if (copy instanceof SVGElement) copy.style.minWidth = `${Number(copy.getAttribute("width")) * SMALLEST}px`;
     this.canvas.replaceChildren(copy);
     for (const part of copy.querySelectorAll("[data-id], [data-edge]")) {
@@ -55,7 +55,7 @@ class Chart {
     this.paint(this.actor);
   }
 
-  /** Brings the present state into view when it is another one, without moving the page. @param {string} now */
+  /** Scrolls the diagram to the active state if that has changed, without moving the page. @param {string} now */
   reveal(now) {
     if (now === this.revealed || this.parts.size === 0) return;
     const { scrollWidth, clientWidth, scrollHeight, clientHeight } = this.canvas;
@@ -87,7 +87,7 @@ class Chart {
   }
 }
 
-/** A chart is drawn at no less than this share of its size. */
+/** The smallest scale at which a diagram is drawn. */
 const SMALLEST = 0.62;
 
 export class Charts {
@@ -103,7 +103,7 @@ export class Charts {
     this.buttons = new Map();
     this.chosen = "coordinator";
     this.all = false;
-    /** Shown instead of a pod's id. @type {ReadonlyMap<string, string>} */
+    /** Pod names to show instead of pod ids. @type {ReadonlyMap<string, string>} */
     this.names = new Map();
   }
 
@@ -132,13 +132,13 @@ export class Charts {
     this.arrange();
   }
 
-  /** The first actor of a chart. @param {string} machine */
+  /** Selects the first actor of a state machine. @param {string} machine */
   chooseMachine(machine) {
     const actor = [...this.actors.values()].find((one) => one.machine === machine);
     if (actor !== undefined) this.choose(actor.name);
   }
 
-  /** Rebuilds list and canvas: actors came or went, or another one was chosen. */
+  /** Rebuilds the actor list and the diagrams, after actors started or stopped or the selection changed. */
   arrange() {
     const sorted = [...this.actors.values()].sort((a, b) => rank(a) - rank(b) || (a.name < b.name ? -1 : 1));
     if (!this.actors.has(this.chosen))
@@ -193,5 +193,5 @@ export class Charts {
   }
 }
 
-/** Roots first, groups last. @param {Actor} actor */
+/** Sorts the root actor first, and actors with several instances (`NAME:ID`) last. @param {Actor} actor */
 const rank = (actor) => (actor.machine === "controller" ? 0 : actor.name.includes(":") ? 2 : 1);

@@ -1,4 +1,4 @@
-/** Making and finding elements; text goes in as text only. */
+/** Helpers that create and find DOM elements. Text is never parsed as HTML. */
 
 /** @param {string} id @returns {HTMLElement} */
 export function byId(id) {
@@ -32,15 +32,18 @@ export function makeSvg(tag, attributes = {}, ...children) {
   return element;
 }
 
-/** Lights an element up and lets it fade: two classes of the same look, so that a second time begins anew.
- * @param {Element} element @param {string} name */
+/**
+ * Highlights an element and lets it fade. It alternates between two identical classes, so that each call restarts the
+ * animation.
+ * @param {Element} element @param {string} name
+ */
 export function flash(element, name) {
   const second = element.classList.contains(`${name}-a`);
   element.classList.remove(`${name}-a`, `${name}-b`);
   element.classList.add(second ? `${name}-b` : `${name}-a`);
 }
 
-/** Milliseconds for people. @param {number | undefined | null} value */
+/** Formats a duration for display. @param {number | undefined | null} value */
 export function ms(value) {
   if (value === undefined || value === null) return "";
   if (value < 10) return `${value.toFixed(1)} ms`;
@@ -58,8 +61,10 @@ export const clock = (at) =>
     .padStart(3, "0")
     .slice(0, 3)}`;
 
-/** Leaves of the states an actor is in, without the chart's name: `open.idle`.
- * @param {readonly string[]} states */
+/**
+ * Returns the innermost of an actor's active states, without the machine's name, such as `open.idle`.
+ * @param {readonly string[]} states
+ */
 export function leaves(states) {
   return states
     .filter((id) => id.includes(".") && !states.some((other) => other.startsWith(`${id}.`)))

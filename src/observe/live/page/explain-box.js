@@ -1,4 +1,4 @@
-/** The box that explains a URL. */
+/** The form that shows how HAProxy would handle a request for a URL. */
 import { byId, make } from "./dom.js";
 import { call, messageOf } from "./route-api.js";
 import { chip, endpoints, warningLine } from "./route-rows.js";

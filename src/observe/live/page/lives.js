@@ -1,4 +1,4 @@
-/** A render trace as a row: its triggers, a bar of its phases and each pod's result. */
+/** Draws the trace of one render as a row: its triggers, a bar of its phases and each pod's result. */
 import { make, ms, short } from "./dom.js";
 import { modeLabel } from "./state-labels.js";
 
@@ -7,7 +7,7 @@ import { modeLabel } from "./state-labels.js";
  * @typedef {{ id: string, at: number, state: string, reasons: string[], changes: Record<string, number>, objects: string[], merged: number,
  *   renderBeganMs: number, renderedMs?: number, releasedMs?: number, judgedMs?: number, passed?: boolean, scheduledMs?: number,
  *   completedMs?: number, seq: number, planId: string, deployment: number,
- *   figures?: { cacheState: string, components: number, executed: number }, pods: PodOutcome[] }} Life
+ *   figures?: { cacheState: string, components: number, executed: number }, pods: PodOutcome[] }} RenderTrace
  */
 
 const WORDS = /** @type {Record<string, string>} */ ({
@@ -19,7 +19,10 @@ const WORDS = /** @type {Record<string, string>} */ ({
   drift_prevention: "drift check",
 });
 
-/** The states themselves are stable values of the log key `outcome`. */
+/**
+ * Display labels for a trace's states. The states cannot be renamed, because they are the values of the log key
+ * `outcome`.
+ */
 const STATE_LABELS = /** @type {Record<string, string>} */ ({
   "waiting for HAProxy's verdict": "validating",
   "waiting for its turn": "queued",
@@ -30,10 +33,14 @@ const STATE_LABELS = /** @type {Record<string, string>} */ ({
   "refused by HAProxy": "rejected by HAProxy",
 });
 
-/** @param {Life} life */
+/** @param {RenderTrace} life */
 export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
-/** The triggers of a render: `Ingress default/hello and 2 more changes, drift check`. After a relist, only the resources are known. @param {Life} life */
+/**
+ * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a relist,
+ * only the resources are known, not the objects.
+ * @param {RenderTrace} life
+ */
 export function cause(life) {
   const counts = Object.entries(life.changes);
   const more = counts.reduce((sum, [, count]) => sum + count, 0) - life.objects.length;
@@ -46,7 +53,7 @@ export function cause(life) {
   return all.length === 0 ? "a change" : all.join(", ");
 }
 
-/** @param {Life} life */
+/** @param {RenderTrace} life */
 const tone = ({ state, pods }) =>
   state === "in force" || state === "nothing to deploy"
     ? "good"
@@ -56,7 +63,7 @@ const tone = ({ state, pods }) =>
         ? "quiet"
         : "busy";
 
-/** @param {Life} life */
+/** @param {RenderTrace} life */
 function segments(life) {
   const { renderBeganMs, renderedMs, releasedMs, scheduledMs, completedMs } = life;
   /** @type {[string, number, number | undefined][]} */
@@ -70,7 +77,7 @@ function segments(life) {
   return spans.flatMap(([name, from, to]) => (to === undefined || to < from ? [] : [{ name, took: to - from }]));
 }
 
-/** @param {Life} life @param {(pod: string) => string} nameOf @param {(id: string) => void} onFollow */
+/** @param {RenderTrace} life @param {(pod: string) => string} nameOf @param {(id: string) => void} onFollow */
 export function row(life, nameOf, onFollow) {
   const parts = segments(life);
   const bar = make("div", { class: "spans" });
@@ -109,7 +116,7 @@ export function row(life, nameOf, onFollow) {
       ` ${modeLabel(pod.mode)}${pod.tookMs === undefined ? "" : ` ${ms(pod.tookMs)}`}`,
     ),
   );
-  // Why it reloads, once, however many pods do.
+  // Show each reload reason once, however many pods report it.
   const why = [...new Set(life.pods.flatMap(({ reasons }) => reasons))].map((text) => make("small", { text }));
   return make(
     "li",

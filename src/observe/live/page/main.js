@@ -1,4 +1,7 @@
-/** The live page: takes the stream's frames and shows them. */
+/**
+ * The live page, a web view of the running controller. The server streams one full frame and then updates (ticks), with
+ * bus events, actor states, render traces and panel data.
+ */
 import { Charts } from "./charts.js";
 import { byId, clock, make } from "./dom.js";
 import { cause, row, stateLabel } from "./lives.js";
@@ -7,13 +10,13 @@ import { showMessages, showPanels } from "./panels.js";
 import { toggleTheme } from "./theme.js";
 
 /**
- * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} Told
+ * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} BusEvent
  * @typedef {import("./map.js").Actor} Actor
- * @typedef {import("./lives.js").Life} Life
+ * @typedef {import("./lives.js").RenderTrace} RenderTrace
  * @typedef {import("./panels.js").Panels} Panels
- * @typedef {{ about: Record<string, string>, count: number, events: Told[], actors: Actor[], lives: Life[], panels: Panels }} Full
- * @typedef {{ count: number, left: number, events: Told[], flows: Record<string, number>, actors: Actor[], gone: string[],
- *   lives: Life[], panels?: Panels }} Tick
+ * @typedef {{ about: Record<string, string>, count: number, events: BusEvent[], actors: Actor[], lives: RenderTrace[], panels: Panels }} Full
+ * @typedef {{ count: number, left: number, events: BusEvent[], flows: Record<string, number>, actors: Actor[], gone: string[],
+ *   lives: RenderTrace[], panels?: Panels }} Tick
  */
 
 const EVENTS_KEPT = 600;
@@ -26,9 +29,9 @@ const map = new ComponentMap(byId("map"), (machine) => {
   syncButtons();
 });
 
-/** @type {Told[]} */
+/** @type {BusEvent[]} */
 let events = [];
-/** Newest first. @type {Map<string, Life>} */
+/** Newest first. @type {Map<string, RenderTrace>} */
 let lives = new Map();
 /** @type {Map<string, string>} */
 const podNames = new Map();
@@ -84,8 +87,10 @@ function takeTick(tick) {
   draw(tick);
 }
 
-/** Draws what changed, once a picture however many frames came.
- * @param {Tick} [tick] */
+/**
+ * Schedules a redraw of what changed, at most once per animation frame.
+ * @param {Tick} [tick]
+ */
 function draw(tick) {
   pending.events ||= tick === undefined || tick.events.length > 0;
   pending.lives ||= tick === undefined || tick.lives.length > 0 || tick.panels !== undefined;
@@ -137,7 +142,7 @@ function drawEvents() {
   );
 }
 
-/** @param {Told} event */
+/** @param {BusEvent} event */
 function line({ at, type, source, id, fields }) {
   const follower = make("button", { class: "id", text: id, title: "Follow this change through the page" });
   follower.type = "button";
@@ -260,6 +265,6 @@ setInterval(() => {
     `${count.toLocaleString("en")} events, ${rate < 0.05 ? 0 : rate < 10 ? rate.toFixed(1) : Math.round(rate)} per second`;
   document.body.dataset["rate"] = rate.toFixed(1);
 }, 1000);
-// A chart that fits a phone's width cannot be read there.
+// Start at full size on a phone, where a diagram that is shrunk to fit is unreadable.
 if (matchMedia("(max-width: 760px)").matches) toggleFit();
 connect();

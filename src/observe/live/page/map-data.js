@@ -1,13 +1,16 @@
 /**
- * The component map: where each component stands, wide and tall, and which events of the bus go from whom to whom. Pure data; a test holds it
- * to what the charts say they read.
+ * The data of the component map: each component's grid position in the wide and the tall layout, and the bus events
+ * between components. A test compares it with the events that the state machines subscribe to.
  *
- * @typedef {{ id: string, label: string, wide: [column: number, row: number], tall: [column: number, row: number], outside?: string }} MapNode
+ * @typedef {{ id: string, label: string, wide: [column: number, row: number], tall: [column: number, row: number],
+ * outside?: string }} MapNode
  * @typedef {{ from: string, to: string, types: readonly string[], main?: boolean, source?: string }} MapEdge
  */
 
-/** `id` is the chart's; `outside` marks what is no component of the controller and says what it is.
- * @type {readonly MapNode[]} */
+/**
+ * `id` is the state machine's id. `outside` marks and describes a node that is not part of the controller.
+ * @type {readonly MapNode[]}
+ */
 export const nodes = [
   { id: "api", label: "Kubernetes API", wide: [0, 1], tall: [0, 0], outside: "watched and written" },
   { id: "configLoader", label: "configLoader", wide: [1, 0], tall: [1, 0] },
@@ -40,8 +43,10 @@ export const nodes = [
   { id: "pods", label: "HAProxy pods", wide: [7, 1], tall: [0, 8], outside: "agents and HAProxy" },
 ];
 
-/** `source`: whose events light this edge, where that is not `from`.
- * @type {readonly MapEdge[]} */
+/**
+ * `source` is the component whose events highlight this edge, if that is not `from`.
+ * @type {readonly MapEdge[]}
+ */
 export const edges = [
   { from: "api", to: "watcher", types: ["RESOURCES.CHANGED", "WATCH.SYNCED"], source: "watcher", main: true },
   { from: "watcher", to: "reconciler", types: ["RESOURCES.CHANGED", "WATCH.SYNCED"], main: true },

@@ -1,4 +1,4 @@
-/** Draws the component map and lights what an event passes. */
+/** Draws the map of the controller's components, and highlights the edges along which events travel. */
 import { flash, leaves, makeSvg } from "./dom.js";
 import { edges, nodes } from "./map-data.js";
 import { describeStates } from "./state-labels.js";
@@ -136,7 +136,7 @@ export class ComponentMap {
       line.classList.toggle("near", line.dataset["from"] === id || line.dataset["to"] === id);
   }
 
-  /** Present states. @param {readonly Actor[]} actors @param {number} pods */
+  /** Shows each component's current state. @param {readonly Actor[]} actors @param {number} pods */
   show(actors, pods) {
     this.actors = actors;
     this.podCount = pods;
@@ -157,7 +157,10 @@ export class ComponentMap {
     }
   }
 
-  /** What was said since the last frame: `SOURCE TYPE` → how often. @param {Record<string, number>} flows */
+  /**
+   * Highlights the events since the last frame. `flows` counts them by `SOURCE TYPE`.
+   * @param {Record<string, number>} flows
+   */
   light(flows) {
     // Flashing twice in one frame would restore the old class and skip the animation.
     /** @type {Set<SVGElement>} */
@@ -202,7 +205,7 @@ function curve(from, to, { width, height }) {
     const bend = Math.max(18, (to.x - start) / 2);
     return `M${start} ${y1}C${start + bend} ${y1} ${to.x - bend} ${y2} ${to.x - 1} ${y2}`;
   }
-  // Backwards: below both.
+  // An edge that points backwards curves below both boxes.
   const low = Math.max(from.y, to.y) + height + 16;
   return `M${x1} ${from.y + height}C${x1} ${low} ${x2} ${low} ${x2} ${to.y + height}`;
 }

@@ -1,4 +1,6 @@
-/** What is not an event: leadership, the gate, what is held and why, pods, stores. */
+/**
+ * Draws the panels that show current state: leadership, validation, unresolved problems, pods and watched resources.
+ */
 import { byId, flash, make, ms, short } from "./dom.js";
 import { modeLabel } from "./state-labels.js";
 
@@ -77,7 +79,9 @@ function showHeld(held) {
   );
 }
 
-/** Messages may quote what a template wrote: they are fetched when somebody asks for them. */
+/**
+ * Fetches and shows the messages of the listed problems. They are not streamed, because they may quote template output.
+ */
 export async function showMessages() {
   const answer = await fetch("../debug/vars/faults");
   if (!answer.ok) return;

@@ -1,6 +1,9 @@
 /** What the page calls each state. The statecharts keep their own names. */
 
-/** By `MACHINE.STATE`, which covers the states inside it too. An empty label hides a state that tells an operator nothing. */
+/**
+ * By `MACHINE.STATE`, which covers the states inside it too. An empty label hides a state that tells an operator
+ * nothing.
+ */
 const BY_PATH = /** @type {Record<string, string>} */ ({
   "admission.detached": "off",
   "admission.serving.isolation.searching": "finding a bad object",
