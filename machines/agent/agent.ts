@@ -14,7 +14,7 @@ import { agentRemovalsMachine } from "./agentRemovals.ts";
 
 export type AgentEvent =
   | { readonly type: "APPLY.REQUESTED"; readonly id: number }
-  /** HAProxy's start wrapper needs all journaled changes written to the files before it starts HAProxy. */
+  /** The command that starts HAProxy needs all journaled changes written to the files first. */
   | { readonly type: "START.REQUESTED"; readonly id: number }
   | { readonly type: "WORKER.LOST" }
   | { readonly type: "REMOVALS.QUEUED" }
@@ -76,7 +76,10 @@ export const agentMachine = setup({
     reload: agentReloadMachine,
     /** Verifies the effect of runtime operations on the worker, then writes the journaled changes to the files. */
     verifyWorkerAndWriteFiles: missing<FoldEnd, undefined>(),
-    /** Writes the journaled changes, restores the last good files if requested, and responds to the start wrapper. */
+    /**
+     * Writes the journaled changes, restores the last good files if requested, and responds to the command that starts
+     * HAProxy.
+     */
     writeFilesForHAProxyStart: missing<void, ById>(),
     removals: agentRemovalsMachine,
     /**
@@ -244,7 +247,7 @@ export const agentMachine = setup({
             idle: {
               entry: "clearCurrentRequest",
               // A reload is pending but none is running, because its files could not be prepared earlier. Other states
-              // can ignore the event: they end with a checkpoint, which raises it again.
+              // can ignore this event, because they end by writing the files, which raises it again.
               on: { "RELOAD.OWED": { actions: raise({ type: "RELOAD.WANTED" }) } },
               always: [
                 { guard: "hasQueuedStart", target: "starting" },

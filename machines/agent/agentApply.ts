@@ -41,8 +41,8 @@ export const agentApplyMachine = setup({
   },
   actors: {
     /**
-     * Handles a promotion, checks the leader's epoch and validates the request. Responds itself if there is nothing to
-     * apply.
+     * Makes a validated plan the rollback target if requested, rejects a former leader and validates the request.
+     * Responds itself if there is nothing to apply.
      */
     stage: missing<StageDecision>(),
     /** Writes the journal entry. A large change is written directly to the files. */

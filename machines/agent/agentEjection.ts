@@ -12,9 +12,9 @@ export const agentEjectionMachine = setup({
   actors: {
     /** Reads the counters of the backends that had a failure or have an ejected server. True if there are any. */
     inspect: missing<boolean>(),
-    /** Connects to suspect and ejected servers. */
+    /** Connects to the servers that had failures or are ejected, to see whether they respond. */
     probe: missing<void>(),
-    /** Ejects servers, starts trials, and restores servers. */
+    /** Ejects servers, lets ejected ones try single requests, and restores servers. */
     apply: missing<void>(),
   },
   actions: {

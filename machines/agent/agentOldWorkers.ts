@@ -66,7 +66,7 @@ export const agentOldWorkersMachine = setup({
           },
           { target: "none", actions: { type: "storeIdleWorkers", params: { idle: [] } } },
         ],
-        // The master does not listen while it reloads.
+        // Try again later. The master socket is unavailable while HAProxy reloads.
         onError: { target: "waiting", actions: { type: "storeIdleWorkers", params: { idle: [] } } },
       },
     },

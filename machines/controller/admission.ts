@@ -4,10 +4,12 @@
  * Runs as long as the process.
  * Reads nothing from the bus and emits nothing: the webhook server reports requests by id.
  *
- * A request is rejected at once if the queue is full. A request that is closed while it waits leaves the queue.
+ * A request is rejected at once if the queue is full. A request that times out or disconnects while it waits leaves the
+ * queue.
  *
- * If a review fails because of objects that are already stored, it requests their isolation. It waits only briefly,
- * since all other requests wait with it; a longer search continues in the background.
+ * If a review fails because of objects that are already stored, it requests their isolation: a search that finds them
+ * and keeps them out of renders. It waits only briefly, since all other requests wait with it; a longer search
+ * continues in the background.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 

@@ -4,8 +4,8 @@
  * Runs as long as the process.
  * Reads: CRD.CHANGED, from its own stream actor only. Emits: nothing.
  *
- * Discovery and OpenAPI lag behind a CRD event, so checks repeat at doubling intervals. They settle into a slow poll, which also
- * covers aggregated APIs and a controller that may not watch CRDs.
+ * Discovery and OpenAPI lag behind a CRD event, so checks repeat at doubling intervals. They settle into a slow poll,
+ * which also covers aggregated APIs and a controller that may not watch CRDs.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 

@@ -123,7 +123,10 @@ export const controllerMachine = setup({
     deployer: deployerMachine,
     renderGate: renderGateMachine,
     driftMonitor: driftMonitorMachine,
-    /** The components that features register, by lifetime; each runs under a `supervisor`. */
+    /**
+     * The components of the registered features: those of the whole process, and those that run only on the leader.
+     * Each runs under a `supervisor`.
+     */
     processFeatures: featureComponents,
     termFeatures: featureComponents,
     warmer: warmerMachine,

@@ -14,7 +14,7 @@ import type { PodProbeReport } from "./podProbe.ts";
 
 export type DiscoveryEvent = PodsListed | PodProbeReport | ChildFailed;
 
-/** XState's own event when a child ended with an error. */
+/** The event that XState sends when a child actor ends with an error. */
 interface ChildFailed {
   readonly type: `xstate.error.actor.${string}`;
   readonly error: unknown;
@@ -30,7 +30,7 @@ export interface DiscoveryInput {
 
 interface DiscoveryContext extends DiscoveryInput {
   readonly candidates: readonly PodCandidate[];
-  /** The HAProxy version of each admitted pod, by pod id. */
+  /** The HAProxy version of each admitted pod (one whose agent has responded), by pod id. */
   readonly admitted: Readonly<Record<string, string>>;
   /** Candidates with at least one finished probe, successful or not. */
   readonly heard: readonly string[];

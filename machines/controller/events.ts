@@ -1,4 +1,8 @@
-/** Every event on the controller's bus, grouped by the component that emits it. This module imports no machine. */
+/**
+ * Every event on the controller's bus, grouped by the component that emits it. This module imports no machine. A plan
+ * is the output of one render: haproxy.cfg, its other files and a description of its backends. A term is the time
+ * during which one replica leads.
+ */
 
 export type ConfigLoaderEmitted =
   | { readonly type: "CONFIG.LOADED"; readonly version: string; readonly generation: number }
@@ -152,14 +156,14 @@ export type LeaderElectionEmitted =
   | { readonly type: "LEASE.REACHED" }
   | { readonly type: "TERM.BEGAN"; readonly epoch: number }
   | { readonly type: "TERM.ENDED"; readonly epoch: number; readonly reason: EndReason }
-  /** Agents rejected this leader's epoch repeatedly, so another controller manages the same pods. */
+  /** Agents repeatedly rejected this leader's requests as outdated, so another controller manages the same pods. */
   | { readonly type: "TERM.CONTESTED"; readonly epoch: number; readonly times: number }
   | { readonly type: "TERM.UNDISPUTED" };
 
 export interface ElectionConfigured {
   readonly type: "ELECTION.CONFIGURED";
   readonly settings: ElectionSettings;
-  /** The configuration has already been accepted or rejected, so the election need not wait for a warm-up. */
+  /** The configuration has already been accepted or rejected, so the election need not wait for it to load. */
   readonly judged: boolean;
 }
 
@@ -176,7 +180,9 @@ export type TriggerReason =
   | "became_leader"
   | "drift_prevention";
 
-/** Coalescible triggers may be merged into a newer one; the reason of any other must not be lost. */
+/**
+ * Requests a render. A `coalescible` trigger may be merged into a newer one; the reason of any other must not be lost.
+ */
 export type ReconcilerEmitted = {
   readonly type: "RECONCILE.TRIGGERED";
   readonly reason: TriggerReason;
@@ -217,10 +223,13 @@ export type IsolatorEmitted =
   | { readonly type: "QUARANTINE.CHANGED" }
   /** The render or its validation fails, but no object could be identified as the cause. */
   | { readonly type: "ISOLATION.FAILED" }
-  /** No valid plan replaces this rejected one soon, so pods that run it revert. */
+  /** The plan was rejected and no valid one will replace it soon, so pods that run it must roll back. */
   | { readonly type: "PLAN.ABANDONED"; readonly planId: string };
 
-/** A plan with the structure that the pods run, and newer endpoints and map entries. It is deployed without the render gate. */
+/**
+ * A plan that differs from the one that the pods run only in endpoints and map entries. It is deployed without waiting
+ * for the full `haproxy -c`.
+ */
 export interface FastLaneEmitted {
   readonly type: "PLAN.EXPEDITED";
   readonly planId: string;
@@ -237,10 +246,10 @@ export type ValidatorMonitorEmitted = { readonly type: "VALIDATORS.RECOVERED" };
 
 export type HttpContentEmitted =
   | { readonly type: "HTTP.FETCHED"; readonly result: "changed" | "unchanged" | "failed" }
-  /** Content arrived for a configuration that is not serving. */
+  /** A URL was fetched for a configuration that is not active yet. */
   | { readonly type: "HTTP.OFFERED" }
   | { readonly type: "HTTP.VALIDATED" }
-  /** The serving configuration's accepted content changed. */
+  /** The fetched content that the active configuration renders has changed. */
   | { readonly type: "HTTP.CHANGED"; readonly revoked: number };
 
 export type BusEvent =

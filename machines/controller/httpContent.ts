@@ -5,7 +5,8 @@
  * Reads: PLAN.RENDERED, GRAPH.WARMED, ITERATION.ACCEPTED; SOURCES.CHANGED from its own actor.
  * Emits: nothing. Its actors publish HTTP.FETCHED, HTTP.OFFERED, HTTP.VALIDATED and HTTP.CHANGED.
  *
- * One validation runs at a time and then rests for a multiple of its duration, so a flapping source cannot take a whole CPU.
+ * One validation runs at a time, and the next waits for a multiple of its duration, so a URL whose content keeps
+ * changing cannot take a whole CPU.
  */
 import { assign, fromCallback, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "./events.ts";
@@ -28,7 +29,7 @@ export const httpContentMachine = setup({
   },
   actors: { sources: fromCallback(() => {}), schedule: providedMs, promote: providedMs },
   actions: {
-    // Timers overflow after 24 days.
+    // Wait at most a day, because timers overflow after 24 days.
     storeNextFetchDelay: assign((_, { ms }: { ms: number }) => ({ dueMs: Math.min(Math.ceil(ms), 86_400_000) })),
     storeDuration: assign((_, { ms }: { ms: number }) => ({ tookMs: ms })),
     logError: (_args, _params: { error: unknown }) => {},

@@ -4,12 +4,16 @@
  * message contains `[ALERT]`, HAProxy's mark for a fatal error.
  *
  * Runs as long as the process.
- * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED, HTTP.CHANGED, ITERATION.ACCEPTED.
- * Emits: PLAN.ABANDONED (no valid plan is in sight: revert the rejected one), ISOLATION.FAILED (no object is to blame).
+ * Reads: RENDER.FAILED, GRAPH.FAILED, PLAN.REFUSED, POD.FAILED, PLAN.RENDERED, GRAPH.WARMED, RESOURCES.CHANGED,
+ * HTTP.CHANGED, ITERATION.ACCEPTED.
+ * Emits: PLAN.ABANDONED (no valid plan will follow soon, so pods must revert the rejected one), ISOLATION.FAILED (no
+ * object is to blame).
  * Its actors publish QUARANTINE.CHANGED.
  *
- * A search cancels a retry. Retries rest for a multiple of their duration, so a bad object cannot take a whole CPU. The sweep retries
- * everything, because an object can conflict with one that it never read; it runs only after a change, so an idle cluster causes no check.
+ * An object is quarantined while its newest revision is kept out of renders. A search cancels a retry. After a retry,
+ * the next one waits for a multiple of its duration, so a bad object cannot take a whole CPU. The sweep retries
+ * everything, because an object can conflict with one that it never read; it runs only after a change, so an idle
+ * cluster causes no check.
  */
 import { assign, emit, enqueueActions, fromPromise, setup } from "xstate";
 import type { BusEventOf, IsolatorEmitted } from "./events.ts";
@@ -72,7 +76,8 @@ export const isolatorMachine = setup({
     clearSearchRequest: assign({ isSearchDue: false }),
     clearRetryRequest: assign({ isRetryDue: false }),
     clearSweepAndRetryRequests: assign({ isSweepDue: false, isRetryDue: false }),
-    // Only the first can have been deployed: the render gate holds later ones back.
+    // Keep at most two. Only the first can have been deployed, because after a rejection each plan must pass its check
+    // first.
     storeRejectedPlan: assign(({ context }, { planId }: { planId: string }) => ({
       refused: [...new Set([...context.refused, planId])].slice(0, 2),
     })),
@@ -114,11 +119,12 @@ export const isolatorMachine = setup({
     "RENDER.FAILED": { actions: "requestSearch" },
     "GRAPH.FAILED": { actions: "requestSearch" },
     "PLAN.REFUSED": { actions: ["requestSearch", { type: "storeRejectedPlan", params: ({ event }) => event }] },
-    // A pod's reload can reject a plan long before the render gate's next check.
+    // A pod's reload can reject a plan long before the controller's next `haproxy -c` does.
     "POD.FAILED": { guard: { type: "isHAProxyAlert", params: ({ event }) => event }, actions: "requestSearch" },
     "PLAN.RENDERED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
     "GRAPH.WARMED": { guard: "hasQuarantinedObjects", actions: "requestRetry" },
-    // Not guarded: a running search may be about to quarantine an object for lack of this content.
+    // Retry even if nothing is quarantined yet, because a running search may be about to quarantine an object for lack
+    // of this fetched content.
     "HTTP.CHANGED": { actions: "requestSweep" },
     "ITERATION.ACCEPTED": { guard: "hasQuarantinedObjects", actions: "requestSweep" },
   },

@@ -7,6 +7,9 @@
  * its own watch.
  * Emits: LEASE.OBSERVED, LEASE.UNREACHABLE, LEASE.REACHED, TERM.BEGAN, TERM.ENDED, TERM.CONTESTED, TERM.UNDISPUTED.
  *
+ * A term is the time during which one replica leads. Its epoch is a number that increases with each term, and agents
+ * reject requests with an older one.
+ *
  * A Lease expires when this replica has seen it unchanged for long enough; its timestamps are ignored. The leader steps
  * down `renewDeadline` after it sent the last successful renewal. The others wait for `leaseDuration`, which is longer.
  *
@@ -33,7 +36,7 @@ export interface LeaseView {
   readonly holder: string;
   /** This process holds the Lease. */
   readonly mine: boolean;
-  /** Its holder has no configuration to serve. */
+  /** The holder has no configuration to serve, so a replica that has one may take over. */
   readonly isYielding: boolean;
   readonly epoch: number;
   readonly durationMs: number;
@@ -183,7 +186,7 @@ export const leaderElectionMachine = setup({
       enqueue.assign({ deposals: 0 });
     }),
     announceIfDeposedRepeatedly: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
-      // Being deposed once is normal: another replica took over before this one noticed.
+      // Being rejected by the agents once is normal: another replica took over before this one noticed.
       if (deposals > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: deposals });
     }),
     announceWatchFailed: emit((_, params: { message: string }) => ({ type: "LEASE.UNREACHABLE", ...params })),
@@ -223,7 +226,10 @@ export const leaderElectionMachine = setup({
       Math.max(settings.leaseDurationMs, Math.min(lease?.durationMs ?? 0, LONGEST_LEASE_MS)),
     renewDeadline: ({ context }) => Math.max(0, context.settings.renewDeadlineMs - context.tookMs),
     contestBackoff: ({ context }) => context.contestMs(context.deposals),
-    /** A competing controller with the same backoff would have deposed this one again within this time. */
+    /**
+     * The contest counts as over after this time, within which a competing controller with the same backoff would have
+     * displaced this leader again.
+     */
     uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.deposals + 1),
     releaseLimit: 2_000,
   },

@@ -15,7 +15,7 @@ export const validatorMonitorReads = ["ITERATION.ACCEPTED", "RENDER.FAILED", "PL
 export type ValidatorHealth = "none" | "reachable" | "unreachable";
 
 interface MonitorInput {
-  /** The last validation ended without a verdict. */
+  /** True if the last validation ended without a result, as when a sidecar was unreachable. */
   readonly wasInterrupted: () => boolean;
 }
 

@@ -44,12 +44,12 @@ export const warmerMachine = setup({
   },
 }).createMachine({
   id: "warmer",
-  // The render cache starts with the result of the last render.
+  // The render cache starts up to date, because it holds the result of the last render.
   context: { stale: false },
   initial: "idle",
   on: {
     "RECONCILE.TRIGGERED": { actions: "markGraphStale" },
-    // Testing the new configuration has just rendered it.
+    // The test of the new configuration has just rendered it, so the cache is up to date.
     "ITERATION.ACCEPTED": { actions: "markGraphCurrent" },
   },
   states: {

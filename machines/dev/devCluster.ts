@@ -38,7 +38,7 @@ interface DevClusterContext extends DevClusterInput {
   readonly phases: Readonly<Record<string, ContainerChanged["phase"]>>;
 }
 
-/** XState's own event when a child ended with an error. */
+/** The event that XState sends when a child actor ends with an error. */
 interface ChildFailed {
   readonly type: `xstate.error.actor.${string}`;
   readonly error: unknown;

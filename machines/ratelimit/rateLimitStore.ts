@@ -20,7 +20,7 @@ export const rateLimitStoreMachine = setup({
   actors: {
     /** Opens a connection to the primary, through Sentinel if there is one. */
     connect: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
-    /** Runs a write that changes no limit. */
+    /** Tests that the store accepts writes, on a key that no rate limit uses. */
     probe: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {

@@ -11,7 +11,7 @@ const provided = () => fromPromise<void>(() => Promise.reject(new Error("this ac
 export const telemetryMachine = setup({
   types: { events: {} as { readonly type: "STOP.REQUESTED" } },
   actors: {
-    /** Opens the record and metrics ports, or neither. */
+    /** Opens both the port for HAProxy's request records and the metrics port, or neither. */
     listen: provided(),
     /** Removes the series of deleted routes. */
     removeMetricsOfDeletedRoutes: provided(),

@@ -6,8 +6,9 @@
  * children.
  * Emits: DEPLOYMENT.COMPLETED, POD.APPLIED, POD.FAILED, POD.REVERTED, TERM.DEPOSED.
  *
- * A deployment is complete when each pod has applied the plan or failed. A pod that does neither within
- * `slowPodTimeout` counts as pending: its apply continues, but does not delay newer plans for the other pods.
+ * A deployment is complete when each pod has applied the plan (the output of a render) or failed. A pod that does
+ * neither within `slowPodTimeout` counts as pending: its apply continues, but does not delay newer plans for the other
+ * pods.
  */
 import { assign, emit, enqueueActions, setup } from "xstate";
 import type {
@@ -41,7 +42,7 @@ interface DeployerContext {
 
 const childId = (pod: string): string => `podApply:${pod}`;
 type Settled = Extract<PodApplyReport, { type: "POD.SETTLED" }>;
-/** XState's own event when a child ended with an error. */
+/** The event that XState sends when a child actor ends with an error. */
 interface ChildFailed {
   readonly type: `xstate.error.actor.${string}`;
   readonly error: unknown;
@@ -49,7 +50,7 @@ interface ChildFailed {
 }
 
 export interface DeployerInput {
-  /** Pods that were admitted before the term began. */
+  /** The pods that were discovered before this replica became leader. */
   readonly admitted: readonly PodRef[];
   /** Returns the jittered backoff in ms before a pod is retried. The first retry is attempt 1. */
   readonly backoffMs: (attempt: number) => number;

@@ -28,11 +28,11 @@ export interface FastLaneResult {
 
 interface FastLaneContext {
   /**
-   * The sequence number of the newest rendered plan. An expedited plan reuses it, so that agents still accept the
-   * rendered plan afterwards.
+   * The sequence number of the newest rendered plan. A plan that this machine builds reuses it, so that agents still
+   * accept the rendered plan afterwards.
    */
   readonly seq: number;
-  /** The newest render failed, so a released plan is older than the inputs. */
+  /** The newest render failed, so even the newest plan released for deployment lacks recent changes. */
   readonly isRenderFailing: boolean;
   readonly isDue: boolean;
 }
@@ -69,8 +69,8 @@ export const fastLaneMachine = setup({
     hasPlanToDeploy: (_, { planId }: FastLaneResult) => planId !== "",
     isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
-  // An open render gate releases a plan in the same event loop turn as its render, so a short wait is enough to see
-  // that.
+  // While validation passes, a plan is released for deployment in the same event loop turn as its render. A short wait
+  // therefore shows whether it is being held back.
   delays: { gateTurn: 5 },
 }).createMachine({
   id: "fastLane",

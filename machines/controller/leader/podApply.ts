@@ -41,7 +41,7 @@ export type ApplyReply =
   | { readonly kind: "moved" }
   /** The pod cannot apply a delta, because it lacks the base plan or some file content. */
   | { readonly kind: "baseline_unknown" }
-  /** Another leader's epoch is newer than ours. */
+  /** The agent has seen a newer leader, whose election number (epoch) is higher than ours. */
   | { readonly kind: "deposed"; readonly epoch: number };
 
 export type PodApplyCommand =

@@ -3,7 +3,7 @@
  * same objects.
  *
  * Runs during a leadership term.
- * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them. A term's first render
+ * Reads: PLAN.RENDERED, RENDER.FAILED. Every change of the quarantine leads to one of them. A new leader's first render
  * restores the stored quarantine, so it is never overwritten before it has been read.
  */
 import { assign, fromPromise, setup } from "xstate";

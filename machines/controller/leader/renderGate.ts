@@ -242,7 +242,8 @@ export const renderGateMachine = gate.createMachine({
       initial: "deciding",
       on: {
         "PLAN.RENDERED": { target: ".deciding", actions: propose },
-        // A pod rejected a plan. Later plans would fail there too, and their endpoint changes would be lost with them.
+        // A pod's HAProxy rejected a plan, so check before deploying more. Later plans would fail there too, and their
+        // endpoint changes would be lost with them.
         "POD.FAILED": {
           guard: { type: "isAlertWhileCandidateUnchecked", params: ({ event }) => event },
           target: "closed.deciding",
@@ -276,7 +277,8 @@ export const renderGateMachine = gate.createMachine({
             onError: { target: "settling", actions: [unproven, "postponeNextCheck"] },
           },
           on: {
-            // Keep the running check. Otherwise a plan that alternates with a valid one would never be checked.
+            // Release a plan that has already passed, but keep the running check. Otherwise a plan that alternates with
+            // a valid one would never be checked.
             "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "releaseCandidate"] }, ...releaseBeside],
           },
         },

@@ -5,7 +5,7 @@
  * Reads: CONFIG.INVALID, CONFIG.HELD, ITERATION.REFUSED, RENDER.FAILED, PLAN.REFUSED.
  * Emits: RETAINED.CHANGED.
  *
- * It polls, because a configuration that does not load has no pod watch.
+ * It polls for such pods, because the watch of the pods belongs to a configuration, which may have failed to load.
  */
 import { emit, fromPromise, setup } from "xstate";
 import type { BusEventOf, RetainedConfigEmitted } from "../events.ts";
@@ -19,7 +19,7 @@ export const retainedConfigReads = [
 ] as const;
 
 export interface RetainedConfigInput {
-  /** The regular deployment has nothing to offer a new pod. */
+  /** True while there is no valid render that could be deployed to a new pod. */
   readonly isNeeded: () => boolean;
 }
 

@@ -52,7 +52,7 @@ export const schedulerMachine = setup({
   types: {
     context: {} as SchedulerContext,
     events: {} as SchedulerEvent,
-    /** Number of pods admitted before the term began. */
+    /** The number of pods that were discovered before this replica became leader. */
     input: {} as { readonly pods: number },
     emitted: {} as SchedulerEmitted,
   },

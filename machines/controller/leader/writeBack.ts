@@ -4,8 +4,8 @@
  * Runs during a leadership term.
  * Reads: the outcomes of renders and deployments (writeBackReads); WORK.QUEUED from its own watches. Emits: nothing.
  *
- * Nothing waits for this component, so slow writes never delay a deployment. A failed write returns to the queue with a delay.
- * Stopping cancels the writes in flight and removes nothing from the cluster.
+ * Nothing waits for this component, so slow writes never delay a deployment. A failed write returns to the queue with a
+ * delay. Stopping cancels the writes in flight and removes nothing from the cluster.
  */
 import { fromCallback, fromPromise, setup } from "xstate";
 import type { BusEventOf } from "../events.ts";
