@@ -32,7 +32,7 @@ export type ControllerEmitted =
   /** Leadership has ended and the Lease is released, so the process may exit. */
   | { readonly type: "CONTROLLER.STOPPED" };
 
-/** A pod that can be probed: it has an address, is not terminating, and its agent container is running. */
+/** A pod that can be probed: it has an address and a running agent container. It may be terminating. */
 export interface PodCandidate {
   /** Changes when the pod's UID or its agent container changes. */
   readonly id: string;

@@ -50,6 +50,7 @@ interface LogLine {
   readonly field?: string;
   readonly reason?: string;
   readonly message?: string;
+  readonly reasons?: readonly string[];
 }
 
 function parse(line: string): LogLine | undefined {
@@ -62,6 +63,8 @@ function parse(line: string): LogLine | undefined {
 }
 
 export class ConsoleReporter implements DevListener {
+  /** The reasons for HAProxy's reloads that the controllers have logged. The reader may clear it. */
+  readonly reloadReasons = new Set<string>();
   readonly #options: ConsoleReporterOptions;
   readonly #tracker: RolloutTracker;
   readonly #tails = new Map<string, string[]>();
@@ -152,6 +155,7 @@ export class ConsoleReporter implements DevListener {
   #controllerSaid(source: string, entry: LogLine): void {
     const { outlet, now, controllers } = this.#options;
     const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
+    if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
     if (event === "pod.applied") {
       this.#tell(this.#tracker.applied({ pod, plan, mode }, now()));
     } else if (event === "config.accepted") {

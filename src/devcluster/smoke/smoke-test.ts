@@ -80,6 +80,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
       const { deployments, reloads: count } = await countersOf(session);
       return deployments > 0 && count >= session.pods.length ? count : undefined;
     });
+    cluster.narrator.reloadReasons.clear();
     // Watches are ordered: once the scale-up is served, the controller also knows this earlier EndpointSlice.
     await createWorkload(session);
     const seen = new FirstAnswers();
@@ -97,7 +98,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   const { requests, failed, failures } = sumOf(reports);
   if (failed > 0) problems.push(`${failed} of ${requests} requests failed: ${failures.slice(0, 5).join("; ")}`);
   const mayReload = /^3\.[0-3]\./.test(session.haproxy.version);
-  if (reloads > 0 && !mayReload) problems.push(`${reloads} reloads`);
+  if (reloads > 0 && !mayReload) problems.push(`${reloads} reloads: ${[...cluster.narrator.reloadReasons].join("; ")}`);
   return {
     ok: problems.length === 0,
     haproxy: session.haproxy.version,

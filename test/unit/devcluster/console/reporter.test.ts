@@ -33,6 +33,14 @@ test("the first set is told by the live traffic; what changes after it is told a
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
+test("the reasons for reloads are kept, also when an agent reloads by itself", () => {
+  const { narrator, logs } = site();
+  logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
+  logs({ event: "pod.reloaded", pod: "p", plan: "1", mode: "reload", reasons: ["the worker differs"] });
+  logs({ event: "reconcile.completed", reasons: ["configuration"] });
+  assert.equal([...narrator.reloadReasons], ["global changed", "the worker differs"]);
+});
+
 test("a set that HAProxy refuses is told once, not again while the agent repeats what HAProxy said", () => {
   const { told, logs } = site();
   logs({ event: "pod.apply_rejected", pod: "p", message: "reload: [ALERT] no" });
