@@ -7,5 +7,6 @@ export const testSeed = (fixed: number): number => Number(process.env["HAPTIC_SE
 /** The HAProxy version of the rollout and fault suites: `HAPTIC_TEST_HAPROXY`, or else 3.4. */
 export const clusterVersion = (process.env["HAPTIC_TEST_HAPROXY"] || "3.4") as "3.4" | "3.2" | "3.0";
 
-/** The HAProxy versions to test against, newest first. */
-export const haproxyVersions: readonly ("3.4" | "3.2" | "3.0")[] = isFullTier ? ["3.4", "3.2", "3.0"] : ["3.4"];
+/** The HAProxy versions to test against, newest first. `HAPTIC_TEST_HAPROXY` narrows them to one. */
+export const haproxyVersions: readonly ("3.4" | "3.2" | "3.0")[] =
+  isFullTier && !process.env["HAPTIC_TEST_HAPROXY"] ? ["3.4", "3.2", "3.0"] : [clusterVersion];
