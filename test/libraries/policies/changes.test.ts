@@ -80,7 +80,6 @@ for (const version of ["3.0", "3.4"]) {
   });
 }
 
-// Loopback addresses are not allowed here, so no traffic test can cover these two fields.
 test("checks can use another address", async () => {
   const backend = { healthCheck: { address: "192.0.2.8" }, agentCheck: { port: 1, address: "192.0.2.9" } };
   const { cfg } = await withEdge().put(serviceOf("web", pod), policy("app", { backend }), site("app")).render();

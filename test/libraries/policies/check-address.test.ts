@@ -1,0 +1,58 @@
+// runner: tier full
+/** Checks that go to another address than the pod's. Loopback is not allowed there, so they use one of this machine. */
+import { once } from "node:events";
+import { createServer as createHttp1Server } from "node:http";
+import { createServer as createHttp2Server } from "node:http2";
+import { createServer } from "node:net";
+import { networkInterfaces } from "node:os";
+import * as assert from "uvu/assert";
+import { trafficSuite } from "../harness/index.ts";
+import { withEdge } from "../routes/site.ts";
+import { eventually, guarded, onKinds, serviceOf, startPod } from "./fixtures.ts";
+
+const address = Object.values(networkInterfaces())
+  .flat()
+  .find((each) => each.family === "IPv4" && !/^(127|169\.254)\./.test(each.address))?.address;
+
+async function listen(server) {
+  await once(server.listen(0, address).unref(), "listening");
+  return { address, port: server.address().port, interval: "100ms" };
+}
+
+if (address !== undefined) {
+  let status = 200;
+  const respond = (_, response) => response.writeHead(status).end();
+  // Checks use the backend's protocol.
+  const checkers = { http1: createHttp1Server(respond), http2: createHttp2Server(respond) };
+  let agentChecks = 0;
+  const agent = createServer((socket) => {
+    agentChecks++;
+    socket.on("error", () => {}).end("down\n");
+  });
+  const objects = [
+    serviceOf("web", await startPod("web")),
+    guarded("http1", { backend: { healthCheck: { ...(await listen(checkers.http1)), path: "/" } } }),
+    guarded("http2", { backend: { healthCheck: { ...(await listen(checkers.http2)), path: "/" } } }),
+    guarded("agent", { backend: { agentCheck: await listen(agent) } }),
+  ];
+
+  trafficSuite(
+    "check addresses of route policies",
+    (version) => withEdge({ version }).put(...objects),
+    (suite) => {
+      const both = onKinds(suite);
+      both("the health check's address decides whether the pod serves", async ({ kind, outcome }) => {
+        const name = kind === "GRPCRoute" ? "http2" : "http1";
+        status = 500;
+        await eventually(() => outcome(name), 503);
+        status = 200;
+        await eventually(() => outcome(name), "web");
+      });
+
+      both("the agent at its own address takes the pod down", async ({ outcome }) => {
+        await eventually(() => outcome("agent"), 503);
+        assert.ok(agentChecks > 0);
+      });
+    },
+  );
+}
