@@ -53,6 +53,8 @@ export interface DevListener {
   say(line: string): void;
   /** A line of a container's output. */
   output(source: string, line: string): void;
+  /** The last lines that `output` received from a source. */
+  tail(source: string): readonly string[];
   /** The configuration or a watched object was written or deleted. `object` is `Kind namespace/name`. */
   changed(object: string): void;
 }
@@ -259,16 +261,16 @@ export class DevSession {
 
   /** Starts an optional process, which is not restarted. clear() stops it. */
   #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
-    const lastLines: string[] = [];
     const { ended } = this.#there(this.#keeper).start({
       ...spec,
-      onLine: (line) => {
-        if (lastLines.push(`  ${line}`) > 10) lastLines.shift();
-        this.#listener.output(source, line);
-      },
+      onLine: (line) => this.#listener.output(source, line),
     });
     void ended.then((how) => {
       if (this.#clearing) return;
+      const lastLines = this.#listener
+        .tail(source)
+        .slice(-10)
+        .map((line) => `  ${line}`);
       this.#listener.say([`${source} ended with ${how}. Restart haptic dev to run it again.`, ...lastLines].join("\n"));
     });
   }
