@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: open realm
 // runner: limit 240 s
 import { mkdirSync } from "node:fs";

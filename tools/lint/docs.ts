@@ -1,4 +1,4 @@
-/** Checks that the documentation matches the code: error codes, links and commands. `npm run docs:check`. */
+/** Checks that the documentation matches the code: error codes, links and commands. `npm run docs:lint`. */
 import { existsSync, globSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { commands } from "../../src/cli/program/commands.ts";

@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: needs helm, haproxy
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: needs helm, kubernetes
 // runner: limit 400 s
 /** A release on a real kube-apiserver without a node, so no controller ever runs. */

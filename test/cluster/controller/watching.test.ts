@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: needs kubernetes, haproxy
 // runner: limit 300 s
 import { setTimeout as delay } from "node:timers/promises";

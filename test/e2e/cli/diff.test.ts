@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: beside
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // runner: tier ci
+// runner: beside
 // runner: needs haproxy, kubectl
 /**
  * Serves all pages of docs/recipes from one HAProxy with the default libraries. A `yaml` block is saved under the name in its

@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: beside
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

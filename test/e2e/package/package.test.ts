@@ -11,6 +11,7 @@ import * as assert from "uvu/assert";
 import { evaluateFiles, startPlayground } from "../../browser/playground.ts";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";
 import { needing } from "../../support/skip.ts";
+import { isFullTier } from "../../support/tier.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
 const root = resolve(import.meta.dirname, "../../..");
@@ -113,7 +114,7 @@ test.before(() => {
 });
 base.after(() => rmSync(scratch, { recursive: true, force: true }));
 
-test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
+if (isFullTier) test("a package installed from git serves traffic", () => installAndServe(`git+file://${clone}`));
 
 test("a tarball packed in a fresh clone serves traffic and explains a URL", async () => {
   const project = await installAndServe(join(clone, run(clone, "npm", "pack", "--silent")));

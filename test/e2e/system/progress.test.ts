@@ -1,3 +1,4 @@
+// runner: tier full
 /** Endpoints and access rules keep flowing during searches, slow checks, and restarts with bad objects or a bad configuration. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,3 +1,4 @@
+// runner: tier full
 /** Rejected objects fail closed, and restarts change no answer. The tests share one system, with a tenant each. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";

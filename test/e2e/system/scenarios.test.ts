@@ -12,7 +12,7 @@ import { generate, runScenario } from "./scenario.ts";
 import { shrink } from "./shrink.ts";
 
 const test = needing(base, missingHaproxy("3.4"));
-const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-2", HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
+const { HAPTIC_SCENARIOS = isFullTier ? "1-30" : "1-1", HAPTIC_STEPS, HAPTIC_SHRINK } = process.env;
 const [first, last = first] = HAPTIC_SCENARIOS.split("-").map(Number);
 
 if (HAPTIC_STEPS !== undefined) {

@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 /** Backends with DNS names: which answers are used, and for how long. */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

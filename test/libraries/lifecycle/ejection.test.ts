@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 // runner: limit 400 s
 /** Failing pods leave the rotation and return. Each test has its own Service, so they run concurrently on one pod. */
 import { once } from "node:events";

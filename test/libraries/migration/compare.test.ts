@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { test as plainTest } from "uvu";

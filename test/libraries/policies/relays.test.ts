@@ -1,4 +1,4 @@
-// runner: tier ci
+// runner: tier full
 /** Backend settings with a BackendTLSPolicy, and behind the relays for subjectAltNames and deadlines. */
 import { once } from "node:events";
 import { createSecureServer } from "node:http2";
