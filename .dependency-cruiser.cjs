@@ -10,11 +10,11 @@ const layers = [
   ["render"],
   ["plan", "haproxy"],
   ["config"],
-  ["templating", "stores"],
+  ["templating", "stores", "schema"],
   ["manifest"],
   ["common"],
 ];
-const pure = "^src/(templating|stores|plan|config|manifest)/";
+const pure = "^src/(templating|stores|plan|config|schema|manifest)/";
 
 const upward = layers.slice(1).map((row, index) => ({
   name: `no-upward-import-from-${row.join("-")}`,
@@ -56,7 +56,7 @@ module.exports = {
         path: "^src/([^/]+)/",
         pathNot: [
           "^src/($1|common)/",
-          "^src/[^/]+/(index|types|api|ops|client|offline|generated|[^/]+\\.generated)\\.ts$",
+          "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
         ],
         dependencyTypesNot: ["type-only"],
       },
@@ -70,7 +70,7 @@ module.exports = {
     },
     {
       name: "libraries-are-pure",
-      comment: "templating, stores, plan and config know nothing of actors, buses, HTTP or Kubernetes clients.",
+      comment: "templating, stores, plan, config and schema know nothing of actors, buses, HTTP or Kubernetes clients.",
       severity: "error",
       from: { path: pure },
       to: { path: "^(machines/|node_modules/(xstate|rxjs|undici|pino|prom-client|@kubernetes)/)" },

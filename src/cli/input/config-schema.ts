@@ -8,7 +8,7 @@ import {
   type LoadedObject,
   objectName,
 } from "../../config/index.ts";
-import { normalizeCustom, type StructuralSchema } from "../../devcluster/offline.ts";
+import { normalizeCustom, type StructuralSchema } from "../../schema/index.ts";
 import { splitField } from "../../manifest/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { nearestName } from "../../common/spelling.ts";

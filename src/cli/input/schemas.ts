@@ -6,7 +6,7 @@ import {
   loadSchemaFiles,
   type WatchedResource,
 } from "../../config/index.ts";
-import { builtinKinds, builtinOpenApi, customKinds, type KnownKind } from "../../devcluster/offline.ts";
+import { builtinKinds, builtinOpenApi, customKinds, type KnownKind } from "../../schema/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { readSchemas, type Schemas } from "../../templating/index.ts";
 import { assertValid } from "../output/problems.ts";

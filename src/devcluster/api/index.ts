@@ -10,12 +10,12 @@ import { Faults } from "./faults/index.ts";
 import { createApiServer } from "./http/server.ts";
 import { Watches } from "./http/watch.ts";
 import { ManifestsFolder, type ManifestTransform } from "./manifests.ts";
-import type { ApiObject } from "./objects.ts";
+import type { ApiObject } from "../../schema/index.ts";
 import { ObjectsApi } from "./objects-api.ts";
 import { newState } from "./state.ts";
 
 export type { ManifestTransform };
-export type { ApiObject } from "./objects.ts";
+export type { ApiObject } from "../../schema/index.ts";
 export type { ObjectsApi } from "./objects-api.ts";
 export type { Faults } from "./faults/index.ts";
 export type { Counters } from "./counters.ts";

@@ -6,8 +6,7 @@ import type { FSWatcher } from "node:fs";
 import { join, relative } from "node:path";
 import { formatProblem, loadFiles } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
-import { deepEqual } from "./objects.ts";
-import type { Fields } from "./objects.ts";
+import { deepEqual, type Fields } from "../../schema/index.ts";
 import type { ObjectName, ObjectsApi } from "./objects-api.ts";
 
 /** The debounce delay, because editors write a file in several steps. */

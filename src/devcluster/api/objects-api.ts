@@ -1,5 +1,5 @@
 /** In-process access to the embedded API's objects. It bypasses HTTP and admission webhooks. */
-import type { ApiObject } from "./objects.ts";
+import { type ApiObject, badRequest, StatusError } from "../../schema/index.ts";
 import { unasked } from "./operations/asking.ts";
 import { defaultWriteOptions } from "./operations/context.ts";
 import type { ApiState, WriteOptions } from "./operations/context.ts";
@@ -8,7 +8,6 @@ import { shownObject } from "./operations/encode.ts";
 import { apply, create, patch, read, update } from "./operations/write.ts";
 import type { View } from "./resources/definition.ts";
 import { mergePatch } from "./patch/merge-patch.ts";
-import { StatusError, badRequest } from "./status.ts";
 import { rangeOf } from "./storage/sorted-records.ts";
 
 /** Identifies an object. */

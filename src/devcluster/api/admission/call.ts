@@ -2,8 +2,7 @@
 import { request as httpsRequest } from "node:https";
 import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
-import { isFields } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { type Fields, isFields } from "../../../schema/index.ts";
 import { CallFailure } from "./call-failure.ts";
 import type { Endpoint } from "./endpoint.ts";
 

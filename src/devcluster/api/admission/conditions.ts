@@ -1,11 +1,7 @@
 /** Evaluates a webhook's matchConditions: CEL expressions over `object`, `oldObject` and `request`. */
 import { Environment } from "@marcbachmann/cel-js";
 import type { ParseResult } from "@marcbachmann/cel-js";
-import { stringAt } from "../objects.ts";
-import type { Fields } from "../objects.ts";
-import { registerKubernetesFunctions } from "../schema/cel-functions.ts";
-import { celFailure } from "../schema/cel-rules.ts";
-import { celValue } from "../schema/cel-values.ts";
+import { celFailure, celValue, type Fields, registerKubernetesFunctions, stringAt } from "../../../schema/index.ts";
 
 const environment = registerKubernetesFunctions(
   new Environment({ unlistedVariablesAreDyn: false, homogeneousAggregateLiterals: false, enableOptionalTypes: true })

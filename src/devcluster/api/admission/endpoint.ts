@@ -2,8 +2,7 @@
 import { checkServerIdentity } from "node:tls";
 import type { PeerCertificate } from "node:tls";
 import { isIP } from "node:net";
-import { at, listAt, stringAt } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, at, type Fields, listAt, stringAt } from "../../../schema/index.ts";
 import type { ApiState } from "../operations/context.ts";
 import { rangeOf } from "../storage/sorted-records.ts";
 import { CallFailure } from "./call-failure.ts";

@@ -3,14 +3,20 @@
  * with the previous one's result, and validating webhooks concurrently.
  */
 import { randomUUID } from "node:crypto";
-import { deepEqual, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import {
+  type ApiObject,
+  deepEqual,
+  type Fields,
+  isFields,
+  listAt,
+  type StatusDetails,
+  StatusError,
+  stringAt,
+} from "../../../schema/index.ts";
 import type { Asking, Question } from "../operations/asking.ts";
 import type { ApiState } from "../operations/context.ts";
 import { convertedObject } from "../operations/encode.ts";
 import { jsonPatch } from "../patch/json-patch.ts";
-import { StatusError } from "../status.ts";
-import type { StatusDetails } from "../status.ts";
 import { callWebhook } from "./call.ts";
 import { CallFailure } from "./call-failure.ts";
 import { endpointOf } from "./endpoint.ts";

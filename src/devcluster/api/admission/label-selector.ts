@@ -1,6 +1,5 @@
 /** Matches a LabelSelector object (matchLabels and matchExpressions). */
-import { isFields, listAt, own, stringAt } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { type Fields, isFields, listAt, own, stringAt } from "../../../schema/index.ts";
 
 function requirementHolds(requirement: unknown, labels: Fields): boolean {
   const value = own(labels, stringAt(requirement, "key"));

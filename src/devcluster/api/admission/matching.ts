@@ -1,11 +1,18 @@
 /** Selects the webhooks that match an admission request. */
-import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import {
+  type ApiObject,
+  asText,
+  at,
+  type Fields,
+  forbidden,
+  isFields,
+  listAt,
+  stringAt,
+} from "../../../schema/index.ts";
 import type { Question } from "../operations/asking.ts";
 import type { ApiState } from "../operations/context.ts";
 import { namespaces } from "../operations/namespaces.ts";
 import type { View } from "../resources/definition.ts";
-import { forbidden } from "../status.ts";
 import { conditionsHold } from "./conditions.ts";
 import { selectorMatches } from "./label-selector.ts";
 import { reviewRequest } from "./review.ts";

@@ -1,6 +1,5 @@
 /** Builds AdmissionReview requests and validates the responses. */
-import { asText, isFields } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, asText, type Fields, isFields } from "../../../schema/index.ts";
 import { administrator } from "../operations/administrator.ts";
 import type { Question } from "../operations/asking.ts";
 import { convertedObject } from "../operations/encode.ts";

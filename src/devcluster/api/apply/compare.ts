@@ -1,7 +1,5 @@
 /** Computes a value's field set, and the fields that differ between two values, for server-side apply. */
-import { deepEqual, isFields, own } from "../objects.ts";
-import type { ListNode, TypeNode } from "../schema/type-node.ts";
-import { deduce, fieldType } from "../schema/type-node.ts";
+import { deduce, deepEqual, fieldType, isFields, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
 import { FieldSetBuilder, fieldElement } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";

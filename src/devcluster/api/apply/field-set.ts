@@ -2,8 +2,7 @@
  * Sets of field paths, as in managedFields: `{"f:spec":{".":{},"f:ports":{"k:{\"port\":80}":{"f:port":{}}}}}`. A set is
  * a tree. A node is a member if `self` is true; otherwise it is only the parent of members.
  */
-import { isFields, canonicalJson } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { canonicalJson, type Fields, isFields } from "../../../schema/index.ts";
 
 export interface FieldSet {
   readonly self: boolean;

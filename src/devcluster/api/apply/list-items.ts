@@ -1,7 +1,5 @@
 /** Identifies the items of lists with x-kubernetes-list-type `set` or `map`. */
-import { isFields, own } from "../objects.ts";
-import type { Fields } from "../objects.ts";
-import type { ListNode, TypeNode } from "../schema/type-node.ts";
+import { type Fields, isFields, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
 import { keyElement, valueElement } from "./field-set.ts";
 
 const builtinKeyDefaults: Readonly<Record<string, unknown>> = { protocol: "TCP" };

@@ -1,5 +1,5 @@
 /** Parses and serializes metadata.managedFields. */
-import type { ManagedFieldsEntry } from "../objects.ts";
+import type { ManagedFieldsEntry } from "../../../schema/index.ts";
 import { fromFieldsV1, isEmptySet, toFieldsV1 } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 

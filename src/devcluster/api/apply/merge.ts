@@ -2,10 +2,16 @@
  * Server-side apply: merges a configuration into the live object, and removes the fields that its manager no longer
  * sets.
  */
-import { isFields, own, setOwn } from "../objects.ts";
-import type { Fields } from "../objects.ts";
-import type { ListNode, TypeNode } from "../schema/type-node.ts";
-import { deduce, fieldType } from "../schema/type-node.ts";
+import {
+  deduce,
+  type Fields,
+  fieldType,
+  isFields,
+  type ListNode,
+  own,
+  setOwn,
+  type TypeNode,
+} from "../../../schema/index.ts";
 import { emptySet, fieldElement } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";

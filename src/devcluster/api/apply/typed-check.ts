@@ -1,7 +1,5 @@
 /** Type-checks an applied configuration. Unknown fields, wrong types and duplicate list items are errors. */
-import { isFields } from "../objects.ts";
-import type { ScalarType, TypeNode } from "../schema/type-node.ts";
-import { deduce, fieldType } from "../schema/type-node.ts";
+import { deduce, fieldType, isFields, type ScalarType, type TypeNode } from "../../../schema/index.ts";
 import { fieldElement, pathText } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";
 

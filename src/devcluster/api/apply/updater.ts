@@ -1,8 +1,7 @@
 /**
  * Updates field ownership for a write. An update takes the fields that it changes; an apply claims those that it lists.
  */
-import { deepEqual } from "../objects.ts";
-import type { TypeNode } from "../schema/type-node.ts";
+import { deepEqual, type TypeNode } from "../../../schema/index.ts";
 import { compareValues, fieldsOf } from "./compare.ts";
 import {
   FieldSetBuilder,

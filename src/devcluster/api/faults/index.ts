@@ -3,7 +3,7 @@
  * watches or stored history. Tests in the same process use this class, others the HTTP API in http/switchboard.ts.
  */
 import type { Database } from "../storage/database.ts";
-import type { StatusError } from "../status.ts";
+import type { StatusError } from "../../../schema/index.ts";
 import { concerns, statusError } from "./rules.ts";
 import type { ActiveRule, Fault, FaultRule, Subject } from "./rules.ts";
 

@@ -1,6 +1,5 @@
 /** Validates fault rules received as JSON. A misspelled rule would otherwise do nothing, and its test would pass. */
-import { isFields } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { type Fields, isFields } from "../../../schema/index.ts";
 
 const numbers: Readonly<Record<string, readonly string[]>> = {
   status: ["code"],

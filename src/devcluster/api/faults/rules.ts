@@ -1,6 +1,5 @@
 /** Fault injection rules: which requests they match, how often, and which fault they inject. */
-import { StatusError } from "../status.ts";
-import type { StatusDetails } from "../status.ts";
+import { type StatusDetails, StatusError } from "../../../schema/index.ts";
 
 /** The fault that a rule injects. */
 export type Fault =

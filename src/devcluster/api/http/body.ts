@@ -4,7 +4,7 @@
 import { parseJson as parseExactJson } from "../../../common/json.ts";
 import { parseYaml as parseManifests } from "../../../manifest/index.ts";
 import { decodeProtobuf, isProtobuf } from "../protobuf/envelope.ts";
-import { StatusError, badRequest } from "../status.ts";
+import { badRequest, StatusError } from "../../../schema/index.ts";
 import { readBody } from "./request.ts";
 import type { ApiRequest } from "./request.ts";
 

@@ -1,6 +1,6 @@
 /** API discovery: the aggregated form that kubectl requests first, and the legacy lists that it falls back to. */
 import { createHash } from "node:crypto";
-import type { Fields } from "../objects.ts";
+import type { Fields } from "../../../schema/index.ts";
 import { compareVersions } from "../resources/crd-view.ts";
 import type { View } from "../resources/definition.ts";
 import type { Registry } from "../resources/registry.ts";

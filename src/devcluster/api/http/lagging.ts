@@ -2,7 +2,7 @@
 import type { ApiState } from "../operations/context.ts";
 import { storageKey } from "../resources/definition.ts";
 import type { View } from "../resources/definition.ts";
-import { notFound } from "../status.ts";
+import { notFound } from "../../../schema/index.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import type { ApiRequest } from "./request.ts";
 

@@ -1,9 +1,8 @@
 /** Serves paginated lists from a snapshot at one revision. */
-import type { Fields } from "../objects.ts";
+import { badRequest, fieldForbidden, type Fields, optionsInvalid, StatusError } from "../../../schema/index.ts";
 import { shownBytes, shownObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import type { View } from "../resources/definition.ts";
-import { StatusError, badRequest, fieldForbidden, optionsInvalid } from "../status.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import { lowerBound, rangeOf } from "../storage/sorted-records.ts";
 import type { ResourceStore } from "../storage/resource-store.ts";

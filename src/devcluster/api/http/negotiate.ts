@@ -1,5 +1,5 @@
 /** Content negotiation: selects the response form from the `Accept` header. */
-import { StatusError } from "../status.ts";
+import { StatusError } from "../../../schema/index.ts";
 import type { ApiRequest } from "./request.ts";
 
 export type Form = "object" | "table" | "partial" | "partialList";

@@ -1,9 +1,8 @@
 /** Minimal OpenAPI documents for kubectl's validation and `kubectl explain`. The server does the real validation. */
 import { createHash } from "node:crypto";
-import type { Fields } from "../objects.ts";
+import { type Fields, openApiOfKind } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 import type { Registry } from "../resources/registry.ts";
-import { openApiOfKind } from "../schema/type-openapi.ts";
 import type { ApiRequest } from "./request.ts";
 import { pageNotFound, sendBytes, sendJson } from "./respond.ts";
 

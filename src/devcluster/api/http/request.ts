@@ -1,7 +1,7 @@
 /** The request context that handlers receive. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Mishaps } from "../faults/index.ts";
-import { StatusError } from "../status.ts";
+import { StatusError } from "../../../schema/index.ts";
 
 export interface ApiRequest {
   readonly method: string;

@@ -1,5 +1,5 @@
 /** Handles the HTTP verbs on a resource. */
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, badRequest, notFound, StatusError } from "../../../schema/index.ts";
 import { asked } from "../admission/index.ts";
 import { remove, deleteOptions } from "../operations/delete.ts";
 import type { DeleteOptions } from "../operations/delete.ts";
@@ -11,7 +11,6 @@ import { jsonPatch } from "../patch/json-patch.ts";
 import { mergePatch } from "../patch/merge-patch.ts";
 import { strategicMerge } from "../patch/strategic-merge.ts";
 import type { View } from "../resources/definition.ts";
-import { StatusError, badRequest, notFound } from "../status.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import { partialMetadata, tableOf, tableRow } from "../tables/table.ts";
 import type { IncludeObject } from "../tables/table.ts";

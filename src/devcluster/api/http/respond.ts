@@ -1,7 +1,6 @@
 /** Helpers that write HTTP responses. */
 import { stringify } from "yaml";
-import type { Fields } from "../objects.ts";
-import { StatusError } from "../status.ts";
+import { type Fields, StatusError } from "../../../schema/index.ts";
 import type { ApiRequest } from "./request.ts";
 
 function head(

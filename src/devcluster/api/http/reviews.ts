@@ -1,6 +1,5 @@
 /** Access reviews and identity reviews. Every client is a cluster administrator, so all access is allowed. */
-import { isFields, stringAt } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { type Fields, isFields, stringAt } from "../../../schema/index.ts";
 import { administrator } from "../operations/administrator.ts";
 import type { ApiState } from "../operations/context.ts";
 import { readValue } from "./body.ts";

@@ -1,6 +1,5 @@
 /** The scale subresource, which exposes an object's replica count as an autoscaling/v1 Scale. */
-import { at, isFields, setOwn } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, at, type Fields, isFields, modified, setOwn } from "../../../schema/index.ts";
 import { shownObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import { asked } from "../admission/index.ts";
@@ -9,7 +8,6 @@ import { patch, read } from "../operations/write.ts";
 import { jsonPatch } from "../patch/json-patch.ts";
 import { mergePatch } from "../patch/merge-patch.ts";
 import type { ScalePaths, View } from "../resources/definition.ts";
-import { modified } from "../status.ts";
 import { mediaType, readPatch, readValue, unsupportedPatch } from "./body.ts";
 import type { ApiRequest } from "./request.ts";
 import { sendJson } from "./respond.ts";

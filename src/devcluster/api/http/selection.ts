@@ -1,5 +1,5 @@
 /** The namespace, label and field filters of a list or watch. */
-import type { ApiObject } from "../objects.ts";
+import type { ApiObject } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 import { parseFieldSelector } from "../selectors/fields.ts";
 import type { FieldSelector } from "../selectors/fields.ts";

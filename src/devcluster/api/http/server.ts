@@ -7,7 +7,7 @@ import { noMishaps } from "../faults/index.ts";
 import type { Faults } from "../faults/index.ts";
 import type { Subject } from "../faults/rules.ts";
 import type { ApiState } from "../operations/context.ts";
-import { qualified } from "../status.ts";
+import { qualified } from "../../../schema/index.ts";
 import { Discovery } from "./discovery.ts";
 import { OpenApi } from "./openapi.ts";
 import type { ApiRequest } from "./request.ts";

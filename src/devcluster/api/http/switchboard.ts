@@ -9,7 +9,7 @@
  */
 import type { FaultRule, Faults } from "../faults/index.ts";
 import { faultMistake } from "../faults/reading.ts";
-import { StatusError, badRequest } from "../status.ts";
+import { badRequest, StatusError } from "../../../schema/index.ts";
 import { readValue } from "./body.ts";
 import type { ApiRequest } from "./request.ts";
 import { pageNotFound, sendJson } from "./respond.ts";

@@ -2,10 +2,20 @@
  * Issues signed service account tokens (TokenRequest) that a TokenReview can verify. The API itself requires no token.
  */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
-import { asText, at, isFields, listAt, secondsTime, stringAt } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import {
+  type ApiObject,
+  asText,
+  at,
+  fieldInvalid,
+  type Fields,
+  invalid,
+  isFields,
+  listAt,
+  notFound,
+  secondsTime,
+  stringAt,
+} from "../../../schema/index.ts";
 import type { ApiState } from "../operations/context.ts";
-import { fieldInvalid, invalid, notFound } from "../status.ts";
 import { readValue } from "./body.ts";
 import type { ApiRequest } from "./request.ts";
 import { sendJson } from "./respond.ts";

@@ -1,5 +1,5 @@
 /** Serializes watch events. Each line is encoded once per change and API version, and shared by all watches. */
-import type { ApiObject } from "../objects.ts";
+import type { ApiObject } from "../../../schema/index.ts";
 import { shownBytes, shownObject } from "../operations/encode.ts";
 import type { View } from "../resources/definition.ts";
 import type { Change, StoredVersion } from "../storage/record.ts";

@@ -2,11 +2,10 @@
  * Serves watches: streams changes as JSON lines until the client disconnects, the timeout expires or the server stops.
  */
 import type { ServerResponse } from "node:http";
-import type { Fields } from "../objects.ts";
+import { fieldForbidden, type Fields, optionsInvalid, StatusError } from "../../../schema/index.ts";
 import { shownObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import type { View } from "../resources/definition.ts";
-import { StatusError, fieldForbidden, optionsInvalid } from "../status.ts";
 import type { Change } from "../storage/record.ts";
 import type { ResourceStore } from "../storage/resource-store.ts";
 import { partialMetadata, tableOf, tableRow } from "../tables/table.ts";

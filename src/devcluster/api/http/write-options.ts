@@ -1,7 +1,12 @@
 /** Parses the options of a write request from its query. */
-import type { Fields } from "../objects.ts";
+import {
+  fieldForbidden,
+  fieldNotSupported,
+  fieldRequired,
+  type Fields,
+  optionsInvalid,
+} from "../../../schema/index.ts";
 import type { WriteOptions } from "../operations/context.ts";
-import { fieldForbidden, fieldNotSupported, fieldRequired, optionsInvalid } from "../status.ts";
 import type { ApiRequest } from "./request.ts";
 
 type Kind = "CreateOptions" | "UpdateOptions" | "PatchOptions";

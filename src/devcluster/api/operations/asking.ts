@@ -3,7 +3,7 @@
  * resumes with the mutated object. HTTP requests run it through the webhooks (admission/); in-process callers run it
  * synchronously without them.
  */
-import type { ApiObject, Fields } from "../objects.ts";
+import type { ApiObject, Fields } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 
 /** Converts between an object and the document of a subresource such as scale, which webhooks receive instead. */

@@ -3,9 +3,7 @@
  * `foregroundDeletion` finalizers, and empties deleted Namespaces and CRDs. It always runs after the request that
  * caused it.
  */
-import type { ApiObject } from "../objects.ts";
-import { listAt } from "../objects.ts";
-import type { ResourceName } from "../status.ts";
+import { type ApiObject, listAt, type ResourceName } from "../../../schema/index.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import { rangeOf } from "../storage/sorted-records.ts";
 import type { Aftermath, ApiState } from "./context.ts";

@@ -1,9 +1,7 @@
 /** The shared state and the options of API operations. */
-import type { ApiObject, Fields } from "../objects.ts";
-import type { ResourceName } from "../status.ts";
+import type { ApiObject, Fields, ResourceName, RuleContext } from "../../../schema/index.ts";
 import type { Database } from "../storage/database.ts";
 import type { Registry } from "../resources/registry.ts";
-import type { RuleContext } from "../resources/definition.ts";
 import type { Allocator } from "./allocator.ts";
 import type { Disguise } from "./asking.ts";
 

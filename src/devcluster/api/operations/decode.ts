@@ -1,12 +1,18 @@
 /** Decodes a request body to an object: checks for unknown fields, prunes them and applies defaults. */
-import { isFields } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import {
+  type ApiObject,
+  applyDefaults,
+  badRequest,
+  DecodeError,
+  decodeObject,
+  dropNulls,
+  type Fields,
+  isFields,
+  objectMetaType,
+  prune,
+  type StructNode,
+} from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
-import { DecodeError, decodeObject } from "../schema/go-codec.ts";
-import { objectMetaType } from "../schema/compact-types.ts";
-import type { StructNode } from "../schema/type-node.ts";
-import { applyDefaults, dropNulls, prune } from "../schema/structural.ts";
-import { badRequest } from "../status.ts";
 import type { WriteOptions } from "./context.ts";
 
 const cannotHandle = (view: View, why: string, version = view.version): Error =>

@@ -1,9 +1,17 @@
 /** Deletion: preconditions, finalizers, propagation. */
-import type { ApiObject, Fields } from "../objects.ts";
-import { isFields, secondsTime } from "../objects.ts";
+import {
+  type ApiObject,
+  fieldNotSupported,
+  type Fields,
+  forbidden,
+  isFields,
+  notFound,
+  optionsInvalid,
+  secondsTime,
+  StatusError,
+} from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 import { storageKey } from "../resources/definition.ts";
-import { StatusError, fieldNotSupported, forbidden, notFound, optionsInvalid } from "../status.ts";
 import { storedVersion } from "../storage/record.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import type { Asking } from "./asking.ts";

@@ -1,7 +1,6 @@
 /** Converts stored objects to the requested API version, and caches the result and its JSON. */
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, applyDefaults, prune } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
-import { applyDefaults, prune } from "../schema/structural.ts";
 import { storedVersion } from "../storage/record.ts";
 import type { StoredVersion } from "../storage/record.ts";
 

@@ -1,6 +1,6 @@
 /** The NamespaceLifecycle admission check. */
 import type { ResourceDefinition } from "../resources/definition.ts";
-import { StatusError, notFound, qualified } from "../status.ts";
+import { notFound, qualified, StatusError } from "../../../schema/index.ts";
 import type { ApiState } from "./context.ts";
 
 export const namespaces = { group: "", plural: "namespaces" } as const;

@@ -6,11 +6,8 @@ import type { ManagerId } from "../apply/managers.ts";
 import { ApplyConflict, applyConfiguration, updateManagers } from "../apply/updater.ts";
 import type { FieldConflict, WriteOfFields } from "../apply/updater.ts";
 import { typedErrors } from "../apply/typed-check.ts";
-import type { ApiObject, Fields } from "../objects.ts";
-import { secondsTime } from "../objects.ts";
+import { type ApiObject, type Fields, internalError, secondsTime, StatusError, zeroOf } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
-import { zeroOf } from "../schema/go-codec.ts";
-import { StatusError, internalError } from "../status.ts";
 import type { ApiState, WriteOptions } from "./context.ts";
 
 const pathSet = (...paths: readonly (readonly string[])[]): FieldSet => {

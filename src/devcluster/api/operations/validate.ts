@@ -1,10 +1,15 @@
 /** Validates an object before it is stored. Failures are thrown as 422. */
-import { asText, at } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
-import type { RuleContext, View } from "../resources/definition.ts";
-import { validateCustomResource } from "../schema/custom-resource.ts";
-import { fieldInvalid, invalid } from "../status.ts";
-import type { FieldError } from "../status.ts";
+import {
+  type ApiObject,
+  asText,
+  at,
+  type FieldError,
+  fieldInvalid,
+  invalid,
+  type RuleContext,
+  validateCustomResource,
+} from "../../../schema/index.ts";
+import type { View } from "../resources/definition.ts";
 import { metadataErrors } from "./metadata.ts";
 
 /** Validates the replica counts that a custom resource's scale subresource points to. */

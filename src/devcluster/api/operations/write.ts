@@ -12,22 +12,27 @@ import { draftMetadata, initialMetadata, keptMetadata } from "./metadata.ts";
 import { checkNamespace } from "./namespaces.ts";
 import { completeDeletion } from "./delete.ts";
 import { validateObject } from "./validate.ts";
-import { asText, deepEqual, isFields, stringAt } from "../objects.ts";
-import type { ApiObject, Fields, ManagedFieldsEntry } from "../objects.ts";
-import { storageKey } from "../resources/definition.ts";
-import type { View } from "../resources/definition.ts";
-import { DecodeError } from "../schema/go-codec.ts";
 import {
-  StatusError,
   alreadyExists,
+  type ApiObject,
+  asText,
   badRequest,
   conflict,
+  DecodeError,
+  deepEqual,
+  fieldInvalid,
+  type Fields,
   internalError,
   invalid,
+  isFields,
+  type ManagedFieldsEntry,
   modified,
   notFound,
-} from "../status.ts";
-import { fieldInvalid } from "../status.ts";
+  StatusError,
+  stringAt,
+} from "../../../schema/index.ts";
+import { storageKey } from "../resources/definition.ts";
+import type { View } from "../resources/definition.ts";
 import { storedVersion } from "../storage/record.ts";
 import type { StoredVersion } from "../storage/record.ts";
 

@@ -1,6 +1,5 @@
 /** JSON patch (RFC 6902). */
-import { deepCopy, deepEqual, isFields, setOwn } from "../objects.ts";
-import { StatusError, badRequest } from "../status.ts";
+import { badRequest, deepCopy, deepEqual, isFields, setOwn, StatusError } from "../../../schema/index.ts";
 
 /** The error for a failed `test` or a missing path. The detail is in `cause`, not in the message for clients. */
 const rejected = (why?: string): StatusError =>

@@ -1,6 +1,5 @@
 /** JSON merge patch (RFC 7386). */
-import { isFields, own, setOwn } from "../objects.ts";
-import type { Fields } from "../objects.ts";
+import { type Fields, isFields, own, setOwn } from "../../../schema/index.ts";
 
 /** Returns the patched value without modifying `target`. */
 export function mergePatch(target: unknown, patch: unknown): unknown {

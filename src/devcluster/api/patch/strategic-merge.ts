@@ -2,11 +2,18 @@
  * Strategic merge patch: a merge patch that merges lists of built-in kinds by key, and supports directives such as
  * `$patch`.
  */
-import { deepEqual, isFields, own, setOwn } from "../objects.ts";
-import type { Fields } from "../objects.ts";
-import type { ListNode, TypeNode } from "../schema/type-node.ts";
-import { deduce, fieldType } from "../schema/type-node.ts";
-import { StatusError } from "../status.ts";
+import {
+  deduce,
+  deepEqual,
+  type Fields,
+  fieldType,
+  isFields,
+  type ListNode,
+  own,
+  setOwn,
+  StatusError,
+  type TypeNode,
+} from "../../../schema/index.ts";
 
 const DELETE_FROM = "$deleteFromPrimitiveList/";
 const ORDER = "$setElementOrder/";

@@ -1,8 +1,5 @@
 /** The envelope of Kubernetes' protobuf bodies: `k8s\0`, then Unknown{1 TypeMeta{1 apiVersion, 2 kind}, 2 raw}. */
-import type { Fields } from "../objects.ts";
-import { builtinType } from "../schema/compact-types.ts";
-import type { StructNode } from "../schema/type-node.ts";
-import { StatusError, badRequest } from "../status.ts";
+import { badRequest, builtinType, type Fields, StatusError, type StructNode } from "../../../schema/index.ts";
 import { readMessage } from "./message.ts";
 import { bytesField, readFields } from "./wire.ts";
 

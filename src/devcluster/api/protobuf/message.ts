@@ -1,7 +1,5 @@
 /** Decodes protobuf messages of built-in types to JSON, using the field numbers in their type trees. */
-import { setOwn } from "../objects.ts";
-import type { Fields } from "../objects.ts";
-import type { ScalarType, StructNode, TypeNode } from "../schema/type-node.ts";
+import { type Fields, type ScalarType, setOwn, type StructNode, type TypeNode } from "../../../schema/index.ts";
 import { bytesField, readFields } from "./wire.ts";
 import type { WireValue } from "./wire.ts";
 

@@ -1,15 +1,11 @@
 /** Builds the definitions and API versions of the built-in resources. */
-import { builtinType } from "../schema/compact-types.ts";
+import { builtinType, type KindRules, rulesOf, type Shape, shapes, stringAt } from "../../../schema/index.ts";
 import { metadataFields } from "../selectors/fields.ts";
 import type { FieldReader } from "../selectors/fields.ts";
-import { stringAt } from "../objects.ts";
 import { columnsOf } from "../tables/built-in-columns.ts";
 import { allVerbs } from "./definition.ts";
-import type { KindRules, ResourceDefinition, View } from "./definition.ts";
+import type { ResourceDefinition, View } from "./definition.ts";
 import { eventFromStored, eventToStored } from "./event-shapes.ts";
-import { rulesOf } from "./rules/index.ts";
-import { shapes } from "./shapes.ts";
-import type { Shape } from "./shapes.ts";
 
 const singularOf = (kind: string): string => kind.toLowerCase();
 

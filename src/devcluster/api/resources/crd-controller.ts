@@ -1,11 +1,9 @@
 /** The CRD controller: watches CustomResourceDefinitions, registers their API versions and updates their conditions. */
-import { secondsTime } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, type Fields, secondsTime, specOf } from "../../../schema/index.ts";
 import { defaultWriteOptions } from "../operations/context.ts";
 import type { ApiState } from "../operations/context.ts";
 import { ownUpdate } from "../operations/ownership.ts";
 import { definitionView } from "./crd-definition.ts";
-import { specOf } from "./crd-names.ts";
 import { viewsOf } from "./crd-view.ts";
 import type { View } from "./definition.ts";
 

@@ -1,12 +1,9 @@
 /** The built-in resource `customresourcedefinitions`. */
-import { anyNode } from "../schema/type-node.ts";
-import type { StructNode, TypeNode } from "../schema/type-node.ts";
-import { objectMetaType } from "../schema/compact-types.ts";
+import { anyNode, objectMetaType, rulesOf, type StructNode, type TypeNode } from "../../../schema/index.ts";
 import { metadataFields } from "../selectors/fields.ts";
 import { columnsOf } from "../tables/built-in-columns.ts";
 import { allVerbs } from "./definition.ts";
 import type { View } from "./definition.ts";
-import { rulesOf } from "./rules/index.ts";
 
 const text: TypeNode = { kind: "scalar", type: "string" };
 const flag: TypeNode = { kind: "scalar", type: "bool" };

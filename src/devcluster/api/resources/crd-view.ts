@@ -1,12 +1,18 @@
 /** Builds the served API versions (views) of a CustomResourceDefinition. */
-import { asText, isFields } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
-import { customResourceType } from "../schema/structural.ts";
+import {
+  type ApiObject,
+  asText,
+  customResourceType,
+  type DefinitionVersion,
+  type Fields,
+  isFields,
+  jsonPathKeys,
+  type PrinterColumn,
+  specOf,
+} from "../../../schema/index.ts";
 import { metadataFields } from "../selectors/fields.ts";
 import { ageColumn, nameColumn } from "../tables/columns.ts";
 import { age } from "./ages.ts";
-import { jsonPathKeys, specOf } from "./crd-names.ts";
-import type { DefinitionVersion, PrinterColumn } from "./crd-names.ts";
 import { evaluateJsonPath } from "./json-path.ts";
 import { allVerbs } from "./definition.ts";
 import type { Column, ResourceDefinition, View } from "./definition.ts";

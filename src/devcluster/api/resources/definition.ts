@@ -1,10 +1,14 @@
 /** Describes a resource: one `ResourceDefinition`, and one `View` for each API version that serves it. */
-import type { ApiObject, Fields } from "../objects.ts";
-import type { StructuralSchema } from "../schema/structural.ts";
-import type { StructNode } from "../schema/type-node.ts";
+import type {
+  ApiObject,
+  Fields,
+  KindName,
+  KindRules,
+  ResourceName,
+  StructNode,
+  StructuralSchema,
+} from "../../../schema/index.ts";
 import type { FieldReaders } from "../selectors/fields.ts";
-import type { FieldError, KindName, ResourceName } from "../status.ts";
-import type { ResourceStore } from "../storage/resource-store.ts";
 
 /** A column of a Table response. `cell` computes its value; the server formats ages as text. */
 export interface Column {
@@ -15,29 +19,6 @@ export interface Column {
   /** Above 0: only shown by `-o wide`. */
   readonly priority?: number;
   cell(object: ApiObject, now: number): unknown;
-}
-
-/** The API state that a kind's rules can use. */
-export interface RuleContext {
-  readonly now: number;
-  random(): number;
-  warn(text: string): void;
-  store(resource: ResourceName): ResourceStore;
-  /** Allocates a cluster IP from the service range. */
-  allocateIP(): string;
-  allocateNodePort(): number;
-}
-
-/** A kind's defaulting and validation. These hooks may modify the object, which is not stored yet. */
-export interface KindRules {
-  /** Applies defaults after decoding. `old` is the stored object in an update. */
-  defaults?(object: ApiObject, old: ApiObject | undefined): void;
-  /** Sets the fields that the server fills on create, such as allocated addresses and status. */
-  prepareCreate?(object: ApiObject, context: RuleContext): void;
-  prepareUpdate?(object: ApiObject, old: ApiObject, context: RuleContext): void;
-  validate?(object: ApiObject, old: ApiObject | undefined, context: RuleContext): FieldError[];
-  /** How metadata.name is validated; default: DNS-1123 subdomain. */
-  readonly nameRule?: "subdomain" | "label" | "service" | "path" | "none";
 }
 
 export interface ScalePaths {

@@ -1,6 +1,5 @@
 /** Converts Events between core `v1`, in which they are stored, and `events.k8s.io/v1`. */
-import { own } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, type Fields, own } from "../../../schema/index.ts";
 
 /** [core, events.k8s.io] names of the same field. */
 const pairs: readonly (readonly [string, string])[] = [

@@ -1,5 +1,5 @@
 /** The JSONPath of printer columns: fields, indexes, `[*]`, and filters `[?(@.type=="Ready")]`. */
-import { isFields, own } from "../objects.ts";
+import { isFields, own } from "../../../schema/index.ts";
 
 type Step = (values: readonly unknown[]) => readonly unknown[];
 

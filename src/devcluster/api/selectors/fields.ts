@@ -1,6 +1,5 @@
 /** Parses field selectors such as `metadata.name=a,status.phase!=Running`. */
-import type { ApiObject } from "../objects.ts";
-import { badRequest } from "../status.ts";
+import { type ApiObject, badRequest } from "../../../schema/index.ts";
 
 export type FieldReader = (object: ApiObject) => string;
 export type FieldReaders = ReadonlyMap<string, FieldReader>;

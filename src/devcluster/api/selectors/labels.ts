@@ -1,5 +1,5 @@
 /** Label selectors: `a=b,c!=d,e in (x,y),f notin (z),g,!h`. */
-import { badRequest } from "../status.ts";
+import { badRequest } from "../../../schema/index.ts";
 
 export type LabelMatcher = (labels: Readonly<Record<string, string>> | undefined) => boolean;
 

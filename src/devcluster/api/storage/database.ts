@@ -1,7 +1,5 @@
 /** Holds the stores of all resources, their shared revision counter, and the owner index for garbage collection. */
-import type { ApiObject } from "../objects.ts";
-import { qualified } from "../status.ts";
-import type { ResourceName } from "../status.ts";
+import { type ApiObject, qualified, type ResourceName } from "../../../schema/index.ts";
 import { ResourceStore } from "./resource-store.ts";
 import type { Change } from "./record.ts";
 

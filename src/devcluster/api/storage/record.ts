@@ -1,5 +1,5 @@
 /** One version of one object, as it is stored. */
-import type { ApiObject } from "../objects.ts";
+import type { ApiObject } from "../../../schema/index.ts";
 
 export interface StoredVersion {
   /** `namespace/name`, or the name of a cluster-scoped object. Lists are sorted by it. */

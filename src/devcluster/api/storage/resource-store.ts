@@ -1,5 +1,5 @@
 /** Stores all objects of one resource, across its API versions, with their history and listeners. */
-import type { ApiObject } from "../objects.ts";
+import type { ApiObject } from "../../../schema/index.ts";
 import { History } from "./history.ts";
 import { storedVersion } from "./record.ts";
 import type { Change, StoredVersion } from "./record.ts";

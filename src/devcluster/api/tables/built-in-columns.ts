@@ -1,6 +1,5 @@
 /** The columns of the built-in kinds. */
-import { at, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
 import { installedColumns } from "./installed-columns.ts";

@@ -1,6 +1,5 @@
 /** Table columns of the kinds that Helm charts install, such as roles, disruption budgets and jobs. */
-import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, asText, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
 import { age, shortDuration } from "../resources/ages.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";

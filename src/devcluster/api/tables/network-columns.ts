@@ -1,6 +1,5 @@
 /** Columns of services, endpoints and ingresses. */
-import { isFields, listAt, at, stringAt } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
 import { labelsText } from "./selector-text.ts";

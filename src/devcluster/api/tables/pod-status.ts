@@ -1,6 +1,5 @@
 /** Computes the Ready, Status and Restarts columns of `kubectl get pods`. */
-import { at, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
 import { age } from "../resources/ages.ts";
 
 export interface PodStatus {

@@ -1,6 +1,5 @@
 /** Conditions of a table's rows: finished pods are marked as completed. */
-import { stringAt } from "../objects.ts";
-import type { ApiObject, Fields } from "../objects.ts";
+import { type ApiObject, type Fields, stringAt } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 
 export function rowConditions(view: View, object: ApiObject): readonly Fields[] | undefined {

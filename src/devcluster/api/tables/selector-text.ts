@@ -1,5 +1,5 @@
 /** Formats labels and label selectors for tables. */
-import { asText, isFields, listAt, stringAt } from "../objects.ts";
+import { asText, isFields, listAt, stringAt } from "../../../schema/index.ts";
 
 const orNone = (text: string): string => (text === "" ? "<none>" : text);
 

@@ -1,5 +1,5 @@
 /** Builds the Table responses that `kubectl get` requests. */
-import type { ApiObject, Fields } from "../objects.ts";
+import type { ApiObject, Fields } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 import { rowConditions } from "./row-conditions.ts";
 

@@ -1,6 +1,5 @@
 /** Columns of pods, deployments, replica sets and nodes. */
-import { at, isFields, listAt, stringAt } from "../objects.ts";
-import type { ApiObject } from "../objects.ts";
+import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
 import { age } from "../resources/ages.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";

@@ -4,8 +4,8 @@ import * as assert from "uvu/assert";
 import { emptySet, fromFieldsV1, toFieldsV1 } from "../../../../../src/devcluster/api/apply/field-set.ts";
 import type { ManagerId, Managers } from "../../../../../src/devcluster/api/apply/managers.ts";
 import { ApplyConflict, applyConfiguration, updateManagers } from "../../../../../src/devcluster/api/apply/updater.ts";
-import { customResourceType } from "../../../../../src/devcluster/api/schema/structural.ts";
-import type { StructuralSchema } from "../../../../../src/devcluster/api/schema/structural.ts";
+import { customResourceType } from "../../../../../src/schema/custom/structural.ts";
+import type { StructuralSchema } from "../../../../../src/schema/custom/structural.ts";
 
 const test = suite("server-side apply");
 

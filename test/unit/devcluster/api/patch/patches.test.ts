@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { jsonPatch } from "../../../../../src/devcluster/api/patch/json-patch.ts";
 import { mergePatch } from "../../../../../src/devcluster/api/patch/merge-patch.ts";
 import { strategicMerge } from "../../../../../src/devcluster/api/patch/strategic-merge.ts";
-import { builtinType } from "../../../../../src/devcluster/api/schema/compact-types.ts";
+import { builtinType } from "../../../../../src/schema/builtin/compact-types.ts";
 
 const test = suite("patches");
 

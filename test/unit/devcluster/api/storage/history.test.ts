@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import type { ApiObject } from "../../../../../src/devcluster/api/objects.ts";
+import type { ApiObject } from "../../../../../src/schema/objects.ts";
 import { ResourceStore } from "../../../../../src/devcluster/api/storage/resource-store.ts";
 
 const test = suite("resource store");

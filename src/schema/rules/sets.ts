@@ -1,7 +1,7 @@
 /** Defaulting and validation of Jobs, CronJobs, DaemonSets and StatefulSets. */
-import { at, deepEqual, isFields, listAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import type { KindRules } from "../definition.ts";
+import { at, deepEqual, isFields, listAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import type { KindRules } from "./types.ts";
 import { containerErrors, podSpecDefaults, templateErrors, withTemplateDefaults } from "./workloads.ts";
 
 const fields = (value: unknown): Fields => (isFields(value) ? value : {});

@@ -1,17 +1,12 @@
-/**
- * The embedded API's types, defaults and schema checks, for commands that read objects from files. Loads no server
- * code.
- */
-import { type ApiObject, type Fields, isFields } from "./api/objects.ts";
-import { rulesOf } from "./api/resources/rules/index.ts";
-import { shapes } from "./api/resources/shapes.ts";
-import { builtinType } from "./api/schema/compact-types.ts";
-import { DecodeError, decodeObject } from "./api/schema/go-codec.ts";
-import { applyDefaults, dropNulls, prune, type StructuralSchema } from "./api/schema/structural.ts";
-import { openApiOfKind } from "./api/schema/type-openapi.ts";
-import { schemaErrors } from "./api/schema/validate.ts";
-
-export type { StructuralSchema } from "./api/schema/structural.ts";
+/** Decodes objects that were read from files, as the API server would store them. */
+import { type ApiObject, type Fields, isFields } from "./objects.ts";
+import { rulesOf } from "./rules/index.ts";
+import { shapes } from "./builtin/shapes.ts";
+import { builtinType } from "./builtin/compact-types.ts";
+import { DecodeError, decodeObject } from "./builtin/go-codec.ts";
+import { applyDefaults, dropNulls, prune, type StructuralSchema } from "./custom/structural.ts";
+import { openApiOfKind } from "./builtin/type-openapi.ts";
+import { schemaErrors } from "./custom/validate.ts";
 
 export interface FieldIssue {
   readonly field: string;

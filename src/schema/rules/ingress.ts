@@ -1,11 +1,11 @@
 /** Defaulting and validation of Ingresses, IngressClasses and EndpointSlices. */
 import { isIP } from "node:net";
-import { asText, at, isFields, listAt, stringAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { labelFault, subdomainFault } from "../../operations/metadata.ts";
-import { fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules, RuleContext } from "../definition.ts";
+import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { labelFault, subdomainFault } from "../names.ts";
+import { fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules, RuleContext } from "./types.ts";
 
 const CLASS_ANNOTATION = "kubernetes.io/ingress.class";
 const DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class";

@@ -1,10 +1,10 @@
 /** Defaulting and validation of Services. */
-import { asText, at, isFields, listAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { isLabel1035, labelFault } from "../../operations/metadata.ts";
-import { fieldDuplicate, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules, RuleContext } from "../definition.ts";
+import { asText, at, isFields, listAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { isLabel1035, labelFault } from "../names.ts";
+import { fieldDuplicate, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules, RuleContext } from "./types.ts";
 
 const TYPES = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
 

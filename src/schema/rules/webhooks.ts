@@ -1,9 +1,9 @@
 /** Defaulting and validation of admission webhook configurations. */
-import { asText, at, isFields, listAt, stringAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules } from "../definition.ts";
+import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules } from "./types.ts";
 
 const fields = (value: unknown): Fields => (isFields(value) ? value : {});
 

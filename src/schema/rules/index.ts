@@ -1,5 +1,5 @@
 /** The defaulting and validation rules of the built-in kinds. */
-import type { KindRules } from "../definition.ts";
+import type { KindRules } from "./types.ts";
 import {
   autoscalerRules,
   bindingRules,

@@ -1,9 +1,9 @@
 /** Defaulting and validation of Namespaces, ConfigMaps, Secrets and other core kinds. */
-import { deepEqual, isFields, at, stringAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { fieldForbidden, fieldInvalid, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules } from "../definition.ts";
+import { deepEqual, isFields, at, stringAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { fieldForbidden, fieldInvalid, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules } from "./types.ts";
 
 const KEY = /^[-._a-zA-Z0-9]+$/;
 const MAX_DATA = 1_048_576;

@@ -1,14 +1,14 @@
 /** Defaulting and validation of CustomResourceDefinitions. */
-import type { ApiObject, Fields } from "../../objects.ts";
-import { isFields } from "../../objects.ts";
-import { fieldInvalid, fieldNotSupported, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import { specOf } from "../crd-names.ts";
-import type { DefinitionVersion } from "../crd-names.ts";
-import type { KindRules, RuleContext } from "../definition.ts";
-import { knownFormat } from "../../schema/formats.ts";
-import type { StructuralSchema } from "../../schema/structural.ts";
-import { schemaFaults } from "../../schema/structural-faults.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { isFields } from "../objects.ts";
+import { fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import { specOf } from "../custom/crd-names.ts";
+import type { DefinitionVersion } from "../custom/crd-names.ts";
+import type { KindRules, RuleContext } from "./types.ts";
+import { knownFormat } from "../custom/formats.ts";
+import type { StructuralSchema } from "../custom/structural.ts";
+import { schemaFaults } from "../custom/structural-faults.ts";
 
 function defaults(object: ApiObject): void {
   const spec = isFields(object["spec"]) ? object["spec"] : {};

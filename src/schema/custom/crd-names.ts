@@ -1,6 +1,6 @@
 /** The types of a stored CustomResourceDefinition's spec. */
 import type { ApiObject } from "../objects.ts";
-import type { StructuralSchema } from "../schema/structural.ts";
+import type { StructuralSchema } from "./structural.ts";
 
 export interface PrinterColumn {
   readonly name: string;

@@ -1,9 +1,9 @@
 import { suite } from "uvu";
 import * as assert from "uvu/assert";
-import { validateCustomResource } from "../../../../../src/devcluster/api/schema/custom-resource.ts";
-import { applyDefaults, prune } from "../../../../../src/devcluster/api/schema/structural.ts";
-import type { StructuralSchema } from "../../../../../src/devcluster/api/schema/structural.ts";
-import { schemaFaults } from "../../../../../src/devcluster/api/schema/structural-faults.ts";
+import { validateCustomResource } from "../../../src/schema/custom/custom-resource.ts";
+import { applyDefaults, prune } from "../../../src/schema/custom/structural.ts";
+import type { StructuralSchema } from "../../../src/schema/custom/structural.ts";
+import { schemaFaults } from "../../../src/schema/custom/structural-faults.ts";
 
 const test = suite("custom resource schemas");
 

@@ -1,9 +1,9 @@
 /** Defaulting and validation of Pods, Deployments and ReplicaSets. */
-import { asText, at, deepEqual, isFields, listAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { fieldInvalid, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules } from "../definition.ts";
+import { asText, at, deepEqual, isFields, listAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { fieldInvalid, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules } from "./types.ts";
 
 /** The default imagePullPolicy: Always for `latest` or no tag, otherwise IfNotPresent. */
 const pullPolicy = (image: unknown): string => {

@@ -1,9 +1,9 @@
 /** Structural schemas of custom resources: their type, pruning and defaulting. */
 import { deepCopy, isFields, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
-import { objectMetaType } from "./compact-types.ts";
-import { anyNode } from "./type-node.ts";
-import type { FieldNode, ListNode, ScalarType, StructNode, TypeNode } from "./type-node.ts";
+import { objectMetaType } from "../builtin/compact-types.ts";
+import { anyNode } from "../builtin/type-node.ts";
+import type { FieldNode, ListNode, ScalarType, StructNode, TypeNode } from "../builtin/type-node.ts";
 
 export interface CelRule {
   readonly rule: string;

@@ -1,11 +1,11 @@
 /**
  * Defaulting and validation of RBAC objects, NetworkPolicies, PodDisruptionBudgets, autoscalers and PriorityClasses.
  */
-import { at, deepEqual, isFields, listAt, stringAt } from "../../objects.ts";
-import type { ApiObject, Fields } from "../../objects.ts";
-import { fieldForbidden, fieldInvalid, fieldRequired } from "../../status.ts";
-import type { FieldError } from "../../status.ts";
-import type { KindRules } from "../definition.ts";
+import { at, deepEqual, isFields, listAt, stringAt } from "../objects.ts";
+import type { ApiObject, Fields } from "../objects.ts";
+import { fieldForbidden, fieldInvalid, fieldRequired } from "../status.ts";
+import type { FieldError } from "../status.ts";
+import type { KindRules } from "./types.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
 const fields = (value: unknown): Fields => (isFields(value) ? value : {});
