@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext, type SecureContextOptions } from "node:tls";
-import { ControllerError } from "../common/errors.ts";
+import { ControllerError, messageOf } from "../common/errors.ts";
 
 export class ServingCertificate {
   readonly #paths: readonly string[];
@@ -36,13 +36,10 @@ export class ServingCertificate {
       this.loads += 1;
       return options;
     } catch (cause) {
-      throw new ControllerError(
-        `cannot load the webhook's TLS files ${this.#paths.join(", ")}: ${(cause as Error).message}`,
-        {
-          cause,
-          hint: "They must be PEM files, and the key must match the certificate.",
-        },
-      );
+      throw new ControllerError(`cannot load the webhook's TLS files ${this.#paths.join(", ")}: ${messageOf(cause)}`, {
+        cause,
+        hint: "They must be PEM files, and the key must match the certificate.",
+      });
     }
   }
 }

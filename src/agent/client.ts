@@ -3,7 +3,7 @@
  */
 import { randomBytes } from "node:crypto";
 import { Pool } from "undici";
-import { AgentClientError } from "../common/errors.ts";
+import { AgentClientError, messageOf } from "../common/errors.ts";
 import type { AgentState, ApplyResult, Conflict, Manifest, Missing } from "./api.ts";
 import { CredentialDirectory, type Credentials } from "./auth/cert-loader.ts";
 import type { BasicCredentials } from "./auth/basic-auth.ts";
@@ -128,7 +128,7 @@ export function createAgentClient(options: AgentClientOptions): AgentClient {
       const text = await response.body.text();
       return { status, body: text === "" ? undefined : JSON.parse(text) };
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       throw new AgentClientError(`agent ${options.url}: ${method} ${path}: ${reason}`, status, { cause: error });
     }
   };

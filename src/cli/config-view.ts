@@ -4,7 +4,7 @@
  */
 import { zstdDecompressSync } from "node:zlib";
 import { type HAProxyTemplateConfig, objectName } from "../config/index.ts";
-import { ConfigError } from "../common/errors.ts";
+import { ConfigError, messageOf } from "../common/errors.ts";
 import { formatYaml } from "../manifest/index.ts";
 import { MAX_FILE_BYTES } from "../publish/index.ts";
 import { type Cluster, getConfig, getPublished, listLibraries, mergeLibraries, withCluster } from "./input/cluster.ts";
@@ -26,7 +26,7 @@ async function readPublished(cluster: Cluster, config: HAProxyTemplateConfig): P
       ? zstdDecompressSync(Buffer.from(content, "base64"), { maxOutputLength: MAX_FILE_BYTES })
       : content;
   } catch (error) {
-    throw new ConfigError(`${objectName(published)}: cannot decompress spec.content: ${(error as Error).message}`, []);
+    throw new ConfigError(`${objectName(published)}: cannot decompress spec.content: ${messageOf(error)}`, []);
   }
 }
 

@@ -12,7 +12,7 @@ import {
   proveOnce,
   startDevCluster,
 } from "../devcluster/index.ts";
-import { HapticError, UsageError } from "../common/errors.ts";
+import { HapticError, messageOf, UsageError } from "../common/errors.ts";
 import { packagePath } from "../common/package-path.ts";
 import { haproxyFlag, inspectFlag, integer, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
@@ -85,7 +85,7 @@ async function traffic(cluster: DevCluster): Promise<string> {
   try {
     return describeTraffic(host, await Promise.all(answers));
   } catch (error) {
-    return `HAProxy is ready, but ${error instanceof Error ? error.message : String(error)};`;
+    return `HAProxy is ready, but ${messageOf(error)};`;
   }
 }
 
@@ -159,7 +159,7 @@ export const command = defineCommand({
       await cluster.ended;
       if (wanted) return 0;
       if (flags.once) {
-        const message = error instanceof Error ? error.message : String(error);
+        const message = messageOf(error);
         process.stdout.write(`${JSON.stringify({ ok: false, problems: [message], startMs: Math.round(age()) })}\n`);
       }
       throw error instanceof HapticError ? error : new Error(String(error), { cause: error });

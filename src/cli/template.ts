@@ -1,8 +1,9 @@
 /** `haptic template`: evaluates one template expression or file, with values from YAML. */
 import { dirname, relative, resolve } from "node:path";
+import { isRecord } from "../common/json.ts";
 import { toConfigProblem } from "../config/index.ts";
-import { isMap, readDocuments, readText } from "../manifest/index.ts";
-import { TemplateError, UsageError } from "../common/errors.ts";
+import { readDocuments, readText } from "../manifest/index.ts";
+import { messageOf, TemplateError, UsageError } from "../common/errors.ts";
 import {
   type CompiledSet,
   createEngine,
@@ -52,7 +53,7 @@ function read(path: string, problems: ReportedProblem[]): string {
   try {
     return readText(path);
   } catch (error) {
-    problems.push(ofFile(path, `cannot be read: ${error instanceof Error ? error.message : String(error)}`));
+    problems.push(ofFile(path, `cannot be read: ${messageOf(error)}`));
     return "";
   }
 }
@@ -77,7 +78,7 @@ function valuesOf(paths: readonly string[], problems: ReportedProblem[]): Readon
   const files = readDocuments(paths);
   problems.push(...files.problems.map((problem) => ofConfig(toConfigProblem(problem))));
   for (const { value, file: path, line } of files.documents) {
-    if (!isMap(value)) {
+    if (!isRecord(value)) {
       problems.push(ofFile(path, "expected a map of variable names to values", line));
       continue;
     }

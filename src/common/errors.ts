@@ -5,6 +5,9 @@
 
 import type { TemplateProblem } from "./template-source.ts";
 
+export const toError = (thrown: unknown): Error => (thrown instanceof Error ? thrown : new Error(String(thrown)));
+export const messageOf = (thrown: unknown): string => toError(thrown).message;
+
 /** Base class of expected errors. `hint` is a one-line fix. */
 export class HapticError extends Error {
   readonly code: `HAPTIC_E_${string}`;

@@ -1,12 +1,6 @@
 /** Kubernetes objects from files, with the source locations of their fields. */
-import {
-  type Document,
-  type Documents,
-  type FileProblem,
-  isMap,
-  parseDocuments,
-  readDocuments,
-} from "../manifest/index.ts";
+import { isRecord } from "../common/json.ts";
+import { type Document, type Documents, type FileProblem, parseDocuments, readDocuments } from "../manifest/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { type ConfigProblem, fieldPath, type SourcePosition } from "./problems.ts";
 
@@ -88,19 +82,19 @@ export function toConfigProblem({ file, line, message, hint }: FileProblem): Con
 
 /** Flattens lists. Items of a typed list, such as ConfigMapList, inherit its kind and version. */
 function* flatten(value: unknown, prefix: string): Generator<[Record<string, unknown>, string]> {
-  const object = isMap(value) ? value : {};
+  const object = isRecord(value) ? value : {};
   const { apiVersion, kind, items } = object;
   if (typeof kind !== "string" || !kind.endsWith("List") || !(Array.isArray(items) || items === null))
     return yield [object, prefix];
   const inherited = kind === "List" ? {} : { apiVersion, kind: kind.slice(0, -"List".length) };
   for (const [index, item] of ((items ?? []) as unknown[]).entries())
-    yield* flatten(isMap(item) ? { ...inherited, ...item } : item, `${prefix}items[${index}].`);
+    yield* flatten(isRecord(item) ? { ...inherited, ...item } : item, `${prefix}items[${index}].`);
 }
 
 /** Helm charts often leave `namespace:` or `labels:` without a value. */
 function cleanMetadata(metadata: unknown): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(isMap(metadata) ? metadata : {}).filter(([, value]) => value !== null && value !== ""),
+    Object.entries(isRecord(metadata) ? metadata : {}).filter(([, value]) => value !== null && value !== ""),
   );
 }
 

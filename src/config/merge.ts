@@ -1,11 +1,10 @@
 /** Deep merge of plain JSON: maps key by key, everything else is replaced by the later value. */
+import { isRecord } from "../common/json.ts";
 
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 export type JsonMap = { readonly [key: string]: Json };
 
-export function isMap(value: unknown): value is JsonMap {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
+export const isMap = isRecord as (value: unknown) => value is JsonMap;
 
 /**
  * Merges `later` over `earlier`; neither is changed. Keys are taken as own properties, so that a key called `__proto__`

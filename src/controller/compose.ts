@@ -1,4 +1,5 @@
 /** Assembles a controller from services, features and the root state machine. All I/O goes through `ports`. */
+import { messageOf } from "../common/errors.ts";
 import type { ActiveFault } from "../observe/index.ts";
 import type { Bus } from "./runtime/bus.ts";
 import { followElectionSettings } from "./leader/election.ts";
@@ -45,7 +46,7 @@ export function createController(ports: ControllerPorts): ControllerCore {
   root.subscribe({
     error: (error) => {
       // The root machine cannot recover. Report the failure on /healthz.
-      const message = error instanceof Error ? error.message : String(error);
+      const message = messageOf(error);
       faults.state("component:controller", [{ object: "controller", reason: "ComponentFailed", message }]);
       log.error({ event: "controller.crashed", err: error }, "Root state machine crashed");
     },

@@ -1,6 +1,6 @@
 /** Writes core/v1 Events. A repeated Event increases the count of the existing object. */
 import { hash } from "node:crypto";
-import { KubeError } from "../common/errors.ts";
+import { KubeError, toError } from "../common/errors.ts";
 import type { KubeObject } from "../stores/types.ts";
 import type { KubeClient, ResourceTarget } from "./types.ts";
 
@@ -92,7 +92,7 @@ export class EventWriter {
         (await this.#count(target, key, signal)) ?? (await this.#create(target, key, { ...record, message }, signal))
       );
     } catch (error) {
-      return { written: "failed", error: error instanceof Error ? error : new Error(String(error)) };
+      return { written: "failed", error: toError(error) };
     }
   }
 

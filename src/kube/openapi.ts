@@ -3,6 +3,7 @@
  * content hash and comes from the `/openapi/v3` index. The ClusterRole `system:discovery` lets every authenticated
  * client read them.
  */
+import { messageOf } from "../common/errors.ts";
 import type { KubeTransport } from "./http/transport.ts";
 import type { OpenApiResult } from "./types.ts";
 
@@ -81,5 +82,3 @@ export class OpenApiReader {
     return (await this.#transport.json(request)).body;
   }
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -1,9 +1,5 @@
 /** Parses field paths in the form that error messages use. */
 
-export function isMap(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
-
 /**
  * Splits `spec.maps["a.map"].list[0]` into keys, as far as the field exists in `root`. Keys with dots may also be
  * unquoted, as in the API server's messages.

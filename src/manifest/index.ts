@@ -1,5 +1,5 @@
 /** The manifest reader: YAML and JSON as kubectl reads them, with line numbers. */
 export { type Document, type Documents, type FileProblem, parseDocuments, parseYaml } from "./documents.ts";
-export { isMap, splitField } from "./fields.ts";
+export { splitField } from "./fields.ts";
 export { readDocuments, readText } from "./files.ts";
 export { formatYaml } from "./format.ts";

@@ -1,6 +1,6 @@
 /** Builds JSON values from YAML events: anchors, merge keys, limits and, on request, line numbers. */
 import { type AliasEvent, type Event, EVENT_ID, getScalarValue, SCALAR_STYLE, type ScalarEvent } from "js-yaml";
-import { isMap } from "./fields.ts";
+import { isRecord } from "../common/json.ts";
 import { MAX_ALIAS_BYTES, MAX_DEPTH, NODE_BYTES, TOO_DEEP } from "./limits.ts";
 import { lineCounter, ParseError } from "./parse-error.ts";
 import { resolvePlain, resolveTagged, type Scalar } from "./scalars.ts";
@@ -152,7 +152,7 @@ class Builder {
   /** As in kubectl, a merge overrides the keys written above it, and the first of several merged maps wins. */
   #merge(map: Record<string, unknown>, sources: unknown, line: number): void {
     for (const source of [sources].flat().reverse()) {
-      if (!isMap(source)) throw new ParseError("<< requires a map or a list of maps", line);
+      if (!isRecord(source)) throw new ParseError("<< requires a map or a list of maps", line);
       for (const [key, value] of Object.entries(source)) setOwn(map, key, value);
       for (const [key, lines] of this.#index?.get(source) ?? []) this.#index!.get(map)!.set(key, lines);
     }

@@ -1,9 +1,9 @@
 /** Classifies publishing errors. */
-import { KubeError, PublishError, type PublishFailure } from "../common/errors.ts";
+import { KubeError, messageOf, PublishError, type PublishFailure } from "../common/errors.ts";
 
 /** Returns a one-word reason and the message for an error. */
 export function troubleOf(error: unknown): { readonly reason: PublishFailure; readonly message: string } {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = messageOf(error);
   if (error instanceof PublishError) return { reason: error.reason, message };
   if (!(error instanceof KubeError)) return { reason: "Failed", message };
   const { status } = error;

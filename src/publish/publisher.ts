@@ -5,7 +5,7 @@
  */
 import type { HAProxyCfgStatus } from "../config/index.ts";
 import type { PublicationReport } from "../../machines/controller/leader/publisher.ts";
-import { PublishError } from "../common/errors.ts";
+import { PublishError, toError } from "../common/errors.ts";
 import type { KubeClient } from "../kube/types.ts";
 import type { Pause, PlanFile, RenderPlan } from "../plan/index.ts";
 import { PlanTracker, type PlanUpdate, remember } from "./plans.ts";
@@ -144,7 +144,7 @@ export class Publisher {
       this.#trouble = this.#unpublishable === "" ? undefined : this.#trouble;
     } catch (error) {
       signal.throwIfAborted();
-      failure = error instanceof Error ? error : new Error(String(error));
+      failure = toError(error);
       this.#trouble = troubleOf(error);
       if (error instanceof PublishError && (error.reason === "TooLarge" || error.reason === "Invalid")) {
         this.#unpublishable = planId;
@@ -163,7 +163,7 @@ export class Publisher {
       }
     } catch (error) {
       signal.throwIfAborted();
-      failure = error instanceof Error ? error : new Error(String(error));
+      failure = toError(error);
       this.#trouble = troubleOf(error);
     }
     if (found.cfg !== undefined) {

@@ -2,8 +2,8 @@
  * Improves template errors: points errors about a setting to the user's value, and adds hints for replaced library
  * functions.
  */
+import { isRecord } from "../common/json.ts";
 import { type JsonMap, settingAt } from "../config/index.ts";
-import { isMap } from "../manifest/index.ts";
 import { sameJson } from "../stores/index.ts";
 import type { TemplateProblem } from "../templating/index.ts";
 import type { CompileOptions } from "./compile/spec.ts";
@@ -11,7 +11,7 @@ import type { CompileOptions } from "./compile/spec.ts";
 /** Adds the hint from `extraContext.replacedFunctions` to a compile error on a line that names such a function. */
 export function withReplacementHint(problem: TemplateProblem, { spec }: CompileOptions): TemplateProblem {
   const replaced = spec.templatingSettings?.extraContext?.["replacedFunctions"];
-  if (!isMap(replaced)) return problem;
+  if (!isRecord(replaced)) return problem;
   const names = [...new Set(problem.sourceLine?.match(/\w+/g))].filter((word) => Object.hasOwn(replaced, word));
   if (names.length === 0) return problem;
   const hint = names.map((name) => `the libraries have no ${name}: ${String(replaced[name])}`).join("; ");

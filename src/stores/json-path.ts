@@ -4,6 +4,7 @@
  * array elements (`spec.rules[0].host`, `[-1]` = the last) and every element (`endpoints[*].zone`, `.*`).
  */
 import { JsonPathError } from "../common/errors.ts";
+import { isRecord } from "../common/json.ts";
 
 export type PathSegment =
   | { readonly type: "key"; readonly key: string }
@@ -17,9 +18,6 @@ export interface JsonPath {
 }
 
 type Json = Readonly<Record<string, unknown>>;
-
-const isObject = (value: unknown): value is Json =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Parses a whole expression. Throws JsonPathError (HAPTIC_E_JSON_PATH) that names the expression and the column. */
 export function parseJsonPath(text: string): JsonPath {
@@ -111,7 +109,7 @@ function firstFrom(segments: readonly PathSegment[], from: number, start: unknow
     const segment = segments[i]!;
     if (segment.type === "key") {
       // Own fields only: `constructor` or `__proto__` in an expression must not reach a prototype.
-      if (!isObject(value) || !Object.hasOwn(value, segment.key)) return undefined;
+      if (!isRecord(value) || !Object.hasOwn(value, segment.key)) return undefined;
       value = value[segment.key];
     } else if (segment.type === "index") {
       if (!Array.isArray(value)) return undefined;
@@ -136,7 +134,7 @@ export function allValues(path: JsonPath, value: unknown): unknown[] {
       if (segment.type === "all") next.push(...membersOf(item));
       else if (segment.type === "index") {
         if (Array.isArray(item) && item.at(segment.index) !== undefined) next.push(item.at(segment.index));
-      } else if (isObject(item) && Object.hasOwn(item, segment.key)) next.push(item[segment.key]);
+      } else if (isRecord(item) && Object.hasOwn(item, segment.key)) next.push(item[segment.key]);
     }
     found = next;
   }
@@ -145,7 +143,7 @@ export function allValues(path: JsonPath, value: unknown): unknown[] {
 
 function membersOf(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value;
-  if (!isObject(value)) return [];
+  if (!isRecord(value)) return [];
   return Object.keys(value)
     .toSorted()
     .map((key) => value[key]);
@@ -174,7 +172,7 @@ function without(value: unknown, segments: readonly PathSegment[], at: number): 
     }
     return copy ?? value;
   }
-  if (!isObject(value) || segment.type === "index") return value;
+  if (!isRecord(value) || segment.type === "index") return value;
   if (segment.type === "all") {
     if (last) return Object.keys(value).length === 0 ? value : {};
     let copy: Json = value;

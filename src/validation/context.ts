@@ -1,6 +1,6 @@
 /** The inputs of a test other than fixtures: extraContext and the previous deployment. */
+import { isRecord } from "../common/json.ts";
 import type { ValidationTest } from "../config/index.ts";
-import { isMap } from "../manifest/index.ts";
 import { type DeployedState, deployedStateFromText } from "../render/index.ts";
 import { DefinitionError } from "./definition-error.ts";
 
@@ -10,9 +10,9 @@ const REPLACE = "__replace__";
 
 /** Deep merge. A map with `__replace__: true` replaces the inherited map instead. */
 export function mergeContext(base: unknown, override: ExtraContext): ExtraContext {
-  const merged = new Map(isMap(base) && override[REPLACE] !== true ? Object.entries(base) : []);
+  const merged = new Map(isRecord(base) && override[REPLACE] !== true ? Object.entries(base) : []);
   for (const [key, value] of Object.entries(override)) {
-    if (key !== REPLACE) merged.set(key, isMap(value) ? mergeContext(merged.get(key), value) : value);
+    if (key !== REPLACE) merged.set(key, isRecord(value) ? mergeContext(merged.get(key), value) : value);
   }
   return Object.fromEntries(merged);
 }

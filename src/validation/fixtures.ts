@@ -1,6 +1,6 @@
 /** Builds a test's stores from its fixtures. */
+import { isRecord } from "../common/json.ts";
 import { type HAProxyTemplateConfigSpec, PODS_ALIAS, type ValidationTest, watchSpecs } from "../config/index.ts";
-import { isMap } from "../manifest/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSnapshot } from "../stores/index.ts";
 import type { Schemas } from "../templating/index.ts";
 import { DefinitionError } from "./definition-error.ts";
@@ -39,7 +39,7 @@ export function createFixtureLoader(spec: HAProxyTemplateConfigSpec, schemas: Sc
       const { apiVersion, kind, indexBy } = watch;
       const scope = indexBy.includes("metadata.namespace") ? { namespace: "default" } : {};
       for (const [index, { metadata, ...content }] of fixtures.entries()) {
-        if (!isMap(metadata) || typeof metadata["name"] !== "string")
+        if (!isRecord(metadata) || typeof metadata["name"] !== "string")
           throw new DefinitionError("the fixture needs a metadata.name", "fixtures", alias, index);
         stores.get(alias)!.upsert({ apiVersion, kind, ...content, metadata: { ...scope, ...metadata } } as KubeObject);
       }

@@ -7,7 +7,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { Ajv } from "ajv";
 import standalone from "ajv/dist/standalone/index.js";
-import { isMap, parseYaml } from "../../src/manifest/index.ts";
+import { isRecord } from "../../src/common/json.ts";
+import { parseYaml } from "../../src/manifest/index.ts";
 
 type Schema = Record<string, unknown> & { readonly properties: Record<string, Schema> };
 
@@ -16,7 +17,7 @@ function readSchema(plural: string): Schema {
   const [crd] = parseYaml(readFileSync(new URL(`../../crds/${plural}.yaml`, import.meta.url), "utf8"));
   const { spec } = crd as { spec: { versions: { schema: { openAPIV3Schema: Schema } }[] } };
   const text = JSON.stringify(spec.versions[0]!.schema.openAPIV3Schema.properties["spec"], (key, value: unknown) =>
-    ["description", "format", "x-kubernetes-validations"].includes(key) && !isMap(value) ? undefined : value,
+    ["description", "format", "x-kubernetes-validations"].includes(key) && !isRecord(value) ? undefined : value,
   );
   return JSON.parse(text) as Schema;
 }

@@ -4,7 +4,7 @@
  * that updates the pod's HAProxy files and runtime state.
  */
 import { rmSync } from "node:fs";
-import { AgentRequestError } from "../../common/errors.ts";
+import { AgentRequestError, messageOf } from "../../common/errors.ts";
 import type { ReloadEnd } from "../../../machines/agent/agentReload.ts";
 import type { Op } from "../../plan/ops.ts";
 import type { AppliedMode, Manifest, OwnReload } from "../api.ts";
@@ -166,7 +166,7 @@ export class ApplyHandler {
 
   /** Records why the operations or their commit failed, for the response. */
   recordFailure(id: number, error: unknown): void {
-    this.#context(id).failure = error instanceof Error ? error.message : String(error);
+    this.#context(id).failure = messageOf(error);
   }
 
   async requireReload(id: number): Promise<void> {

@@ -5,7 +5,7 @@
 import type { IncomingMessage } from "node:http";
 import { rmSync } from "node:fs";
 import { open, type FileHandle } from "node:fs/promises";
-import { AgentRequestError } from "../../common/errors.ts";
+import { AgentRequestError, messageOf, toError } from "../../common/errors.ts";
 import { LIMITS, type Manifest } from "../api.ts";
 import type { Part } from "../apply/staging.ts";
 
@@ -236,7 +236,7 @@ function readWhole(request: IncomingMessage, size: number, came: BodyOptions["ca
       try {
         came?.();
       } catch (error) {
-        reject(error instanceof Error ? error : new Error(String(error)));
+        reject(toError(error));
       }
     });
     request.on("end", whole);
@@ -266,6 +266,6 @@ function parseManifest(bytes: Buffer): Manifest {
   try {
     return JSON.parse(bytes.toString("utf8")) as Manifest;
   } catch (error) {
-    throw new AgentRequestError(`the manifest is not JSON: ${error instanceof Error ? error.message : String(error)}`);
+    throw new AgentRequestError(`the manifest is not JSON: ${messageOf(error)}`);
   }
 }

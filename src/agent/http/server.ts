@@ -4,7 +4,7 @@
  */
 import { createServer } from "node:https";
 import type { IncomingMessage, RequestListener, Server, ServerOptions as HttpOptions, ServerResponse } from "node:http";
-import { AgentRequestError, HapticError } from "../../common/errors.ts";
+import { AgentRequestError, HapticError, messageOf } from "../../common/errors.ts";
 import { LIMITS } from "../api.ts";
 import { type BodyTimeout, type BodyTimeouts, BODY_TIMES, watchBody } from "./body-timeout.ts";
 import { trustForClientAuth } from "../auth/trust-anchors.ts";
@@ -112,7 +112,7 @@ export function errorResponse(error: unknown): AgentResponse {
   if (error instanceof AgentRequestError)
     return { status: error.status, body: { error: error.message, code: error.code } };
   const code = error instanceof HapticError ? error.code : "HAPTIC_E_AGENT_TREE";
-  return { status: 500, body: { error: error instanceof Error ? error.message : String(error), code } };
+  return { status: 500, body: { error: messageOf(error), code } };
 }
 
 export function send(request: IncomingMessage, response: ServerResponse, result: AgentResponse): void {

@@ -1,5 +1,6 @@
 /** Validates the shape of a manifest's operations. Whether values are safe in a command is checked when it is built. */
 import { AgentRequestError } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
 import type { Op, OpKind } from "../../plan/ops.ts";
 import { LIMITS } from "../api.ts";
 import { AGENT_OPS_34 } from "../capabilities.ts";
@@ -73,7 +74,7 @@ const isOverride = (entry: { key?: unknown; value?: unknown } | null): boolean =
 
 /** @throws AgentRequestError naming the operation and its field. */
 export function checkOp(op: Op, reserved: ReadonlySet<string>): void {
-  if (typeof op !== "object" || op === null || Array.isArray(op)) throw invalid("an operation is not an object");
+  if (!isRecord(op)) throw invalid("an operation is not an object");
   if (!AGENT_OPS_34.includes(op.kind)) throw invalid(`operation ${JSON.stringify(op.kind)} is not supported`);
   const need = (condition: boolean, field: Field, what: string): void => {
     if (!condition) throw invalid(`operation ${op.kind}: ${field} ${what}`);

@@ -1,5 +1,6 @@
 /** Validates a manifest's types, limits and paths. Fencing and digests are checked later. */
 import { AgentRequestError } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
 import { IDENTITY_VERSION, LIMITS, type BlockRef, type Manifest, type ManifestFile, type Token } from "../api.ts";
 import { checkOp } from "./validate-ops.ts";
 import { checkPath, checkPathSet } from "./validate-paths.ts";
@@ -15,7 +16,6 @@ function need(condition: boolean, message: string): asserts condition {
 /** The file digest encodes each block's size in 32 bits. */
 const BLOCK_BYTES = 0xffff_ffff;
 
-const isRecord = (value: unknown): boolean => typeof value === "object" && value !== null;
 const isToken = (value: Token | undefined): boolean => isCount(value?.leader_epoch) && isCount(value?.render_seq);
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
@@ -26,7 +26,7 @@ const isPlanId = (value: unknown): boolean => typeof value === "string" && PLAN_
 
 /** @throws AgentRequestError naming the field. */
 export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>): void {
-  need(typeof manifest === "object" && manifest !== null && !Array.isArray(manifest), "not an object");
+  need(isRecord(manifest), "not an object");
   need(
     manifest.identity_version === IDENTITY_VERSION,
     `identity_version ${manifest.identity_version} is not supported`,
@@ -102,7 +102,7 @@ function checkProofs(manifest: Manifest): void {
 }
 
 function checkFile(file: ManifestFile, reserved: ReadonlySet<string>): void {
-  need(isRecord(file) && !Array.isArray(file), "a file is not an object");
+  need(isRecord(file), "a file is not an object");
   checkPath(file.path, reserved);
   need(KINDS.has(file.kind), `${file.path}: kind ${JSON.stringify(file.kind)} is not supported`);
   need(HEX64.test(file.digest), `${file.path}: digest is not SHA-256 in hex`);
@@ -127,7 +127,7 @@ function checkBlocks(path: string, blocks: readonly BlockRef[]): void {
   need(Array.isArray(blocks), `${path}: blocks are not a list`);
   for (const ref of blocks) {
     need(
-      isRecord(ref) && HEX64.test(ref.digest) && isCount(ref.size) && ref.size <= BLOCK_BYTES,
+      isRecord(ref) && HEX64.test(ref.digest as string) && isCount(ref.size) && ref.size <= BLOCK_BYTES,
       `${path}: a block is not digest and size`,
     );
   }

@@ -1,6 +1,7 @@
 /** Creates the `--state-file` link, which points to the active set's state file. */
 import { lstatSync, mkdirSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
+import { messageOf } from "../../common/errors.ts";
 import { linkTarget, replaceLink } from "./symlinks.ts";
 import { CURRENT_LINK, STATE_FILE } from "../manifest/validate-paths.ts";
 
@@ -21,7 +22,7 @@ export function linkState(baseDir: string, stateFile: string): string | undefine
     replaceLink(stateFile, target);
     return undefined;
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -2,7 +2,7 @@
 import type { AgentState } from "../../agent/api.ts";
 import { type AgentClientOptions, createAgentClient } from "../../agent/client.ts";
 import { type PodState, podStateOf } from "../../controller/index.ts";
-import { AgentClientError, UsageError } from "../../common/errors.ts";
+import { AgentClientError, messageOf, UsageError } from "../../common/errors.ts";
 import { readText } from "../../manifest/index.ts";
 import { decodePlan } from "../../plan/index.ts";
 import type { Loaded } from "../input/loading.ts";
@@ -54,7 +54,7 @@ export async function stateSide(file: string): Promise<PodSide> {
   try {
     state = JSON.parse(readText(file)) as Partial<AgentState>;
   } catch (error) {
-    throw new UsageError(`--state: ${file} cannot be read: ${(error as Error).message}`);
+    throw new UsageError(`--state: ${file} cannot be read: ${messageOf(error)}`);
   }
   if (typeof state.applied_plan_id !== "string" || !Array.isArray(state.agent_ops))
     throw new UsageError(`--state: ${file} is not the output of \`haptic agent state --plan\``);

@@ -5,7 +5,7 @@
 import { writeFileSync } from "node:fs";
 import manifest from "../../../package.json" with { type: "json" };
 import { leaseNameOf } from "../../config/index.ts";
-import { UsageError } from "../../common/errors.ts";
+import { messageOf, UsageError } from "../../common/errors.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import type { Release } from "./release.ts";
 import type { Report } from "./report.ts";
@@ -64,13 +64,13 @@ export async function writeBundle(path: string, release: Release, report: Report
   };
   const files: Record<string, string> = {};
   for (const [name, read] of Object.entries(parts)) {
-    const content = await read().catch((error: unknown) => ({ error: (error as Error).message }));
+    const content = await read().catch((error: unknown) => ({ error: messageOf(error) }));
     files[`${name}.json`] = `${JSON.stringify(content, null, 2)}\n`;
   }
   const zip = createZip(files);
   try {
     writeFileSync(path, zip, { mode: 0o600 });
   } catch (error) {
-    throw new UsageError(`--bundle: ${(error as Error).message}`, "Name a file in a folder that you can write to.");
+    throw new UsageError(`--bundle: ${messageOf(error)}`, "Name a file in a folder that you can write to.");
   }
 }

@@ -1,5 +1,5 @@
 /** Runs the checks and formats their findings. */
-import { UsageError } from "../../common/errors.ts";
+import { messageOf, UsageError } from "../../common/errors.ts";
 import { checkCertificates } from "./checks/certificates.ts";
 import { checkClasses } from "./checks/classes.ts";
 import { checkConfig, checkQuarantine } from "./checks/config.ts";
@@ -49,7 +49,7 @@ export async function diagnose(release: Release): Promise<Report> {
         return { findings, incomplete: [] };
       } catch (error) {
         if (error instanceof UsageError) throw error;
-        const reason = release.signal.aborted ? "timed out; raise --timeout" : (error as Error).message;
+        const reason = release.signal.aborted ? "timed out; raise --timeout" : messageOf(error);
         return { findings, incomplete: [{ check, reason }] };
       }
     }),

@@ -1,7 +1,8 @@
 /** Reads and suggests Helm values. */
 import { isDeepStrictEqual } from "node:util";
+import { isRecord } from "../../common/json.ts";
 import { mergeAll, readCatalog } from "../../config/index.ts";
-import { isMap, readDocuments } from "../../manifest/index.ts";
+import { readDocuments } from "../../manifest/index.ts";
 import { InputError } from "../output/errors.ts";
 import { ofFile } from "../output/problems.ts";
 import type { Dialect, Finding, Subject, Translation } from "./types.ts";
@@ -17,7 +18,7 @@ export interface Settings {
 }
 
 const get = (value: unknown, path: string): unknown =>
-  path.split(".").reduce((parent, key) => (isMap(parent) ? parent[key] : undefined), value);
+  path.split(".").reduce((parent, key) => (isRecord(parent) ? parent[key] : undefined), value);
 
 const nest = (path: string, value: unknown): object =>
   path.split(".").reduceRight((child, key) => ({ [key]: child }), value) as object;
@@ -28,7 +29,7 @@ export function readSettings(paths: readonly string[]): Settings {
   const errors = [
     ...problems,
     ...documents
-      .filter(({ value }) => !isMap(value))
+      .filter(({ value }) => !isRecord(value))
       .map(({ file, line }) => ({ file, line, message: "Helm values must be a map" })),
   ];
   if (errors.length > 0) throw new InputError(errors.map(({ file, message, line }) => ofFile(file, message, line)));
@@ -44,7 +45,7 @@ export function readSettings(paths: readonly string[]): Settings {
 
 export function extraContextOf(values: object): object {
   const context = get(values, CONTEXT);
-  return isMap(context) ? context : {};
+  return isRecord(context) ? context : {};
 }
 
 export const nestValues = ({ values }: Translation): object =>
@@ -68,9 +69,9 @@ export function applyValues(finding: Finding, suggested: Translation, settings: 
  * Whether `actual` contains `expected`. Maps, and lists of objects such as manifests and ports, may have extra entries.
  */
 function includes(actual: unknown, expected: unknown): boolean {
-  if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isMap))
+  if (Array.isArray(actual) && Array.isArray(expected) && expected.some(isRecord))
     return expected.every((item) => actual.some((other) => includes(other, item)));
-  if (isMap(actual) && isMap(expected))
+  if (isRecord(actual) && isRecord(expected))
     return Object.keys(expected).every((key) => includes(actual[key], expected[key]));
   return isDeepStrictEqual(actual, expected);
 }

@@ -1,3 +1,4 @@
+import { isRecord } from "../../common/json.ts";
 import {
   ANY_URL,
   type Assembled,
@@ -5,7 +6,6 @@ import {
   type HAProxyTemplateConfig,
   type ValidationTest,
 } from "../../config/index.ts";
-import { isMap } from "../../manifest/index.ts";
 import { sameJson } from "../../stores/index.ts";
 import { mergeContext } from "../../validation/index.ts";
 
@@ -23,7 +23,7 @@ function inlineIsolatedTests({ spec, isolatedTests: { names, defaults } }: Assem
     const values = mergeContext(mergeContext(defaults, global?.extraContext ?? {}), test.extraContext ?? {});
     const restored = overridden.map((key) => {
       const value = values[key];
-      return [key, isMap(value) ? { ...value, __replace__: true } : value] as const;
+      return [key, isRecord(value) ? { ...value, __replace__: true } : value] as const;
     });
     const mocksAnyUrl = global?.httpResources?.some(({ url }) => url === ANY_URL) === true;
     return {

@@ -1,7 +1,7 @@
 /**
  * Completes names in templates. The text at the cursor rarely parses, so variables are resolved by pattern matching.
  */
-import { isMap } from "../../manifest/index.ts";
+import { isRecord } from "../../common/json.ts";
 import { providedFamilies, resourceTypes } from "../../render/index.ts";
 import { families, type ObjectType } from "../../templating/index.ts";
 import type { Loaded } from "../input/loading.ts";
@@ -46,7 +46,7 @@ function shapeOfType(type: ObjectType): Shape {
 }
 
 function shapeOfValues(values: readonly unknown[]): Shape {
-  const maps = values.flat().filter(isMap);
+  const maps = values.flat().filter(isRecord);
   return {
     options: () => [...new Set(maps.flatMap(Object.keys))].filter((key) => /^\w+$/.test(key)).map(property),
     field: (name) => shapeOfValues(maps.map((map) => map[name])),

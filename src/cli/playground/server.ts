@@ -9,7 +9,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { extname, resolve } from "node:path";
-import { isMap } from "../../manifest/index.ts";
+import { isRecord } from "../../common/json.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { complete } from "./completions.ts";
 import type { Evaluator } from "./evaluator.ts";
@@ -67,7 +67,7 @@ async function readJson(request: IncomingMessage): Promise<Record<string, unknow
   if (size > MAX_BODY_BYTES) throw new HttpError(413, "The files are too large for the playground. Use haptic render.");
   try {
     const body: unknown = JSON.parse(Buffer.concat(chunks).toString("utf8"));
-    return isMap(body) ? body : {};
+    return isRecord(body) ? body : {};
   } catch {
     throw new HttpError(400, "The body is not JSON.");
   }
@@ -75,7 +75,7 @@ async function readJson(request: IncomingMessage): Promise<Record<string, unknow
 
 function toFiles(value: unknown): readonly SourceFile[] {
   const isFile = (file: unknown): boolean =>
-    isMap(file) && typeof file["name"] === "string" && typeof file["text"] === "string";
+    isRecord(file) && typeof file["name"] === "string" && typeof file["text"] === "string";
   if (!Array.isArray(value) || !value.every(isFile)) throw new HttpError(400, "Expected a list of {name, text}.");
   return value as SourceFile[];
 }

@@ -1,7 +1,8 @@
 /** Converts the CRDs to JSON Schemas (draft 7) that also describe the bundled libraries' settings. */
 import { readFileSync } from "node:fs";
+import { isRecord } from "../../common/json.ts";
 import { API_VERSION, CONFIG_KIND, LIBRARY_KIND, mergeAll } from "../../config/index.ts";
-import { isMap, parseYaml } from "../../manifest/index.ts";
+import { parseYaml } from "../../manifest/index.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { buildSettingsSchema, type JsonSchema } from "./settings-schema.ts";
 
@@ -20,13 +21,13 @@ function convert(openApi: JsonSchema, isOverlay: boolean): JsonSchema {
     ...Object.fromEntries(Object.entries(openApi).filter(([key]) => !/^(x-.*|nullable|format|required)$/.test(key))),
     ...(required !== undefined && !isOverlay && { required }),
     ...(typeof type === "string" && isOverlay && { type: [type, "null"] }),
-    ...(isMap(properties) && {
+    ...(isRecord(properties) && {
       properties: Object.fromEntries(Object.entries(properties).map(([name, child]) => [name, convertChild(child)])),
       additionalProperties: isOpen,
     }),
-    ...(isMap(additionalProperties) && { additionalProperties: convertChild(additionalProperties) }),
+    ...(isRecord(additionalProperties) && { additionalProperties: convertChild(additionalProperties) }),
     // Lists are replaced as a whole.
-    ...(isMap(items) && { items: convert(items, false) }),
+    ...(isRecord(items) && { items: convert(items, false) }),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Derives a JSON Schema of `extraContext` from the bundled libraries' defaults and the comments above them. */
 import { readFileSync } from "node:fs";
+import { isRecord } from "../../common/json.ts";
 import {
   DECLARATIONS,
   fieldPath,
@@ -14,7 +15,6 @@ import {
   withRenamedSettings,
   settingAt,
 } from "../../config/index.ts";
-import { isMap } from "../../manifest/index.ts";
 import { editDistance } from "../../common/spelling.ts";
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
@@ -43,7 +43,7 @@ function readCommentAbove(library: LoadedObject, path: readonly string[]): strin
 function describeType(value: unknown): JsonSchema {
   if (typeof value === "boolean") return { type: "boolean" };
   if (Array.isArray(value)) return { type: "array" };
-  if (isMap(value)) return { type: "object" };
+  if (isRecord(value)) return { type: "object" };
   // Accept both numbers and strings, because templates print them the same way.
   if (typeof value === "number") return { type: ["integer", "string"], pattern: String.raw`^\d+$` };
   return typeof value === "string" ? { type: ["string", "number"] } : {};
@@ -79,7 +79,7 @@ function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): 
   if (findSettingRule(defaults, [...path, "*"]).fields !== undefined)
     return { type: "object", additionalProperties: constrainChild("*", {}) };
   const known = fields ?? value;
-  if (!isMap(known)) return describeType(known);
+  if (!isRecord(known)) return describeType(known);
   const names = Object.keys(known);
   const isOpen = path.length === 0 || open === true || names.length === 0;
   const children = names.map((key) => [key, DECLARATIONS.has(key) ? {} : constrainChild(key, known[key])] as const);
@@ -94,7 +94,7 @@ function constrain(defaults: JsonMap, value: unknown, path: readonly string[]): 
 function describe(library: LoadedObject, all: JsonMap, value: unknown, path: readonly string[]): JsonSchema {
   const description = path.length === 0 ? "" : readCommentAbove(library, path);
   const common = description === "" ? {} : { description };
-  if (!isMap(value)) return { ...common, default: value };
+  if (!isRecord(value)) return { ...common, default: value };
   // Do not list the entries: a named property would be exempt from the `additionalProperties` rule.
   if (path.length >= MAX_DEPTH || findSettingRule(all, [...path, "*"]).fields !== undefined) return common;
   const properties = Object.entries(value)

@@ -1,4 +1,5 @@
 /** Reads and compares the fields of objects that are written with server-side apply. */
+import { isRecord } from "../../common/json.ts";
 import { sameJson } from "../../stores/index.ts";
 import type { KubeObject } from "../../stores/types.ts";
 import type { JsonObject } from "./types.ts";
@@ -8,9 +9,6 @@ interface ManagedFieldsEntry {
   readonly operation?: string;
   readonly fieldsV1?: JsonObject;
 }
-
-export const isObject = (value: unknown): value is JsonObject =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 export const asList = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
@@ -40,7 +38,7 @@ export function appliedBy({ metadata }: KubeObject, manager: string): readonly M
 export function contains(whole: unknown, part: unknown): boolean {
   if (Array.isArray(part))
     return asList(whole).length === part.length && part.every((item, index) => contains(asList(whole)[index], item));
-  if (isObject(part)) return Object.entries(part).every(([key, value]) => contains(getPath(whole, key), value));
+  if (isRecord(part)) return Object.entries(part).every(([key, value]) => contains(getPath(whole, key), value));
   return (whole ?? null) === (part ?? null);
 }
 
@@ -50,10 +48,10 @@ export function contains(whole: unknown, part: unknown): boolean {
  * request and no change.
  */
 export function isApplied(desired: unknown, live: unknown, owned: unknown): boolean {
-  const members = Object.entries(isObject(owned) ? owned : {}).filter(([key]) => key !== ".");
+  const members = Object.entries(isRecord(owned) ? owned : {}).filter(([key]) => key !== ".");
   // No owned subfields are listed, so the value is atomic or belongs to another manager. Compare it as a whole.
   if (members.length === 0) return sameJson(desired ?? null, live ?? null);
-  if (isObject(desired)) {
+  if (isRecord(desired)) {
     return (
       members.every(([key]) => getPath(desired, key.slice("f:".length)) !== undefined) &&
       Object.entries(desired).every(([key, value]) => isApplied(value, getPath(live, key), getPath(owned, `f:${key}`)))
@@ -69,10 +67,10 @@ export function isApplied(desired: unknown, live: unknown, owned: unknown): bool
 function isItemApplied(desired: readonly unknown[], live: readonly unknown[], key: string, owned: unknown): boolean {
   if (!/^[kv]:/.test(key)) return false;
   const identity: unknown = JSON.parse(key.slice(2));
-  if (!isObject(identity)) return desired.includes(identity);
+  if (!isRecord(identity)) return desired.includes(identity);
   const liveItem = live.find((item) => contains(item, identity));
   // If the template omits one of the list's key fields, assume that the API server's default matches.
   return desired.some(
-    (item) => isObject(item) && contains({ ...identity, ...item }, identity) && isApplied(item, liveItem, owned),
+    (item) => isRecord(item) && contains({ ...identity, ...item }, identity) && isApplied(item, liveItem, owned),
   );
 }

@@ -4,8 +4,9 @@
  * functions.
  */
 import { ControllerError } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
 import type { StatusPatch, StatusVariant } from "../../render/types.ts";
-import { asList, contains, getPath, isObject, withPath } from "./fields.ts";
+import { asList, contains, getPath, withPath } from "./fields.ts";
 import type { JsonObject } from "./types.ts";
 
 /** Later layers replace top-level fields, and top-level conditions by type. */
@@ -36,10 +37,10 @@ export function selectStatus(
   const reached: readonly StatusVariant[] = position < 0 ? ["rendered", phase] : SUCCESS.slice(0, position + 1);
   const layers = reached.map((name) => variants[name]);
   const isFinal = phase === finalPhase(variants);
-  if (!isFinal && (position < 0 ? variants[phase] === undefined : !layers.some(isObject))) return undefined;
+  if (!isFinal && (position < 0 ? variants[phase] === undefined : !layers.some(isRecord))) return undefined;
   const later = overlay(SUCCESS.filter((name) => !reached.includes(name)).map((name) => variants[name]));
   const types = new Set(asList(later["conditions"]).map((condition) => getPath(condition, "type")));
-  const retained = Object.entries(isObject(live) ? live : {})
+  const retained = Object.entries(isRecord(live) ? live : {})
     .filter(([field]) => Object.hasOwn(later, field))
     .map(([field, value]): [string, unknown] => [
       field,
@@ -61,16 +62,16 @@ export function laggingStatus(variants: StatusPatch["variants"], live: unknown, 
 }
 
 function addConditions(added: unknown, current: unknown, suffix: string): unknown {
-  if (isObject(added) && isCondition(added))
+  if (isRecord(added) && isCondition(added))
     return { ...added, message: [added["message"], suffix].filter(Boolean).join(": ") };
-  if (isObject(added)) {
+  if (isRecord(added)) {
     const fields = Object.entries(added).map(([key, value]) => [
       key,
       addConditions(value, getPath(current, key), suffix),
     ]);
-    return { ...(isObject(current) && current), ...Object.fromEntries(fields) };
+    return { ...(isRecord(current) && current), ...Object.fromEntries(fields) };
   }
-  if (!Array.isArray(added) || !added.every(isObject)) return added;
+  if (!Array.isArray(added) || !added.every(isRecord)) return added;
   const merged = [...asList(current)];
   for (const item of added) {
     const counterpart = findCounterpart(item, asList(current));
@@ -84,7 +85,7 @@ function addConditions(added: unknown, current: unknown, suffix: string): unknow
 export function withTransitionTimes(desired: unknown, live: unknown, now: string): unknown {
   if (Array.isArray(desired))
     return desired.map((item) => withTransitionTimes(item, findCounterpart(item, asList(live)), now));
-  if (!isObject(desired)) return desired;
+  if (!isRecord(desired)) return desired;
   if (isCondition(desired)) {
     const since = getPath(live, "status") === desired["status"] ? getPath(live, "lastTransitionTime") : undefined;
     return { ...desired, lastTransitionTime: since ?? now };
@@ -98,7 +99,7 @@ const isCondition = (value: JsonObject): boolean =>
   "type" in value && "status" in value && ("lastTransitionTime" in value || "observedGeneration" in value);
 
 function findCounterpart(item: unknown, live: readonly unknown[]): unknown {
-  if (!isObject(item)) return undefined;
+  if (!isRecord(item)) return undefined;
   if (isCondition(item)) return live.find((other) => getPath(other, "type") === item["type"]);
   const identify = (entry: unknown): JsonObject => {
     const { conditions: _, ...fields } = entry as JsonObject;
@@ -107,10 +108,10 @@ function findCounterpart(item: unknown, live: readonly unknown[]): unknown {
   const identity = "name" in item ? { name: item["name"] } : identify(item);
   // The server may have added defaults, so take the closest superset.
   const size = (entry: unknown): number => JSON.stringify(identify(entry)).length;
-  return live.filter((other) => isObject(other) && contains(other, identity)).sort((a, b) => size(a) - size(b))[0];
+  return live.filter((other) => isRecord(other) && contains(other, identity)).sort((a, b) => size(a) - size(b))[0];
 }
 
-const isSelector = (value: unknown): boolean => isObject(value) && Object.keys(value).length > 0;
+const isSelector = (value: unknown): boolean => isRecord(value) && Object.keys(value).length > 0;
 
 /** Throws when an entry could not be recognized as ours once it is written. */
 export function checkOwnership({ variants, ownership = {} }: Pick<StatusPatch, "variants" | "ownership">): void {

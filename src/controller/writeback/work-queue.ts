@@ -2,7 +2,7 @@
  * Keyed tasks with per-key backoff. Tasks of one key are coalesced and never run concurrently. The `writeBack` machine
  * owns the timer.
  */
-import { KubeError } from "../../common/errors.ts";
+import { KubeError, toError } from "../../common/errors.ts";
 
 type Task = (signal: AbortSignal) => Promise<void> | void;
 
@@ -107,8 +107,7 @@ export class WorkQueue {
     const attempt = (this.#attempts.get(key) ?? 0) + 1;
     this.#attempts.set(key, attempt);
     const { status, retryAfterMs = 0 } = error instanceof KubeError ? error : {};
-    if (status !== 409 || attempt > SILENT_CONFLICTS)
-      this.#options.onError(key, error instanceof Error ? error : new Error(String(error)));
+    if (status !== 409 || attempt > SILENT_CONFLICTS) this.#options.onError(key, toError(error));
     const spacingMs = attempt > 1 ? this.#attempts.size * RETRY_SPACING_MS : 0;
     if (!this.#ready.has(key)) this.add(key, task, Math.max(this.#options.backoffMs(attempt), retryAfterMs, spacingMs));
   }

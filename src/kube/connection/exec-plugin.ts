@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { resolve } from "node:path";
 import { text } from "node:stream/consumers";
 import { isatty } from "node:tty";
-import { KubeConfigError } from "../../common/errors.ts";
+import { KubeConfigError, messageOf } from "../../common/errors.ts";
 import type { Cluster, ExecConfig, SelectedContext } from "./kubeconfig-files.ts";
 
 export interface ExecCredential {
@@ -50,7 +50,7 @@ export async function runExecPlugin(
     (error: unknown) => {
       child.kill("SIGKILL");
       child.stdout.destroy();
-      throw fail(timeout.aborted ? `timed out after ${TIMEOUT_MS / 1000} s` : `failed: ${(error as Error).message}`);
+      throw fail(timeout.aborted ? `timed out after ${TIMEOUT_MS / 1000} s` : `failed: ${messageOf(error)}`);
     },
   );
   if (child.exitCode !== 0) throw fail(`exited with ${child.exitCode ?? child.signalCode}`);

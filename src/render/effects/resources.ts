@@ -1,4 +1,5 @@
 /** Parses the output of `k8sResources` templates. A document whose text is unchanged is not parsed again. */
+import { isRecord } from "../../common/json.ts";
 import { parseYaml } from "../../manifest/index.ts";
 import { deepFreeze, type KubeObject, sameJson } from "../../stores/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
@@ -7,7 +8,7 @@ import type { Slices } from "../graph/time-slicer.ts";
 import { templateProblem } from "../problems.ts";
 import type { RenderedResource } from "../types.ts";
 import { TreeTable } from "./effect-table.ts";
-import { isMap, resourceKey } from "./validate.ts";
+import { resourceKey } from "./validate.ts";
 
 /** The resources of one document by key, or the reason why it is invalid. */
 type Parsed = ReadonlyMap<string, RenderedResource> | string;
@@ -92,8 +93,8 @@ function parseDocument({ name, entry }: Root, text: string): Parsed {
   }
   const resources = new Map<string, RenderedResource>();
   for (const value of values) {
-    if (!isMap(value)) return "is not an object";
-    const metadata = isMap(value["metadata"]) ? value["metadata"] : {};
+    if (!isRecord(value)) return "is not an object";
+    const metadata = isRecord(value["metadata"]) ? value["metadata"] : {};
     const required = { apiVersion: value["apiVersion"], kind: value["kind"], "metadata.name": metadata["name"] };
     for (const [field, given] of Object.entries(required))
       if (typeof given !== "string" || given === "") return `needs a string in ${field}`;

@@ -1,16 +1,15 @@
 /** Validates the arguments of `statusPatch` and `recordEvent`. */
 import { parseDuration } from "../../common/durations.ts";
+import { isRecord } from "../../common/json.ts";
 import { plainJson, TemplateFault } from "../../templating/index.ts";
 import type { ObjectReference, StatusPatch, StatusVariant, TemplateEvent } from "../types.ts";
 
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
-export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** Reads the identifying fields of a Kubernetes object that a template passed to the function named `call`. */
 export function referenceOf(resource: unknown, call: string): ObjectReference {
-  const object = isMap(resource) ? resource : {};
-  const metadata = isMap(object["metadata"]) ? object["metadata"] : {};
+  const object = isRecord(resource) ? resource : {};
+  const metadata = isRecord(object["metadata"]) ? object["metadata"] : {};
   if (text(object["kind"]) === "" || text(metadata["name"]) === "")
     throw new TemplateFault(`${call} requires a resource as its first argument`, "pass an object from a store");
   return {
@@ -45,7 +44,7 @@ const VARIANTS: readonly StatusVariant[] = [
 /** Parses the arguments of `statusPatch(resource, variants[, ownership[, gracePeriods]])`. */
 export function parseStatusPatch(resource: unknown, variants: unknown, rest: readonly unknown[]): StatusPatch {
   const object = referenceOf(resource, "statusPatch");
-  if (!isMap(variants) || Object.keys(variants).length === 0)
+  if (!isRecord(variants) || Object.keys(variants).length === 0)
     throw new TemplateFault("statusPatch requires a map of variants", `its keys are ${VARIANTS.join(", ")}`);
   const contents: Partial<Record<StatusVariant, Readonly<Record<string, unknown>>>> = {};
   for (const [name, content] of Object.entries(variants)) {
@@ -55,7 +54,7 @@ export function parseStatusPatch(resource: unknown, variants: unknown, rest: rea
         `statusPatch: unknown variant ${JSON.stringify(name)}`,
         `use one of ${VARIANTS.join(", ")}`,
       );
-    if (!isMap(content))
+    if (!isRecord(content))
       throw new TemplateFault(`statusPatch: the variant ${name} must be a map`, "pass the fields of .status directly");
     if ("status" in content && Object.keys(content).length === 1)
       throw new TemplateFault(
@@ -66,15 +65,15 @@ export function parseStatusPatch(resource: unknown, variants: unknown, rest: rea
   }
   const ownership = plainJson(rest[0] ?? null);
   const gracePeriods = plainJson(rest[1] ?? null);
-  if (rest.length > 2 || [ownership, gracePeriods].some((argument) => argument !== null && !isMap(argument)))
+  if (rest.length > 2 || [ownership, gracePeriods].some((argument) => argument !== null && !isRecord(argument)))
     throw new TemplateFault(
       "statusPatch takes a resource, variants and an optional map of owned list entries, then one of grace periods",
     );
   return {
     object,
     variants: contents,
-    ...(isMap(ownership) && { ownership }),
-    ...(isMap(gracePeriods) && { gracePeriodsMs: parseGracePeriods(gracePeriods) }),
+    ...(isRecord(ownership) && { ownership }),
+    ...(isRecord(gracePeriods) && { gracePeriodsMs: parseGracePeriods(gracePeriods) }),
   };
 }
 

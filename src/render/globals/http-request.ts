@@ -1,5 +1,6 @@
 /** Parses the arguments of `http.Fetch` and `blob.Fetch`. */
 import { hash } from "node:crypto";
+import { isRecord } from "../../common/json.ts";
 import { durationOf, TemplateFault } from "../../templating/index.ts";
 
 export interface HttpBody {
@@ -37,10 +38,6 @@ export interface HttpRequest extends Caller {
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_MS = 300_000;
-
-type Json = Readonly<Record<string, unknown>>;
-
-const isMap = (value: unknown): value is Json => typeof value === "object" && value !== null && !Array.isArray(value);
 
 function duration(value: unknown, option: string): number {
   const ns = typeof value === "string" ? durationOf(value) : value === 0 ? 0n : undefined;
@@ -84,7 +81,7 @@ class HttpAuth {
 }
 
 function authOf(given: unknown): HttpAuth {
-  if (!isMap(given)) throw new TemplateFault("auth must be a map");
+  if (!isRecord(given)) throw new TemplateFault("auth must be a map");
   const want = (key: string): string => {
     const value = Object.hasOwn(given, key) ? given[key] : undefined;
     if (typeof value !== "string" || value === "")
@@ -108,7 +105,7 @@ function authOf(given: unknown): HttpAuth {
     case "header": {
       only("headers");
       const headers = given["headers"];
-      if (!isMap(headers) || !Object.values(headers).every((value) => typeof value === "string"))
+      if (!isRecord(headers) || !Object.values(headers).every((value) => typeof value === "string"))
         throw new TemplateFault("auth of type header requires headers, a map of strings");
       for (const [name, value] of Object.entries(headers))
         if (!/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/.test(name) || /[\r\n\0]/.test(value as string))
@@ -157,7 +154,7 @@ export function parseRequest(caller: Caller, rest: readonly unknown[]): HttpRequ
 function parseOptions(rest: readonly unknown[]): Omit<HttpRequest, keyof Caller | "source" | "key"> {
   if (rest.length > 2) throw new TemplateFault(`takes a URL, options and auth, not ${rest.length + 1} arguments`);
   const [options, auth] = rest;
-  if (options !== undefined && options !== null && !isMap(options)) throw new TemplateFault("options must be a map");
+  if (options !== undefined && options !== null && !isRecord(options)) throw new TemplateFault("options must be a map");
   let intervalMs = 0;
   let timeoutMs = 0;
   let attempts = 2;

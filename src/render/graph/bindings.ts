@@ -6,10 +6,10 @@
  * alias is the name of a watched resource type, as in `resources.ALIAS`. Props are the parameters that the
  * `bindingsTemplate` passes to the instances.
  */
+import { isRecord } from "../../common/json.ts";
 import { deepFreeze } from "../../stores/index.ts";
 import { TemplateFault } from "../../templating/index.ts";
 import type { Component } from "../compile/components.ts";
-import { isMap } from "../effects/validate.ts";
 import type { Graph } from "../state/graph.ts";
 import { type Bindings, NONE, outputOf, type RunResult } from "../state/nodes.ts";
 import { cellKey } from "../state/publications.ts";
@@ -47,7 +47,7 @@ function parseBindings(text: string, aliases: readonly string[]): Bindings {
   } catch {
     throw new TemplateFault("bindingsTemplate did not render valid JSON", hint);
   }
-  if (!isMap(parsed)) throw new TemplateFault("bindingsTemplate must render one JSON object", hint);
+  if (!isRecord(parsed)) throw new TemplateFault("bindingsTemplate must render one JSON object", hint);
   const bindings = new Map<string, Readonly<Record<string, unknown>>>();
   for (const alias of Object.keys(parsed).sort()) {
     const props = parsed[alias];
@@ -56,7 +56,7 @@ function parseBindings(text: string, aliases: readonly string[]): Bindings {
         `bindingsTemplate selects ${JSON.stringify(alias)}, which is not a watched resource`,
         `watchedResources has ${aliases.join(", ") || "no entry"}`,
       );
-    if (!isMap(props)) throw new TemplateFault(`bindingsTemplate: the props of ${alias} must be an object`, hint);
+    if (!isRecord(props)) throw new TemplateFault(`bindingsTemplate: the props of ${alias} must be an object`, hint);
     bindings.set(alias, props);
   }
   return bindings;

@@ -3,7 +3,7 @@
  * under it, so a kill never leaves the render state half written. An incremental snippet is a template that runs once
  * per watched object; each such run is cached as an instance.
  */
-import { TemplateError } from "../../common/errors.ts";
+import { messageOf, TemplateError } from "../../common/errors.ts";
 import { isWatchdogTimeout, type Profile, type Provenance, TemplateFault } from "../../templating/index.ts";
 import type { TemplateProblem } from "../../templating/types.ts";
 import { OutputSink, resolveText } from "../assembly/segments.ts";
@@ -139,7 +139,7 @@ export class Executor {
 function toProblem(error: unknown, template: string): TemplateProblem {
   if (error instanceof TemplateError) return error.problem;
   if (error instanceof TemplateFault) return templateProblem(template, error.message, error.hint ?? "fix the template");
-  const message = `internal error: ${error instanceof Error ? error.message : String(error)}`;
+  const message = `internal error: ${messageOf(error)}`;
   return templateProblem(template, message, "this is a bug in HAPTIC; please report it with the template");
 }
 

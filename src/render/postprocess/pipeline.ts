@@ -3,7 +3,7 @@
  * section of haproxy.cfg, or with `scope: file` all of it; it always sees the whole of any other file. Results are
  * cached by section, or by block: a hashed piece of the file, about 16 KiB long.
  */
-import { TemplateError } from "../../common/errors.ts";
+import { messageOf, TemplateError } from "../../common/errors.ts";
 import { cutBlocks, planBackend, sha256 } from "../../plan/index.ts";
 import type { Block, Digest, PlanBackend } from "../../plan/types.ts";
 import { type CompiledSet, createEngine, type TemplateProblem, type TemplateSource } from "../../templating/index.ts";
@@ -66,7 +66,7 @@ export class PostProcessing {
         } catch (error) {
           this.#reject(
             locate(index, "pattern"),
-            `invalid regular expression ${JSON.stringify(pattern)}: ${error instanceof Error ? error.message : String(error)}`,
+            `invalid regular expression ${JSON.stringify(pattern)}: ${messageOf(error)}`,
             "patterns are RE2: no look-around, no back-references",
           );
         }

@@ -1,4 +1,5 @@
 /** Validates the maps that templates pass to `planRegistry`. Unknown keys are errors. */
+import { isRecord } from "../../common/json.ts";
 import type { BackendRecord, ServerRecord } from "../../plan/types.ts";
 import { TemplateFault } from "../../templating/index.ts";
 
@@ -103,9 +104,8 @@ export function profileRecord(value: unknown): ProfileRecord {
 
 function plainObject(value: unknown, what: string): Plain {
   if (value instanceof Map) return Object.fromEntries(value as Map<string, unknown>);
-  if (typeof value !== "object" || value === null || Array.isArray(value))
-    throw new TemplateFault(`${what} requires a map`);
-  return value as Plain;
+  if (!isRecord(value)) throw new TemplateFault(`${what} requires a map`);
+  return value;
 }
 
 function list(value: unknown, what: string): readonly unknown[] {

@@ -1,10 +1,10 @@
 /** The template functions `jsonpathGet` and `jsonpathSet`. */
+import { isRecord } from "../../common/json.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";
 import { kindOf, sortedKeys } from "../runtime/text.ts";
 import { define, type TemplateFunction } from "./define.ts";
-import { isMap } from "./maps.ts";
 import { memberOf } from "./paths.ts";
 
 /** A key, an element's index, or undefined for `[*]`. */
@@ -43,7 +43,7 @@ export function follow(runtime: Runtime, value: unknown, steps: readonly Step[])
     if (step === undefined) {
       const items: unknown[] = Array.isArray(at)
         ? at
-        : isMap(at)
+        : isRecord(at)
           ? sortedKeys(at).map((key) => memberOf(at, String(key)))
           : [];
       return items.map((item) => follow(runtime, item, steps.slice(i + 1))).filter((item) => item !== null);
@@ -73,7 +73,7 @@ export function replaceAt(
     throw new TemplateFault(`${fn}: expected ${wanted} on the path, got ${kindOf(value)}`);
   };
   if (step === undefined || typeof step === "number") {
-    if (step === undefined && isMap(value)) {
+    if (step === undefined && isRecord(value)) {
       const out: Record<string, unknown> = {};
       for (const key of sortedKeys(value)) {
         runtime.charge(1);
@@ -90,7 +90,7 @@ export function replaceAt(
     out[step] = replaceAt(runtime, out[step] ?? null, rest, to, fn);
     return out;
   }
-  if (value !== null && !isMap(value)) reject("a map");
+  if (value !== null && !isRecord(value)) reject("a map");
   const out: Record<string, unknown> = {};
   if (value !== null) {
     const names = sortedKeys(value as object);

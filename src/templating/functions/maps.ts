@@ -1,4 +1,5 @@
 /** Template functions for maps. */
+import { isRecord } from "../../common/json.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -6,13 +7,11 @@ import { entryOf, sortedKeys } from "../runtime/text.ts";
 import { define, type TemplateFunction } from "./define.ts";
 import { scalarText } from "./values.ts";
 
-export const isMap = (v: unknown): v is object => typeof v === "object" && v !== null && !Array.isArray(v);
-
 function merge(runtime: Runtime, ...maps: unknown[]): Record<string, unknown> {
   const out: Record<string, unknown> = {};
   for (const map of maps) {
     if (map === null) continue;
-    if (!isMap(map)) throw new TemplateFault("merge: both arguments must be maps");
+    if (!isRecord(map)) throw new TemplateFault("merge: both arguments must be maps");
     const names = sortedKeys(map);
     runtime.charge(names.length);
     for (const name of names) setMember(out, String(name), entryOf(map, name));
@@ -27,7 +26,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
     doc: "Returns the keys of a map in byte order, or an empty list for any other value.",
     examples: [['{{ keys(map[string]any{"b": 1, "a": 2}) | join(",") }}', "a,b"]],
     run: (runtime: Runtime, m: unknown) => {
-      if (!isMap(m)) return [];
+      if (!isRecord(m)) return [];
       const names = sortedKeys(m).map(String);
       runtime.charge(names.length);
       return names;
@@ -50,7 +49,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
         "3",
       ],
     ],
-    run: (runtime: Runtime, m: unknown) => merge(runtime, isMap(m) ? m : null),
+    run: (runtime: Runtime, m: unknown) => merge(runtime, isRecord(m) ? m : null),
   }),
   define({
     name: "to_str_map",
@@ -60,7 +59,7 @@ export const mapFunctions: readonly TemplateFunction[] = [
     run: (runtime: Runtime, m: unknown) => {
       const out: Record<string, unknown> = {};
       if (m === null) return out;
-      if (!isMap(m)) throw new TemplateFault("to_str_map: not a map");
+      if (!isRecord(m)) throw new TemplateFault("to_str_map: not a map");
       const names = sortedKeys(m);
       runtime.charge(names.length);
       for (const name of names) setMember(out, String(name), scalarText(entryOf(m, name), "to_str_map"));

@@ -1,9 +1,10 @@
 /** Looks up dotted paths, for the template functions that take one. */
+import { isRecord } from "../../common/json.ts";
 import { entryOf } from "../runtime/text.ts";
 
 /** Returns a map's entry, or null if it is missing or the value is not a map. */
 export function memberOf(value: unknown, key: string): unknown {
-  if (typeof value !== "object" || value === null || Array.isArray(value)) return null;
+  if (!isRecord(value)) return null;
   return entryOf(value, key);
 }
 

@@ -1,4 +1,5 @@
 /** Finds the schemas of resources in documents: OpenAPI v3, CustomResourceDefinitions, or single schemas. */
+import { isRecord } from "../../common/json.ts";
 import type { ObjectType } from "../check/types.ts";
 import { type Resolve, resourceType, type Schema } from "./object-type.ts";
 
@@ -29,9 +30,8 @@ interface Found {
 
 type Json = Readonly<Record<string, unknown>>;
 
-const isMap = (v: unknown): v is Json => typeof v === "object" && v !== null && !Array.isArray(v);
 const text = (v: unknown): string => (typeof v === "string" ? v : "");
-const own = (v: unknown, key: string): unknown => (isMap(v) && Object.hasOwn(v, key) ? v[key] : undefined);
+const own = (v: unknown, key: string): unknown => (isRecord(v) && Object.hasOwn(v, key) ? v[key] : undefined);
 const joined = (group: string, version: string): string => (group === "" ? version : `${group}/${version}`);
 
 class SchemaTable implements Schemas {
@@ -74,13 +74,13 @@ class SchemaTable implements Schemas {
 
   /** Adds a document's schemas, and returns whether it had any. */
   add(document: unknown): boolean {
-    if (!isMap(document)) return false;
+    if (!isRecord(document)) return false;
     if (document["kind"] === "CustomResourceDefinition") return this.#addDefinition(document);
     const items = document["items"];
     if (text(document["kind"]).endsWith("List") && Array.isArray(items))
       return items.map((item) => this.add(item)).some(Boolean);
     const schemas = own(document["components"], "schemas") ?? document["definitions"];
-    if (isMap(schemas)) {
+    if (isRecord(schemas)) {
       const used = this.#addSchemas(schemas);
       return this.#addPaths(document["paths"]) || used;
     }
@@ -93,7 +93,7 @@ class SchemaTable implements Schemas {
     let used = false;
     for (const version of Array.isArray(versions) ? (versions as unknown[]) : []) {
       const schema = own(own(version, "schema"), "openAPIV3Schema");
-      if (!isMap(schema)) continue;
+      if (!isRecord(schema)) continue;
       const apiVersion = joined(text(group), text(own(version, "name")));
       const found: Found = {
         schema,
@@ -114,14 +114,14 @@ class SchemaTable implements Schemas {
       return own(schemas, unescaped(name ?? "")) as Schema | undefined;
     };
     return Object.values(schemas)
-      .map((schema) => isMap(schema) && this.#addSchema(schema as Schema, resolve))
+      .map((schema) => isRecord(schema) && this.#addSchema(schema as Schema, resolve))
       .some(Boolean);
   }
 
   #addSchema(schema: Schema, resolve: Resolve): boolean {
     const marks = schema["x-kubernetes-group-version-kind"];
     let used = false;
-    for (const mark of Array.isArray(marks) ? (marks as unknown[]) : isMap(marks) ? [marks] : []) {
+    for (const mark of Array.isArray(marks) ? (marks as unknown[]) : isRecord(marks) ? [marks] : []) {
       const kind = text(own(mark, "kind"));
       if (kind === "" || schema.properties === undefined) continue;
       const apiVersion = joined(text(own(mark, "group")), text(own(mark, "version")));
@@ -134,11 +134,11 @@ class SchemaTable implements Schemas {
   /** Learns the kind of each plural from the OpenAPI paths `/apis/GROUP/VERSION/…/PLURAL[/{name}]`. */
   #addPaths(paths: unknown): boolean {
     let used = false;
-    for (const [path, operations] of Object.entries(isMap(paths) ? paths : {})) {
+    for (const [path, operations] of Object.entries(isRecord(paths) ? paths : {})) {
       const plural =
         /^\/(?:api|apis\/[^/]+)\/[^/]+(?:\/namespaces\/\{namespace\})?\/([a-z0-9.-]+)(?:\/\{name\})?$/.exec(path)?.[1];
       if (plural === undefined) continue;
-      for (const operation of Object.values(isMap(operations) ? operations : {})) {
+      for (const operation of Object.values(isRecord(operations) ? operations : {})) {
         const mark = own(operation, "x-kubernetes-group-version-kind");
         const kind = text(own(mark, "kind"));
         if (kind === "") continue;
@@ -152,12 +152,12 @@ class SchemaTable implements Schemas {
 
 /** `visited` holds the schemas already tried for this path segment, because references may form a cycle. */
 function allowsPath(schema: unknown, path: readonly string[], resolve: Resolve, visited: Set<unknown>): boolean {
-  if (!isMap(schema) || visited.has(schema)) return false;
+  if (!isRecord(schema) || visited.has(schema)) return false;
   visited.add(schema);
   const [name, ...rest] = path;
   if (name === undefined) return true;
   const child = own(schema["properties"], name) ?? schema["additionalProperties"];
-  if (isMap(child)) return allowsPath(child, rest, resolve, new Set());
+  if (isRecord(child)) return allowsPath(child, rest, resolve, new Set());
   if (child === true || schema["x-kubernetes-preserve-unknown-fields"] === true) return true;
   const nested = [schema["items"], resolve(text(schema["$ref"])), schema["allOf"]].flat();
   return nested.some((each) => allowsPath(each, path, resolve, visited));

@@ -3,7 +3,7 @@
  */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
 import { compileFileGlob, type Validator } from "../../config/index.ts";
-import { ValidatorError } from "../../common/errors.ts";
+import { messageOf, ValidatorError } from "../../common/errors.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import { Connections } from "./connections.ts";
@@ -70,7 +70,7 @@ export class ValidatorSet {
   /** Returns an error message for each sidecar whose socket accepts no connection. */
   async probe(): Promise<string[]> {
     const results = await Promise.allSettled(this.#sidecars.map((sidecar) => sidecar.probe()));
-    return results.flatMap((result) => (result.status === "rejected" ? (result.reason as Error).message : []));
+    return results.flatMap((result) => (result.status === "rejected" ? messageOf(result.reason) : []));
   }
 
   close(): void {
@@ -131,9 +131,7 @@ class Sidecar {
     try {
       return await call(deadline);
     } catch (error) {
-      const problem = deadline.aborted
-        ? `validation timed out after ${this.#timeoutMs / 1_000}s`
-        : (error as Error).message;
+      const problem = deadline.aborted ? `validation timed out after ${this.#timeoutMs / 1_000}s` : messageOf(error);
       throw new ValidatorError(this.name, problem);
     }
   }
