@@ -10,7 +10,6 @@ import type { KubeObject } from "../../stores/index.ts";
 import type { Release } from "./release.ts";
 import type { Report } from "./report.ts";
 import { containersOf, type Pod, statusesOf } from "./workloads.ts";
-import { createZip } from "./zip.ts";
 
 const pick = (object: Readonly<Record<string, unknown>>, ...keys: string[]): object =>
   Object.fromEntries(keys.map((key) => [key, object[key]]));
@@ -62,12 +61,13 @@ export async function writeBundle(path: string, release: Release, report: Report
         pick(event, "involvedObject", "type", "reason", "message", "count", "eventTime", "lastTimestamp"),
       ),
   };
-  const files: Record<string, string> = {};
+  const { strToU8, zipSync } = await import("fflate");
+  const files: Record<string, Uint8Array> = {};
   for (const [name, read] of Object.entries(parts)) {
     const content = await read().catch((error: unknown) => ({ error: messageOf(error) }));
-    files[`${name}.json`] = `${JSON.stringify(content, null, 2)}\n`;
+    files[`${name}.json`] = strToU8(`${JSON.stringify(content, null, 2)}\n`);
   }
-  const zip = createZip(files);
+  const zip = zipSync(files);
   try {
     writeFileSync(path, zip, { mode: 0o600 });
   } catch (error) {
