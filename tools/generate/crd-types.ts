@@ -4,34 +4,16 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { parse } from "yaml";
-
-interface Schema {
-  readonly type: string;
-  readonly description?: string;
-  readonly properties?: Readonly<Record<string, Schema>>;
-  readonly additionalProperties?: Schema;
-  readonly items?: Schema;
-  readonly required?: readonly string[];
-  readonly enum?: readonly string[];
-  readonly default?: unknown;
-  readonly minimum?: number;
-  readonly maximum?: number;
-  readonly minLength?: number;
-  readonly maxLength?: number;
-  readonly minItems?: number;
-  readonly maxItems?: number;
-  readonly minProperties?: number;
-  readonly maxProperties?: number;
-  readonly format?: string;
-  readonly "x-kubernetes-preserve-unknown-fields"?: boolean;
-}
+import { isDeepStrictEqual } from "node:util";
+import { compile, type JSONSchema } from "json-schema-to-typescript";
+import { format } from "oxfmt";
+import { parseYaml } from "../../src/manifest/index.ts";
 
 interface Crd {
   readonly spec: {
     readonly names: { readonly kind: string };
     readonly group: string;
-    readonly versions: readonly { readonly name: string; readonly schema: { readonly openAPIV3Schema: Schema } }[];
+    readonly versions: readonly { readonly name: string; readonly schema: { readonly openAPIV3Schema: JSONSchema } }[];
   };
 }
 
@@ -91,135 +73,67 @@ const FILES = [
   "crds/haproxycrtlistfiles.yaml",
 ];
 const TARGET = "src/config/types.ts";
-const WIDTH = 120;
 
-const emitted = new Map<string, string>();
-/** The interface names for the kind that is being generated. */
-let names = NAMES;
-
-/** Breaks words into lines of a doc comment. */
-function comment(text: string, indent: string): string {
-  const clean = text.replaceAll("*/", "*\\/").trim();
-  if (indent.length + clean.length + 8 <= WIDTH) return `${indent}/** ${clean} */\n`;
-  const lines: string[] = [];
-  let line = "";
-  for (const word of clean.split(/\s+/)) {
-    if (line !== "" && indent.length + 3 + line.length + 1 + word.length > WIDTH) {
-      lines.push(line);
-      line = word;
-    } else line = line === "" ? word : `${line} ${word}`;
-  }
-  lines.push(line);
-  return `${indent}/**\n${lines.map((each) => `${indent} * ${each}\n`).join("")}${indent} */\n`;
-}
-
-function bounds(schema: Schema): string {
-  const parts: string[] = [];
-  const range = (low: number | undefined, high: number | undefined, unit: string): void => {
-    if (low !== undefined && high !== undefined) parts.push(`${low}–${high}${unit}`);
-    else if (low !== undefined) parts.push(`at least ${low}${unit}`);
-    else if (high !== undefined) parts.push(`at most ${high}${unit}`);
-  };
-  range(schema.minimum, schema.maximum, "");
-  range(schema.minLength, schema.maxLength, " characters");
-  range(schema.minItems, schema.maxItems, " entries");
-  range(schema.minProperties, schema.maxProperties, " keys");
-  if (schema.format === "date-time") parts.push("RFC 3339");
-  if (schema.default !== undefined) parts.push(`default ${JSON.stringify(schema.default)}`);
-  return parts.length === 0 ? "" : ` (${parts.join("; ")})`;
-}
-
-/** Gives each alternative of a union a line of its own where the line is too long, as the formatter does. */
-function breakUnion(line: string): string {
-  if (line.length <= WIDTH + 1) return line;
-  const list = /^(.*readonly )\((.*)\)\[\];\n$/.exec(line);
-  const alternatives = (text: string): string =>
-    text
-      .split(" | ")
-      .map((each) => `\n    | ${each}`)
-      .join("");
-  if (list !== null) return `${list[1]}(${alternatives(list[2] ?? "")}\n  )[];\n`;
-  const [head = "", tail = ""] = line.split(/(?<=\??:) (.*)\n/);
-  return `${head}${alternatives(tail)}\n`;
-}
-
-function typeOf(schema: Schema, path: string): string {
-  if (schema.enum !== undefined) return schema.enum.map((value) => JSON.stringify(value)).join(" | ");
-  switch (schema.type) {
-    case "string":
-      return "string";
-    case "boolean":
-      return "boolean";
-    case "integer":
-    case "number":
-      return "number";
-    case "array": {
-      const inner = typeOf(schema.items ?? fail(`${path}: array without items`), `${path}.*`);
-      return `readonly ${inner.includes(" | ") ? `(${inner})` : inner}[]`;
-    }
-    case "object":
-      if (schema.properties !== undefined)
-        return declare(names[path] ?? fail(`${path}: no name in NAMES`), schema, path);
-      if (schema.additionalProperties !== undefined) {
-        return `Readonly<Record<string, ${typeOf(schema.additionalProperties, `${path}.*`)}>>`;
-      }
-      return "Readonly<Record<string, unknown>>";
-    default:
-      return fail(`${path}: type ${schema.type} is not supported`);
-  }
-}
+const interfaces = new Map<string, JSONSchema>();
 
 /**
- * Emits one interface and returns its name. Schemas with the same name must have the same shape, even in different
- * CRDs.
+ * Keeps the keywords that affect a type, and names each object. Objects with the same name share one schema, because
+ * the compiler emits one interface for each schema instance.
  */
-function declare(name: string, schema: Schema, path: string): string {
-  const required = new Set(schema.required ?? []);
-  let body = "";
-  for (const [key, property] of Object.entries(schema.properties ?? {})) {
-    const inner = typeOf(property, path === "" ? key : `${path}.${key}`);
-    body += comment(`${property.description ?? fail(`${path}.${key}: no description`)}${bounds(property)}`, "  ");
-    body += breakUnion(`  readonly ${key}${required.has(key) ? "" : "?"}: ${inner};\n`);
-  }
-  const text = `${comment(schema.description ?? fail(`${path}: no description`), "")}export interface ${name} {\n${body}}\n`;
-  const before = emitted.get(name);
-  if (before !== undefined && before !== text) fail(`${name} has two shapes: ${path} differs from an earlier one`);
-  emitted.set(name, text);
-  return name;
+function convert(schema: JSONSchema, kind: string, path: string, name?: string): JSONSchema {
+  const { type, description, properties, items, additionalProperties, required = [] } = schema;
+  const child = (inner: unknown, key: string): JSONSchema =>
+    convert(inner as JSONSchema, kind, path === "" ? key : `${path}.${key}`);
+  const base = { type, description, ...(schema.enum && { enum: schema.enum }) } as JSONSchema;
+  if (type === "array") return { ...base, items: child(items, "*") };
+  if (type !== "object") return base;
+  if (properties === undefined)
+    return { ...base, additionalProperties: additionalProperties ? child(additionalProperties, "*") : true };
+
+  const title = name ?? NAMES_OF_KIND[kind]?.[path] ?? NAMES[path];
+  if (title === undefined) throw new Error(`${kind}: add a name for ${path} to NAMES`);
+  const fields = Object.entries(properties).map(([key, property]) => [key, child(property, key)] as const);
+  const converted = { ...base, title, required, properties: Object.fromEntries(fields) };
+  const shared = interfaces.get(title) ?? converted;
+  if (!isDeepStrictEqual(shared, converted)) throw new Error(`${kind}: ${path} differs from another ${title}`);
+  interfaces.set(title, shared);
+  return shared;
 }
 
-function fail(message: string): never {
-  throw new Error(message);
-}
-
-function generate(): string {
-  const roots: string[] = [];
-  for (const file of FILES) {
-    const crd = parse(readFileSync(file, "utf8")) as Crd;
-    const kind = crd.spec.names.kind;
-    names = { ...NAMES, ...NAMES_OF_KIND[kind] };
-    const version = crd.spec.versions[0] ?? fail(`${file}: no version`);
-    const { properties = {}, description = "" } = version.schema.openAPIV3Schema;
-    declare(`${kind}Spec`, properties["spec"] ?? fail(`${file}: no spec`), "");
-    declare(`${kind}Status`, properties["status"] ?? fail(`${file}: no status`), "");
-    roots.push(
-      `${comment(description, "")}export interface ${kind} extends KubeObject {\n` +
-        `  readonly apiVersion: "${crd.spec.group}/${version.name}";\n  readonly kind: "${kind}";\n` +
-        `  readonly spec: ${kind}Spec;\n  readonly status?: ${kind}Status;\n}\n`,
-    );
-  }
-  return [
-    `// Generated by tools/generate/crd-types.ts from the definitions in crds/. Do not edit.\n`,
-    `import type { KubeObject } from "../stores/types.ts";\n\n`,
-    [...roots, ...emitted.values()].join("\n"),
-  ].join("");
+function readResource(file: string): JSONSchema {
+  const { names, group, versions } = (parseYaml(readFileSync(file, "utf8"))[0] as Crd).spec;
+  const { kind } = names;
+  const { description = "", properties = {} } = versions[0]!.schema.openAPIV3Schema;
+  return {
+    title: kind,
+    description,
+    required: ["apiVersion", "kind", "spec"],
+    properties: {
+      apiVersion: { enum: [`${group}/${versions[0]!.name}`] },
+      kind: { enum: [kind] },
+      spec: convert(properties["spec"]!, kind, "", `${kind}Spec`),
+      status: convert(properties["status"]!, kind, "", `${kind}Status`),
+    },
+  };
 }
 
 process.chdir(fileURLToPath(new URL("../..", import.meta.url)));
-const text = generate();
-if (process.argv.includes("--check")) {
-  if (readFileSync(TARGET, "utf8") !== text) {
-    process.stderr.write(`${TARGET} differs from the CRDs: run node tools/generate/crd-types.ts\n`);
-    process.exitCode = 1;
-  }
-} else writeFileSync(TARGET, text);
+const compiled = await compile({ anyOf: FILES.map(readResource) }, "HapticResource", {
+  additionalProperties: false,
+  bannerComment: `// Generated from crds/ by \`npm run generate:crds\`. Do not edit.
+import type { KubeObject } from "../stores/types.ts";`,
+  style: { printWidth: Infinity },
+});
+// The compiler has no options for readonly types or for an imported base type.
+const source = compiled
+  .replaceAll(/ \{(?=\n {2}apiVersion: ")/g, " extends KubeObject {")
+  .replaceAll(/^ +(?=\w+\??: |\[k: )/gm, "$&readonly ")
+  .replaceAll(/(?<=: )(\w+|\(.*\)|\{[^{}]*\})\[\](?=;$)/gm, "readonly $&")
+  .replaceAll(/^\}\n/gm, "}\n\n");
+const { code } = await format(TARGET, source, { printWidth: 120 });
+
+if (!process.argv.includes("--check")) writeFileSync(TARGET, code);
+else if (readFileSync(TARGET, "utf8") !== code) {
+  console.error(`${TARGET} is out of date; run npm run generate:crds`);
+  process.exitCode = 1;
+}
