@@ -1,7 +1,7 @@
 /** One real HAProxy that serves a render on a loopback address of its own. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
 import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -12,6 +12,7 @@ import { connect as connectTls, type ConnectionOptions, TLSSocket } from "node:t
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { testHaproxy } from "../../support/parts.ts";
 import type { Echo } from "./backend.ts";
+import { closerFor } from "./child.ts";
 import type { Rendered } from "./render.ts";
 
 interface Request {
@@ -107,21 +108,10 @@ export async function serve({ files, version }: Rendered, environment: Record<st
     cwd: folder,
     env: { ...process.env, HAPTIC_BIND_ADDRESS: address, HAPTIC_WORKER_SOCKET: socket, ...environment },
   });
-  const closed = once(child, "close");
+  const close = closerFor(child, block, folder);
   let [stdout, stderr] = ["", ""];
   child.stdout.on("data", (chunk) => (stdout += chunk));
   child.stderr.on("data", (chunk) => (stderr += chunk));
-  const cleanUp = () => {
-    child.kill("SIGKILL");
-    block.release();
-    rmSync(folder, { recursive: true, force: true });
-    process.off("exit", cleanUp);
-  };
-  process.on("exit", cleanUp);
-  const close = async () => {
-    cleanUp();
-    await closed;
-  };
   const hasExited = () => (child.exitCode ?? child.signalCode) !== null;
   await poll(
     async () => hasExited() || text(connect(socket).end("show version\n")).catch(() => ""),

@@ -1,7 +1,6 @@
 /** Serves the same Ingresses with real NGINX and with HAProxy, and compares their answers. */
 import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +8,7 @@ import * as assert from "uvu/assert";
 import { takeAddresses } from "../../../src/devcluster/host/addresses.ts";
 import { findNginx, missingNginx } from "../../parts/nginx.ts";
 import { needing } from "../../support/skip.ts";
-import { issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
+import { closerFor, issue, Libraries, secret, send, trafficSuite } from "../harness/index.ts";
 import { nginxServers } from "./oracle-config.ts";
 
 /** Starts NGINX on a loopback address of its own. It fails with NGINX's message if the configuration is rejected. */
@@ -30,17 +29,9 @@ export async function startNginx(objects) {
     daemon off; master_process off; pid nginx.pid; error_log stderr; events {}
     http { access_log off; default_type text/html; root empty; ${temporary.join(" ")}\n${nginxServers(objects.flat(2), address, save)}\n}`);
   const child = spawn(program, ["-p", folder, "-e", "stderr", "-c", configuration]);
-  const closed = once(child, "close");
+  const close = closerFor(child, block, folder);
   let stderr = "";
   child.stderr.on("data", (chunk) => (stderr += chunk));
-  const cleanUp = () => {
-    child.kill("SIGKILL");
-    block.release();
-    rmSync(folder, { recursive: true, force: true });
-    process.off("exit", cleanUp);
-  };
-  process.on("exit", cleanUp);
-  const close = () => (cleanUp(), closed);
   for (let attempt = 0; attempt < 3_000 && child.exitCode === null; attempt++) {
     if (await send(address, {}).catch(() => false)) return { request: (options) => send(address, options), close };
     await sleep(10);
