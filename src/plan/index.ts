@@ -52,7 +52,9 @@ export {
 } from "./reasons/reasons.ts";
 export { fewObjects, objectName } from "./diff/change-sources.ts";
 export { RELOAD_RULES } from "./reasons/reload-rules.ts";
-export { isPayloadSafe } from "./files/maps.ts";
+export { splitCrtList, type CrtListLine } from "./files/crt-list.ts";
+export { isPayloadSafe, parseMapText, textOf } from "./files/maps.ts";
+export { baseName } from "./files/paths.ts";
 export { isSettingsMap, settingsMapName } from "./settings.ts";
 export {
   mountDiscriminator,

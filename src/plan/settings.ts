@@ -2,6 +2,7 @@
  * Backend settings that rules read from maps at run time, keyed by backend name. Each setting has its own map file,
  * whose name prefix distinguishes it from the maps that templates write.
  */
+import { baseName } from "./files/paths.ts";
 
 const PREFIX = "haptic-setting-";
 
@@ -11,5 +12,5 @@ export function settingsMapName(setting: string): string {
 }
 
 export function isSettingsMap(path: string): boolean {
-  return path.slice(path.lastIndexOf("/") + 1).startsWith(PREFIX);
+  return baseName(path).startsWith(PREFIX);
 }

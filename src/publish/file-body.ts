@@ -1,4 +1,5 @@
 /** Builds the body of a published file's object. */
+import { baseName } from "../plan/index.ts";
 import { type Bundle, bundleData } from "./bundles.ts";
 import { storedBytes, storedContent } from "./content.ts";
 import { CHECKSUM_ANNOTATION, COMPRESSED_ANNOTATION, type FileList } from "./names.ts";
@@ -13,15 +14,13 @@ export const SECRET_TYPES: Readonly<Record<FileList, string>> = {
   crtListFiles: "crt-list",
 };
 
-const fileName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
-
 async function fileOf(
   { carrier, path, checksum, file }: FileObject,
   metadata: object,
   threshold: number,
 ): Promise<object> {
   const { content, compressed } = await storedContent(file, threshold);
-  const name = fileName(path);
+  const name = baseName(path);
   const text = carrier.list === "generalFiles" ? { content } : { entries: content };
   const named =
     carrier.list === "mapFiles"

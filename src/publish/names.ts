@@ -1,5 +1,5 @@
 /** Names, labels and annotations of published objects. The CRD reference describes these kinds. */
-import { sha256 } from "../plan/index.ts";
+import { baseName, sha256 } from "../plan/index.ts";
 import type { FileKind } from "../plan/types.ts";
 
 export const API_VERSION = "haproxy-haptic.org/v1alpha1";
@@ -86,7 +86,7 @@ export function fileObjectName(
   checksum: string,
   parent: { readonly name: string; readonly uid: string },
 ): string {
-  const file = path.slice(path.lastIndexOf("/") + 1);
+  const file = baseName(path);
   // Keep the extension for maps, where it distinguishes files such as host.map and host.list.
   const base = carrier.list === "mapFiles" ? file : file.replace(/(?<=.)\.[^.]*$/, "");
   const readable = base

@@ -1,13 +1,15 @@
 /** Describes why HAProxy answered a request itself, and how to fix that. */
 import type { BackendSection } from "./isolate.ts";
 import type { Observation, Probe } from "./sandbox.ts";
-import { STEP_DESCRIPTIONS } from "./step-descriptions.ts";
+import { stepDescription } from "./step-descriptions.ts";
 
 export interface Cause {
   /** A stable identifier. It equals the access log's `reason`, if the request has one. */
   readonly reason: string;
   readonly message: string;
   readonly fix: string;
+  /** The target of a redirect. `message` contains it too. */
+  readonly location?: string;
 }
 
 type Wording = readonly [message: string, fix: string];
@@ -45,7 +47,7 @@ const BY_REASON: Readonly<Record<string, Wording>> = {
 };
 
 function describeReason(reason: string): Wording {
-  const description = STEP_DESCRIPTIONS[reason];
+  const description = stepDescription(reason);
   if (description !== undefined)
     return [`The step ${reason} answers. ${description}.`, "Change the request, or the step's source below."];
   return [`HAProxy answers with the reason ${reason}.`, 'See "Why a request failed" in docs/concepts/route-model.md.'];
@@ -94,7 +96,12 @@ export function findCause(
   if (forwarded !== undefined) return undefined;
   if (status === undefined) return withoutResponse(observed, probe);
   if (location !== undefined && status < 400)
-    return cause(log.reason ?? "redirect", [`HAProxy redirects to ${location}.`, "Explain that URL next."]);
+    return {
+      reason: log.reason ?? "redirect",
+      message: `HAProxy redirects to ${location}.`,
+      fix: "Explain that URL next.",
+      location,
+    };
   if (log.reason !== undefined) return cause(log.reason, BY_REASON[log.reason] ?? describeReason(log.reason));
   if (status === 400 && log.path === undefined)
     return cause("invalid_request", ["The request is malformed, or its path has dot segments.", "Correct the URL."]);

@@ -13,7 +13,7 @@ import { findMentions, findOwner, listWarnings, nameOf, type Warning } from "./o
 import { RouteData, type Step } from "./route-data.ts";
 import { listRules, type Rule } from "./rules.ts";
 import type { Observation, Probe, Sandbox } from "./sandbox.ts";
-import { STEP_DESCRIPTIONS } from "./step-descriptions.ts";
+import { stepDescription } from "./step-descriptions.ts";
 import { findPolicies, findStepSources, type RenderWith } from "./step-sources.ts";
 
 /** A successful render and its inputs. */
@@ -148,7 +148,7 @@ export async function explain(
     lostRules: [...rules.filter(({ reason }) => reason !== undefined), ...(isCustom ? [] : inactive)],
     steps: steps.map(({ text, ...step }) => ({
       ...step,
-      description: STEP_DESCRIPTIONS[step.name],
+      description: stepDescription(step.name),
       answered: observed.steps.get(text) || undefined,
       sources: sources?.get(text) ?? [],
     })),

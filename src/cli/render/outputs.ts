@@ -2,7 +2,7 @@
 import { MAIN_TEMPLATE } from "../../config/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { formatYaml } from "../../manifest/index.ts";
-import { cutBlocks } from "../../plan/index.ts";
+import { baseName, cutBlocks } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import type { RenderResult } from "../../render/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
@@ -40,7 +40,7 @@ export function selectOutputs(
   patterns: readonly string[] = [],
 ): { readonly files: PlanFile[]; readonly objects: ObjectsOutput[] } {
   const matches = (pattern: string, { path }: Output): boolean =>
-    matchWildcard(pattern, [path, path.slice(path.lastIndexOf("/") + 1)]).length > 0;
+    matchWildcard(pattern, [path, baseName(path)]).length > 0;
   const all = [...files, ...objects];
   const unknown = patterns.find((pattern) => !all.some((output) => matches(pattern, output)));
   if (unknown !== undefined)

@@ -5,21 +5,27 @@
 import type { RenderPlan } from "../../plan/index.ts";
 import type { Cause } from "../explain/causes.ts";
 import type { Explanation } from "../explain/explanation.ts";
-import { labelStep } from "./policies.ts";
+import { stepLabel } from "../explain/step-descriptions.ts";
 import { healthOf, ownerOf } from "./table.ts";
 import type { ObjectWarnings } from "./warnings.ts";
 
 const MAX_OTHER_RULES = 10;
 
-function describeCause({ reason, message, fix }: Cause): Cause {
+const NO_CREDENTIALS = "This page never checks credentials. Send them with haptic explain -H.";
+
+/** Replaces fixes that need a flag of `haptic explain`, by the cause's reason. */
+const PAGE_FIXES: Readonly<Record<string, string>> = {
+  address_denied: "This page always uses 192.0.2.1. Try another with haptic explain --client.",
+  basic_auth: NO_CREDENTIALS,
+  api_key: NO_CREDENTIALS,
+  jwt: NO_CREDENTIALS,
+};
+
+function describeCause({ reason, message, fix, location }: Cause): Cause {
   // Hide the redirect location. It can contain a token that the route's access control keeps from clients.
-  if (message.startsWith("HAProxy redirects"))
+  if (location !== undefined)
     return { reason, message: "HAProxy redirects the client.", fix: "haptic explain shows the location." };
-  if (reason === "address_denied")
-    return { reason, message, fix: "This page always uses 192.0.2.1. Try another with haptic explain --client." };
-  if (fix.includes(" -H"))
-    return { reason, message, fix: "This page never checks credentials. Send them with haptic explain -H." };
-  return { reason, message, fix: fix.replace("Events", "warnings") };
+  return { reason, message, fix: PAGE_FIXES[reason] ?? fix.replace("Events", "warnings") };
 }
 
 export function publicAnswer(explanation: Explanation, plan: RenderPlan, warnings: ObjectWarnings): object {
@@ -32,7 +38,7 @@ export function publicAnswer(explanation: Explanation, plan: RenderPlan, warning
   const rule = explanation.rule && describeRule(explanation.rule);
   const origin = plan.backends.get(backend?.name ?? "")?.origin;
   const steps = explanation.steps
-    .map(({ name, answered }) => ({ name: labelStep(name), answered }))
+    .map(({ name, answered }) => ({ name: stepLabel(name), answered }))
     .filter(({ name }) => name !== "");
   return {
     outcome,

@@ -1,7 +1,7 @@
 /** Finds the certificate that the rendered crt-lists offer for a host. */
 import { X509Certificate } from "node:crypto";
-import { joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
-import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
+import { baseName, joinBlocks, type PlanFile, type RenderPlan } from "../../plan/index.ts";
+import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
 
 export interface HostCertificate {
   readonly notAfter: string;
@@ -47,9 +47,8 @@ export async function indexCertificates(plan: RenderPlan): Promise<FindCertifica
   const offered = new Map<string, PlanFile | undefined>();
   for (const list of lists) {
     const port = /^gateway-\w+-(\d+)\.list$/.exec(baseName(list.path))?.[1] ?? "";
-    await forEachSliced(entriesOf(list), ([path, rest]) => {
-      const file = files.get(baseName(path));
-      const filters = filtersOf(rest);
+    await forEachSliced(crtListLines(list), ({ cert, filters }) => {
+      const file = files.get(baseName(cert));
       for (const filter of filters.length > 0 ? filters : (detailsOf(file)?.names ?? []))
         if (!offered.has(`${port}|${filter}`)) offered.set(`${port}|${filter}`, file);
     });

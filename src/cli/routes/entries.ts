@@ -1,7 +1,7 @@
 /** Finds the routes in the rendered maps. base/routing.yaml and gateway/haproxy/maps.yaml have their formats. */
-import type { PlanFile, RenderPlan } from "../../plan/index.ts";
+import { baseName, type PlanFile, type RenderPlan } from "../../plan/index.ts";
 import { patternOf, type RouteData, type Step } from "../explain/route-data.ts";
-import { baseName, entriesOf, forEachSliced } from "./plan-text.ts";
+import { forEachSliced, mapEntries } from "./plan-text.ts";
 
 export interface RouteEntry {
   /** `*.example.com` for a wildcard, and "" for any host. */
@@ -40,12 +40,12 @@ function locate(key: string, match: Location["match"], listeners: Listeners): Lo
 }
 
 async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Promise<RouteEntry[]> {
-  const read = (name: string) => entriesOf(maps.find(({ path }) => baseName(path) === `${name}.map`));
+  const read = (name: string) => mapEntries(maps.find(({ path }) => baseName(path) === `${name}.map`));
   const entries: RouteEntry[] = [];
   const listeners = new Map<string, RouteEntry["listener"]>();
   const streams: (readonly [host: string, listener: string, value: string])[] = [];
   for (const name of ["gateway-hosts", "gateway-wildcards"])
-    await forEachSliced(read(name), ([key, value]) => {
+    await forEachSliced(read(name), ({ key, value }) => {
       const [host = "", parent = ""] = key.split("|");
       const [, id, port] = /^([\da-f]{24}):(\d+):/.exec(value) ?? [];
       if (id !== undefined) listeners.set(id, { port: Number(port), podPort: Number(parent) });
@@ -55,17 +55,17 @@ async function listModelEntries(maps: readonly PlanFile[], data: RouteData): Pro
     entries.push({ host, path: "", match: "stream", conditions: [], listener: listeners.get(id), value });
 
   for (const name of ["path-exact", "path-prefix", "gateway-paths"])
-    await forEachSliced(read(name), ([key, value]) => {
+    await forEachSliced(read(name), ({ key, value }) => {
       const location = locate(key, name === "path-exact" ? "exact" : "prefix", listeners);
       if (location !== undefined) entries.push({ ...location, conditions: [], value });
     });
-  await forEachSliced(read("path-regex"), ([path, value]) => {
+  await forEachSliced(read("path-regex"), ({ key: path, value }) => {
     entries.push({ host: "", path, match: "regex", conditions: [], value });
   });
 
   const candidates = new Map<string, string>();
-  await forEachSliced(read("candidate-entries"), ([id, entry]) => void candidates.set(id, entry));
-  await forEachSliced(read("candidate-lists"), ([key, stored]) => {
+  await forEachSliced(read("candidate-entries"), ({ key, value }) => void candidates.set(key, value));
+  await forEachSliced(read("candidate-lists"), ({ key, value: stored }) => {
     const location = locate(key, "prefix", listeners);
     for (const id of data.candidateIds(stored)) {
       const [, chain = "", value] = /^([^:]*):(.*)/.exec(candidates.get(id) ?? "") ?? [];
@@ -86,7 +86,7 @@ const HOST_AND_PATH = /^((?:[*a-z\d-]*\.)+[a-z][a-z\d-]*|localhost)?(\/.*)?$/;
 async function listCustomEntries(maps: readonly PlanFile[], plan: RenderPlan): Promise<RouteEntry[]> {
   const entries: RouteEntry[] = [];
   for (const map of maps)
-    await forEachSliced(entriesOf(map), ([key, value]) => {
+    await forEachSliced(mapEntries(map), ({ key, value }) => {
       const [found, host = "", path = ""] = HOST_AND_PATH.exec(key) ?? [];
       if (found !== undefined && plan.backends.get(value) !== undefined)
         entries.push({ host: toHost(host), path, match: "key", conditions: [], value });

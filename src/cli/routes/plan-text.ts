@@ -1,6 +1,13 @@
 /** Reads the rendered files inside the controller, without blocking its event loop. */
 import { setImmediate } from "node:timers/promises";
-import type { PlanFile } from "../../plan/index.ts";
+import {
+  type CrtListLine,
+  type MapEntry,
+  parseMapText,
+  type PlanFile,
+  splitCrtList,
+  textOf,
+} from "../../plan/index.ts";
 
 const SLICE_MS = 4;
 
@@ -15,20 +22,14 @@ export async function forEachSliced<T>(items: Iterable<T>, visit: (item: T) => v
   }
 }
 
-export const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
-
-/** Splits each line of a map or crt-list into its first word and the rest. A secret file yields nothing. */
-export function* entriesOf(file: PlanFile | undefined): Generator<readonly [key: string, value: string]> {
+/** A file's blocks end at line boundaries, so each can be parsed on its own. A secret file yields nothing. */
+function* parseBlocks<T>(file: PlanFile | undefined, parse: (text: string) => Iterable<T | undefined>): Generator<T> {
   if (file === undefined || file.secret) return;
-  // A file is stored in blocks that end at line boundaries, so each can be parsed on its own.
-  for (const { bytes } of file.blocks) {
-    const text = Buffer.from(bytes).toString();
-    for (const [, key, value] of text.matchAll(/^[ \t]*([^#\s]\S*)[ \t]*(.*)/gm)) yield [key!, value!];
-  }
+  for (const block of file.blocks) for (const entry of parse(textOf(block))) if (entry !== undefined) yield entry;
 }
 
-/** The SNI filters in the rest of a crt-list line. */
-export const filtersOf = (rest: string): string[] => rest.replace(/\[.*\]/, "").match(/\S+/g) ?? [];
+export const mapEntries = (map: PlanFile | undefined): Iterable<MapEntry> => parseBlocks(map, parseMapText);
+export const crtListLines = (list: PlanFile): Iterable<CrtListLine> => parseBlocks(list, splitCrtList);
 
 /** The filters that select a certificate for the host, the most specific first. */
 export const filtersFor = (host: string): string[] => [host, host.replace(/^[^.]+/, "*")];

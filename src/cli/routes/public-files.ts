@@ -2,8 +2,8 @@
  * Strips the secrets from the rendered files, so that the sandboxed HAProxy cannot be used to test guessed credentials.
  */
 import { generateKeyPairSync } from "node:crypto";
-import { joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
-import { baseName, entriesOf, filtersFor, filtersOf, forEachSliced } from "./plan-text.ts";
+import { baseName, joinBlocks, type PlanFile, type RenderPlan, sectionKeyword } from "../../plan/index.ts";
+import { crtListLines, filtersFor, forEachSliced } from "./plan-text.ts";
 
 export interface PublicFile extends Pick<PlanFile, "path" | "kind"> {
   readonly chunks: readonly Uint8Array[];
@@ -54,12 +54,11 @@ export async function listPublicFiles(plan: RenderPlan, host: string): Promise<P
   const files: PublicFile[] = [];
   for (const list of all.filter(({ kind }) => kind === "crtlist")) {
     const lines: string[] = [];
-    await forEachSliced(entriesOf(list), ([path, rest]) => {
-      const filters = filtersOf(rest);
+    await forEachSliced(crtListLines(list), ({ cert, filters, line }) => {
       // The first line may be the default certificate.
       const isNeeded = lines.length === 0 || filters.length === 0 || filters.some((filter) => wanted.has(filter));
-      (isNeeded ? needed : listed).add(baseName(path));
-      if (isNeeded) lines.push(`${path} ${rest}\n`);
+      (isNeeded ? needed : listed).add(baseName(cert));
+      if (isNeeded) lines.push(`${line}\n`);
     });
     files.push({ path: list.path, kind: list.kind, chunks: [Buffer.from(lines.join(""))] });
   }

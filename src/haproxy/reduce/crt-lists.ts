@@ -1,10 +1,10 @@
 /** Chooses the entries of a crt-list that `haproxy -c` has to load to validate a change. */
-import { sha256 } from "../../plan/index.ts";
+import { baseName, sha256 } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
 import { firstEntry, newEntries, type Piece, selectEntries } from "./excerpt.ts";
 import type { FileIndex } from "./file-index.ts";
 import { linesOf, referencesOf, type Section } from "./sections.ts";
-import { baseName, intersects, wordsOf, wordsOfBlock } from "./words.ts";
+import { intersects, wordsOf, wordsOfBlock } from "./words.ts";
 
 /** Bind words that have no effect on how a certificate is loaded. */
 const SOCKET_OPTIONS = /^bind\s+"?(quic)?\S*|\s(?:name\s+\S+|accept-proxy|v4v6|v6only|strict-sni)(?=\s|$)/g;

@@ -1,6 +1,7 @@
 /** Finds the files of a plan by base name, without visiting its certificates. */
+import { baseName } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan, TreeChunk } from "../../plan/types.ts";
-import { baseName, cached, isWord } from "./words.ts";
+import { cached, isWord } from "./words.ts";
 
 /** HAProxy loads these beside a certificate, although no text names them. */
 export const isCompanion = ({ path }: PlanFile): boolean => /\.(?:key|ocsp|issuer|sctl|rsa|dsa|ecdsa)$/.test(path);

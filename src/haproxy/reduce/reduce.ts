@@ -3,7 +3,7 @@
  * shared sections such as `global` and the frontends, plus the backends, named `defaults` sections, map entries and
  * certificates that the difference touches. See docs/adr/0024-check-changes-on-a-reduced-configuration.md.
  */
-import { fileDigest, treeDifferences } from "../../plan/index.ts";
+import { baseName, fileDigest, treeDifferences } from "../../plan/index.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import { needsCertificate, selectCertificates, tlsSettings } from "./crt-lists.ts";
 import { compact, type Excerpt, newEntries, padded, type Piece } from "./excerpt.ts";
@@ -12,7 +12,7 @@ import { FileIndex, isCompanion, isNameable } from "./file-index.ts";
 import { omitKnownHashes } from "./passwords.ts";
 import { indexSections, linesOf, referencesOf, type Section, sectionsNotIn, type Span } from "./sections.ts";
 import { selectSections } from "./select-sections.ts";
-import { baseName, countLines, wordsOf, wordsOfBlock } from "./words.ts";
+import { countLines, wordsOf, wordsOfBlock } from "./words.ts";
 
 export interface Comparison {
   /** Only the difference from this plan is validated. Without one, everything is. */

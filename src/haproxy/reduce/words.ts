@@ -11,8 +11,6 @@ export const wordsOf = (text: string): Set<string> => new Set(text.match(WORD));
 
 export const isWord = (text: string): boolean => text.match(WORD)?.[0] === text;
 
-export const baseName = (path: string): string => path.slice(path.lastIndexOf("/") + 1);
-
 /** One character for each byte, so that any content survives. */
 export const textOf = ({ bytes }: Block): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");

@@ -23,22 +23,26 @@ const FLAGS = new Set([
   "strict-sni",
 ]);
 
-/** Entries in order; undefined when a line cannot be understood (the caller then reloads). */
-export function parseCrtList(text: string): CrtListEntry[] | undefined {
-  const entries: CrtListEntry[] = [];
+/** An entry whose options are not parsed. */
+export type CrtListLine = Omit<CrtListEntry, "options"> & { readonly options: string };
+
+/** Yields the entries in order, and undefined for a malformed line. */
+export function* splitCrtList(text: string): Generator<CrtListLine | undefined> {
   for (const raw of text.split("\n")) {
     const line = raw.trim().replace(/\s+/g, " ");
     if (line === "" || line.startsWith("#")) continue;
-    const match = /^([^\s[\]]+)(?: ?\[([^\]]*)\])?((?: [^\s[\]]+)*)$/.exec(line);
-    if (match === null) return undefined;
-    const options = parseOptions(match[2] ?? "");
-    if (options === undefined) return undefined;
-    entries.push({
-      cert: match[1] as string,
-      options,
-      filters: (match[3] ?? "").split(" ").filter((word) => word !== ""),
-      line,
-    });
+    const [, cert, options = "", filters = ""] = /^([^\s[\]]+)(?: ?\[([^\]]*)\])?((?: [^\s[\]]+)*)$/.exec(line) ?? [];
+    yield cert === undefined ? undefined : { cert, options, filters: filters.split(" ").slice(1), line };
+  }
+}
+
+/** Entries in order; undefined when a line cannot be understood (the caller then reloads). */
+export function parseCrtList(text: string): CrtListEntry[] | undefined {
+  const entries: CrtListEntry[] = [];
+  for (const entry of splitCrtList(text)) {
+    const options = entry && parseOptions(entry.options);
+    if (entry === undefined || options === undefined) return undefined;
+    entries.push({ ...entry, options });
   }
   return entries;
 }

@@ -12,7 +12,7 @@ import { findForeignScripts } from "../../../src/cli/explain/lua.ts";
 import { formatExplanation } from "../../../src/cli/explain/report.ts";
 import { parseRequest } from "../../../src/cli/explain/request.ts";
 import { startSandbox } from "../../../src/cli/explain/sandbox.ts";
-import { STEP_DESCRIPTIONS } from "../../../src/cli/explain/step-descriptions.ts";
+import { stepDescription } from "../../../src/cli/explain/step-descriptions.ts";
 import { renderSubject } from "../../../src/cli/explain/subject.ts";
 import { load } from "../../../src/cli/input/loading.ts";
 import { allWatches, loadStores } from "../../../src/cli/input/resources.ts";
@@ -233,7 +233,7 @@ test("every route step has a description", () => {
   const steps = /StepTable = `([^`]*)`/.exec(source)[1].match(/(?<=^ +)\w+/gm);
   assert.ok(steps.includes("basic_auth"));
   assert.equal(
-    steps.filter((name) => !STEP_DESCRIPTIONS[name]),
+    steps.filter((name) => !stepDescription(name)),
     [],
     "Describe the step in src/cli/explain/step-descriptions.ts",
   );
