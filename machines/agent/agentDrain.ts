@@ -14,7 +14,7 @@ export interface DrainReading {
   readonly worker: string;
   readonly accepted: number;
   /** Whether a client may be connected, to this worker or an old one. */
-  readonly hasClients?: boolean;
+  readonly mayHaveClients?: boolean;
 }
 
 export type DrainEnd = "quiet" | "limit";
@@ -50,7 +50,7 @@ export const agentDrainMachine = setup({
     disconnectFromWorker: () => {},
   },
   guards: {
-    hasClients: ({ context }) => context.last?.hasClients === true,
+    mayHaveClients: ({ context }) => context.last?.mayHaveClients === true,
     hasIdleConnections: (_args, params: { count: number }) => params.count > 0,
     hasNewConnections: ({ context }, params: { reading: DrainReading }) => cameSince(context.last, params.reading) > 0,
   },
@@ -81,7 +81,7 @@ export const agentDrainMachine = setup({
           initial: "looking",
           after: {
             quietPeriod: [
-              { guard: "hasClients", target: "closing" },
+              { guard: "mayHaveClients", target: "closing" },
               {
                 target: "#agentDrain.stopping",
                 actions: { type: "reportDrainResult", params: ({ context }) => ({ end: "quiet", came: context.came }) },

@@ -21,7 +21,7 @@ export const agentEjectionMachine = setup({
     logFailure: (_args, _params: { readonly error: unknown }) => {},
   },
   guards: {
-    hasFailingBackends: (_args, params: { readonly value: boolean }) => params.value,
+    hasBackendsWithFailuresOrEjections: (_args, params: { readonly value: boolean }) => params.value,
   },
   delays: { roundInterval: 1_000 },
 }).createMachine({
@@ -36,7 +36,7 @@ export const agentEjectionMachine = setup({
         src: "inspect",
         onDone: [
           {
-            guard: { type: "hasFailingBackends", params: ({ event }) => ({ value: event.output }) },
+            guard: { type: "hasBackendsWithFailuresOrEjections", params: ({ event }) => ({ value: event.output }) },
             target: "probing",
           },
           { target: "waiting" },

@@ -46,7 +46,7 @@ export const configLoaderMachine = setup({
   },
   guards: {
     isConfigAssembled: (_, params: { reply: AssembleReply }) => params.reply.kind === "assembled",
-    isLibraryRevisionPending: (_, params: { reply: AssembleReply }) => params.reply.kind === "held",
+    isLibraryMissingOrAtOtherRevision: (_, params: { reply: AssembleReply }) => params.reply.kind === "held",
   },
   delays: { sourceRestart: 5_000 },
 }).createMachine({
@@ -83,7 +83,7 @@ export const configLoaderMachine = setup({
                 },
               },
               {
-                guard: { type: "isLibraryRevisionPending", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isLibraryMissingOrAtOtherRevision", params: ({ event }) => ({ reply: event.output }) },
                 target: "holding",
                 actions: {
                   type: "announceHeld",

@@ -35,7 +35,7 @@ export const httpContentMachine = setup({
     logError: (_args, _params: { error: unknown }) => {},
   },
   guards: {
-    hasUnvalidatedContent: ({ context }) => context.isPromotionDue(),
+    hasContentToValidateOrDrop: ({ context }) => context.isPromotionDue(),
     isFetchScheduled: (_, { ms }: { ms: number }) => Number.isFinite(ms),
   },
   delays: {
@@ -75,7 +75,7 @@ export const httpContentMachine = setup({
       initial: "idle",
       states: {
         idle: { on: { "SOURCES.CHANGED": "deciding", "PLAN.RENDERED": "deciding", "GRAPH.WARMED": "deciding" } },
-        deciding: { always: [{ guard: "hasUnvalidatedContent", target: "validating" }, { target: "idle" }] },
+        deciding: { always: [{ guard: "hasContentToValidateOrDrop", target: "validating" }, { target: "idle" }] },
         validating: {
           invoke: {
             id: "promote",

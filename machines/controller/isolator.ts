@@ -95,7 +95,7 @@ export const isolatorMachine = setup({
     isRetryDue: ({ context }) => context.isRetryDue,
     isSweepDue: ({ context }) => context.isSweepDue,
     hasQuarantinedObjects: ({ context }) => context.hasRejections(),
-    areInputsValidNow: (_, report: IsolationReport) => report.isValid,
+    doesRenderPassAfterIsolation: (_, report: IsolationReport) => report.isValid,
     isHAProxyAlert: (_, { message }: { message: string }) => message.includes("[ALERT]"),
   },
   delays: {
@@ -173,7 +173,7 @@ export const isolatorMachine = setup({
             src: "isolate",
             onDone: [
               {
-                guard: { type: "areInputsValidNow", params: ({ event }) => event.output },
+                guard: { type: "doesRenderPassAfterIsolation", params: ({ event }) => event.output },
                 target: "background",
                 actions: ["clearRejectedPlans", "requestRetry"],
               },

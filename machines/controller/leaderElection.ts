@@ -1,6 +1,7 @@
 /**
  * Elects the leader: the one replica that holds the Lease and deploys to the pods. With `enabled: false`, this replica
- * leads regardless of the Lease's holder, and picks the epoch of its term by the same rule.
+ * leads regardless of the Lease's holder, and picks the epoch of its term by the same rule. A leader without an
+ * active configuration offers its Lease for takeover.
  *
  * Runs as long as the process. A renewal re-enters `held` and does not affect the term's components.
  * Reads: ELECTION.CONFIGURED, ITERATION.ACCEPTED, ITERATION.REFUSED, TERM.DEPOSED, CONTROLLER.STOPPING; LEASE.SEEN from
@@ -200,7 +201,7 @@ export const leaderElectionMachine = setup({
   guards: {
     isElectionEnabled: ({ context }) => context.settings.enabled,
     /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
-    isLeaseNamedAndConfigWaitOver: ({ context }) =>
+    hasLeaseNameAndConfigIsCheckedOrElectionOff: ({ context }) =>
       context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
     isFirstAttempt: ({ context }) => !context.looked && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
@@ -211,10 +212,10 @@ export const leaderElectionMachine = setup({
     wasLeaseRenewed: (_, params: { reply: RenewReply }) => params.reply.kind === "renewed",
     isLeaseAvailable: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && isFree(lease, context.isServing),
-    doesLeaseSayHolderHasNoConfig: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
+    isOwnLeaseOfferedForTakeover: ({ context }) => context.settings.enabled && context.lease?.isYielding === true,
     hasLeaseChanged: ({ context }, { lease }: { lease: LeaseView | undefined }) =>
       lease !== undefined && lease.version !== context.lease?.version,
-    isLeaseLost: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
+    isWatchedLeaseNotOurs: (_, params: { lease: LeaseView | undefined }) => params.lease?.mine !== true,
     isEpochNewer: ({ context }, params: { epoch: number }) => params.epoch > context.epoch,
   },
   delays: {
@@ -266,7 +267,7 @@ export const leaderElectionMachine = setup({
   },
   states: {
     joining: {
-      always: { guard: "isLeaseNamedAndConfigWaitOver", target: "electing" },
+      always: { guard: "hasLeaseNameAndConfigIsCheckedOrElectionOff", target: "electing" },
       after: { warmUp: { guard: "hasLeaseName", target: "electing" } },
     },
     electing: {
@@ -388,10 +389,13 @@ export const leaderElectionMachine = setup({
                 resting: {
                   after: { retry: { guard: "isElectionEnabled", target: "renewing" } },
                   on: {
-                    "LEASE.SEEN": { guard: { type: "isLeaseLost", params: ({ event }) => event }, target: "renewing" },
+                    "LEASE.SEEN": {
+                      guard: { type: "isWatchedLeaseNotOurs", params: ({ event }) => event },
+                      target: "renewing",
+                    },
                     // This replica now has a configuration, so renew at once to clear the Lease's yielding mark.
                     "ITERATION.ACCEPTED": {
-                      guard: "doesLeaseSayHolderHasNoConfig",
+                      guard: "isOwnLeaseOfferedForTakeover",
                       target: "renewing",
                       actions: "markConfigAccepted",
                     },

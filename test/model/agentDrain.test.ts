@@ -1,9 +1,9 @@
 import { agentDrainMachine } from "../../machines/agent/agentDrain.ts";
 import { done, exactlyWhen, failed, modelTests, whenever } from "./harness.ts";
 
-const reading = (worker: string, accepted: number, hasClients = false) => ({
+const reading = (worker: string, accepted: number, mayHaveClients = false) => ({
   type: "xstate.done.actor.look",
-  output: { worker, accepted, hasClients },
+  output: { worker, accepted, mayHaveClients },
 });
 
 modelTests({

@@ -81,7 +81,7 @@ export const coordinatorMachine = setup({
     announceFailed: emit((_, params: RenderFailure) => ({ type: "RENDER.FAILED", ...params })),
   },
   guards: {
-    areConfigAndPodsReady: ({ context }) => context.iterationReady && context.podsSettled,
+    isConfigAcceptedAndDiscoverySettled: ({ context }) => context.iterationReady && context.podsSettled,
     hasQueuedReasons: ({ context }) => context.pending.length > 0,
     didRenderSucceed: (_, params: { reply: RenderReply }) => params.reply.kind === "rendered",
   },
@@ -97,7 +97,7 @@ export const coordinatorMachine = setup({
     "PODS.SETTLED": { actions: "markPodsSettled" },
   },
   states: {
-    waiting: { always: { guard: "areConfigAndPodsReady", target: "idle" } },
+    waiting: { always: { guard: "isConfigAcceptedAndDiscoverySettled", target: "idle" } },
     idle: { always: { guard: "hasQueuedReasons", target: "rendering" } },
     rendering: {
       entry: "takeQueuedReasons",

@@ -229,7 +229,7 @@ export const podApplyMachine = setup({
       context.form === "delta" && context.known?.applied === context.wanted && context.owed,
     wasPlanApplied: (_, params: { reply: ApplyReply }) => params.reply.kind === "applied",
     hasNewerLeader: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
-    isConflictWithRereadsLeft: ({ context }, params: { reply: ApplyReply }) =>
+    isCachedPodStateStaleAndCanRetry: ({ context }, params: { reply: ApplyReply }) =>
       params.reply.kind === "moved" && context.rereads < 3,
     isDeltaBaselineUnknownToPod: ({ context }, params: { reply: ApplyReply }) =>
       params.reply.kind === "baseline_unknown" && context.form === "delta",
@@ -342,7 +342,7 @@ export const podApplyMachine = setup({
                 },
               },
               {
-                guard: { type: "isConflictWithRereadsLeft", params: ({ event }) => ({ reply: event.output }) },
+                guard: { type: "isCachedPodStateStaleAndCanRetry", params: ({ event }) => ({ reply: event.output }) },
                 target: "deciding",
                 actions: ["clearPodState", "countReread"],
               },

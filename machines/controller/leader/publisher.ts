@@ -109,7 +109,7 @@ export const publisherMachine = setup({
   guards: {
     isPublicationOutdated: ({ context }) => context.differs(),
     didLastAttemptFail: ({ context }) => context.attempt > 0,
-    wouldRepublishingPlanFailAgain: (_, params: { report: PublicationReport }) => params.report.trouble !== null,
+    isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.trouble !== null,
   },
   delays: {
     settle: 1_000,
@@ -155,7 +155,7 @@ export const publisherMachine = setup({
         src: "publish",
         onDone: [
           {
-            guard: { type: "wouldRepublishingPlanFailAgain", params: report },
+            guard: { type: "isPlanUnpublishable", params: report },
             target: "resting",
             actions: ["resetAttempts", { type: "announceRefused", params: report }],
           },

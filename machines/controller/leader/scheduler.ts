@@ -89,7 +89,7 @@ export const schedulerMachine = setup({
     isAlreadyDeployed: ({ context }, params: Deployment) =>
       !params.verify && context.pending === undefined && context.deployed === params.planId,
     isCurrentDeployment: ({ context }, params: { deployment: number }) => params.deployment === context.deployment,
-    didAllPodsSucceed: ({ context }, params: { deployment: number; failed: number }) =>
+    didCurrentDeploymentSucceedOnAllPods: ({ context }, params: { deployment: number; failed: number }) =>
       params.deployment === context.deployment && params.failed === 0,
   },
 }).createMachine({
@@ -154,7 +154,7 @@ export const schedulerMachine = setup({
         "DEPLOYMENT.COMPLETED": [
           {
             guard: {
-              type: "didAllPodsSucceed",
+              type: "didCurrentDeploymentSucceedOnAllPods",
               params: ({ event }) => ({ deployment: event.deployment, failed: event.failed + event.pending }),
             },
             target: "idle",

@@ -83,8 +83,8 @@ async function lookAt({ ignoredFrontends, ...sockets }: DrainOptions): Promise<D
     const { text } = await session.command(SHOW_FRONTENDS, undefined, LOOK_TIMEOUT_MS);
     const { pid, startMicros } = session.info;
     const ignored = new Set(ignoredFrontends);
-    const hasClients = sumOverFrontends(text, "scur", ignored) > 0 || (await hasOldWorkers(sockets));
-    return { worker: `${pid}@${startMicros}`, accepted: acceptedConnections(text, ignored), hasClients };
+    const mayHaveClients = sumOverFrontends(text, "scur", ignored) > 0 || (await hasOldWorkers(sockets));
+    return { worker: `${pid}@${startMicros}`, accepted: acceptedConnections(text, ignored), mayHaveClients };
   } finally {
     session.close();
   }

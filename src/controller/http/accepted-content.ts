@@ -47,10 +47,7 @@ export class AcceptedContent {
   readonly rejections = new Map<string, Rejection>();
   readonly #deps: AcceptedContentDeps;
   readonly #rendered = new WeakMap<RenderPlan, Contents>();
-  /**
-   * Preloading takes several rounds, because a template stops at the first missing source that it fetches as
-   * `critical`, and content can name further URLs.
-   */
+  /** The fetched content of the last plan that passed validation. */
   #confirmed: Contents | undefined;
   #reads: RenderEffects["externalReads"] | undefined;
   /** The result of `#openRequests()` at the last promotion. */
@@ -120,8 +117,8 @@ export class AcceptedContent {
   }
 
   /**
-   * Accepts the candidates that are valid, and drops requests that nothing makes any more. Throws when a check cannot
-   * run.
+   * Accepts the candidates that are valid, and drops the fetches that no template still makes. Throws when a check
+   * cannot run.
    */
   async promote(signal: AbortSignal): Promise<void> {
     const { inputs, sources, observed } = this.#deps;
