@@ -15,7 +15,7 @@ export { openApiOfKind } from "./builtin/type-openapi.ts";
 export { registerKubernetesFunctions } from "./custom/cel-functions.ts";
 export { celFailure } from "./custom/cel-rules.ts";
 export { celValue } from "./custom/cel-values.ts";
-export { type DefinitionVersion, jsonPathKeys, type PrinterColumn, specOf } from "./custom/crd-names.ts";
+export { type DefinitionVersion, type PrinterColumn, specOf } from "./custom/crd-names.ts";
 export { validateCustomResource } from "./custom/custom-resource.ts";
 export { applyDefaults, customResourceType, dropNulls, prune, type StructuralSchema } from "./custom/structural.ts";
 export { builtinKinds, builtinOpenApi, customKinds, type KnownKind, normalizeCustom } from "./kinds.ts";

@@ -1,15 +1,7 @@
 /** Stores: trimmed, indexed copies of watched objects with immutable snapshots. A pure library. */
 export { type EntryChange, OrderedTree } from "./ordered-tree.ts";
 export type * from "./types.ts";
-export {
-  allValues,
-  firstValue,
-  parseJsonPath,
-  trims,
-  withoutPath,
-  type JsonPath,
-  type PathSegment,
-} from "./json-path.ts";
+export { allValues, firstValue, parseJsonPath, trims, withoutPath, type JsonPath } from "./json-path.ts";
 export { parseFieldSelector, type FieldSelector } from "./field-selector.ts";
 export { closedFormOf, isClosedForm, originalOf } from "./closed-form.ts";
 export { deepFreeze, sameContent, sameJson } from "./content.ts";

@@ -5,11 +5,14 @@
  */
 import { JsonPathError } from "../common/errors.ts";
 import { isRecord } from "../common/json.ts";
+import { type Dialect, parseSegments, type PathSegment } from "../common/json-path.ts";
 
-export type PathSegment =
-  | { readonly type: "key"; readonly key: string }
-  | { readonly type: "index"; readonly index: number }
-  | { readonly type: "all" };
+const DIALECT: Dialect = {
+  name: /(?:\\.|[^\\.[\]={}()'"\s])+/sy,
+  index: /-?\d{1,9}/y,
+  terminator: "=",
+  allowsDotBeforeBracket: true,
+};
 
 /** A parsed expression. Reading and trimming with it never throw, whatever the object looks like. */
 export interface JsonPath {
@@ -22,80 +25,16 @@ type Json = Readonly<Record<string, unknown>>;
 /** Parses a whole expression. Throws JsonPathError (HAPTIC_E_JSON_PATH) that names the expression and the column. */
 export function parseJsonPath(text: string): JsonPath {
   const { segments, end } = parsePrefix(text);
-  if (end < text.length) throw problem(text, end, `unexpected "${text[end]}"`);
+  if (end < text.length) throw new JsonPathError(text, end + 1, `unexpected "${text[end]}"`);
   return { text, segments };
 }
 
 /** Parses an expression up to the first `=` outside quotes; `end` is the offset of that `=`, or the text's length. */
 export function parsePrefix(text: string): { segments: PathSegment[]; end: number } {
-  const segments: PathSegment[] = [];
-  let at = text.startsWith("$") ? 1 : 0;
-  let expectKey = true;
-  if (text[at] === ".") at++;
-  while (at < text.length && text[at] !== "=") {
-    if (text[at] === "[") {
-      at = readBracket(text, at, segments);
-    } else if (text[at] === ".") {
-      if (expectKey) throw problem(text, at, "a field name is missing before this dot");
-      at++;
-      expectKey = true;
-      continue;
-    } else {
-      if (!expectKey) throw problem(text, at, `expected "." or "[" before "${text[at]}"`);
-      at = readKey(text, at, segments);
-    }
-    expectKey = false;
-  }
-  if (segments.length === 0) throw problem(text, at, "the expression names no field");
-  if (expectKey) throw problem(text, at, "a field name is missing after the last dot");
-  return { segments, end: at };
-}
-
-function readKey(text: string, from: number, segments: PathSegment[]): number {
-  let at = from;
-  let key = "";
-  for (; at < text.length; at++) {
-    const char = text[at]!;
-    if (char === "\\") {
-      at++;
-      if (at >= text.length) throw problem(text, at, "a backslash must be followed by the character it escapes");
-      key += text[at]!;
-    } else if (char === "." || char === "[" || char === "=") {
-      break;
-    } else if ("{}]()'\"".includes(char) || /\s/.test(char)) {
-      throw problem(text, at, `"${char}" is not part of a field name`);
-    } else {
-      key += char;
-    }
-  }
-  segments.push(key === "*" && text[from] === "*" ? { type: "all" } : { type: "key", key });
-  return at;
-}
-
-function readBracket(text: string, from: number, segments: PathSegment[]): number {
-  let at = from + 1;
-  const quote = text[at];
-  if (quote === "'" || quote === '"') {
-    let key = "";
-    for (at++; at < text.length && text[at] !== quote; at++) {
-      if (text[at] === "\\" && at + 1 < text.length) at++;
-      key += text[at]!;
-    }
-    if (text[at] !== quote) throw problem(text, from, "this quoted name has no end");
-    segments.push({ type: "key", key });
-    at++;
-  } else {
-    const inner = /^(\*|-?\d{1,9})/.exec(text.slice(at))?.[0];
-    if (inner === undefined) throw problem(text, at, 'expected a number, "*" or a quoted name');
-    segments.push(inner === "*" ? { type: "all" } : { type: "index", index: Number(inner) });
-    at += inner.length;
-  }
-  if (text[at] !== "]") throw problem(text, at, 'expected "]"');
-  return at + 1;
-}
-
-function problem(text: string, at: number, what: string): JsonPathError {
-  return new JsonPathError(text, at + 1, what);
+  const { segments, end, problem } = parseSegments(text, DIALECT);
+  if (problem !== undefined) throw new JsonPathError(text, problem.offset + 1, problem.message);
+  if (segments.length === 0) throw new JsonPathError(text, end + 1, "the expression names no field");
+  return { segments, end };
 }
 
 /** The first value the path selects; undefined when there is none. */

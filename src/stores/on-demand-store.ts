@@ -5,7 +5,8 @@
 import { hash } from "node:crypto";
 import { LRUCache } from "lru-cache";
 import { deepFreeze } from "./content.ts";
-import { parseJsonPath, type PathSegment } from "./json-path.ts";
+import type { PathSegment } from "../common/json-path.ts";
+import { parseJsonPath } from "./json-path.ts";
 import { ObjectStore } from "./object-store.ts";
 import type { KubeObject, ObjectLoader, StoreOptions } from "./types.ts";
 

@@ -47,10 +47,3 @@ export interface DefinitionSpec {
 }
 
 export const specOf = (object: ApiObject): DefinitionSpec => object["spec"] as DefinitionSpec;
-
-/** Splits a simple JSONPath such as `.spec.list[0].b` into keys. */
-export function jsonPathKeys(path: string): readonly string[] {
-  return [...path.matchAll(/\.([^.[\]'"\\]+)|\[['"]?([^\]'"]+)['"]?\]|\.((?:\\.|[^.[\]])+)/g)].map((m) =>
-    (m[1] ?? m[2] ?? m[3] ?? "").replaceAll("\\", ""),
-  );
-}

@@ -1,5 +1,6 @@
 /** The template functions `jsonpathGet` and `jsonpathSet`. */
 import { isRecord } from "../../common/json.ts";
+import { type Dialect, parseSegments } from "../../common/json-path.ts";
 import { TemplateFault } from "../runtime/faults.ts";
 import { setMember } from "../runtime/guards.ts";
 import type { Runtime } from "../runtime/runtime.ts";
@@ -10,29 +11,18 @@ import { memberOf } from "./paths.ts";
 /** A key, an element's index, or undefined for `[*]`. */
 export type Step = string | number | undefined;
 
+const DIALECT: Dialect = { name: /(?:\\.|[^\\.[\]])+/sy, index: /\d+/y, reservesStar: true };
+
 /** Parses a JSONPath of keys, indexes and `[*]`. The `$`, the braces and the first dot are optional. */
 export function jsonPath(path: string, fn: string): Step[] {
-  let rest = path
-    .trim()
-    .replace(/^\{(.*)\}$/s, "$1")
-    .replace(/^\$/, "");
-  const steps: Step[] = [];
-  while (rest !== "") {
-    const bare = steps.length === 0 && !/^[.[]/.test(rest);
-    const step =
-      /^\.((?:\\.|[^.[\]\\*])(?:\\.|[^.[\]\\])*)|^\[(?:'((?:\\.|[^'\\])*)'|"((?:\\.|[^"\\])*)"|(\d+)|(\*))\]|^\.?(\*)/s.exec(
-        bare ? `.${rest}` : rest,
-      );
-    if (step === null)
-      throw new TemplateFault(
-        `${fn}: cannot parse path ${JSON.stringify(path)} at ${JSON.stringify(rest)}`,
-        "use dotted keys, ['key'], [0] and [*]",
-      );
-    rest = rest.slice(bare ? step[0].length - 1 : step[0].length);
-    const key = step[1] ?? step[2] ?? step[3];
-    steps.push(key !== undefined ? key.replace(/\\(.)/gs, "$1") : step[4] !== undefined ? Number(step[4]) : undefined);
-  }
-  return steps;
+  const text = path.trim().replace(/^\{(.*)\}$/s, "$1");
+  const { segments, end, problem } = parseSegments(text, DIALECT);
+  if (problem !== undefined)
+    throw new TemplateFault(
+      `${fn}: cannot parse path ${JSON.stringify(path)} at ${JSON.stringify(text.slice(end))}`,
+      "use dotted keys, ['key'], [0] and [*]",
+    );
+  return segments.map((each) => (each.type === "key" ? each.key : each.type === "index" ? each.index : undefined));
 }
 
 export function follow(runtime: Runtime, value: unknown, steps: readonly Step[]): unknown {

@@ -6,14 +6,13 @@ import {
   type DefinitionVersion,
   type Fields,
   isFields,
-  jsonPathKeys,
   type PrinterColumn,
   specOf,
 } from "../../../schema/index.ts";
 import { metadataFields } from "../selectors/fields.ts";
 import { ageColumn, nameColumn } from "../tables/columns.ts";
 import { age } from "./ages.ts";
-import { evaluateJsonPath } from "./json-path.ts";
+import { evaluateJsonPath, jsonPathKeys } from "./json-path.ts";
 import { allVerbs } from "./definition.ts";
 import type { Column, ResourceDefinition, View } from "./definition.ts";
 

@@ -1,63 +1,54 @@
-/** The JSONPath of printer columns: fields, indexes, `[*]`, and filters `[?(@.type=="Ready")]`. */
+/** The JSONPath of CRDs: fields, indexes, `[*]`, and filters `[?(@.type=="Ready")]`. */
+import { type Dialect, parseSegments, type PathSegment } from "../../../common/json-path.ts";
 import { isFields, own } from "../../../schema/index.ts";
 
-type Step = (values: readonly unknown[]) => readonly unknown[];
+interface Filter {
+  readonly type: "filter";
+  matches(item: unknown): boolean;
+}
 
-const literal = (text: string): unknown => {
+const DIALECT: Dialect<Filter> = {
+  name: /(?:\\.|[^\\.[\]])+/sy,
+  index: /-?\d+/y,
+  allowsDotBeforeBracket: true,
+  parseFilter,
+};
+
+function parseLiteral(text: string): unknown {
   const quoted = /^(['"])(.*)\1$/s.exec(text);
   if (quoted !== null) return quoted[2];
   if (text === "true" || text === "false") return text === "true";
   return Number(text);
-};
-
-const fieldStep =
-  (name: string): Step =>
-  (values) =>
-    values.flatMap((value) => {
-      const found = isFields(value) ? own(value, name) : undefined;
-      return found === undefined ? [] : [found];
-    });
-
-function filterStep(expression: string): Step {
-  const match = /^@((?:\.[\w-]+)*)\s*(==|!=)\s*(.+)$/.exec(expression.trim());
-  if (match === null) return () => [];
-  const path = evaluateJsonPath(match[1] ?? "");
-  const wanted = literal((match[3] ?? "").trim());
-  const equal = match[2] === "==";
-  return (values) =>
-    values.flatMap((value) =>
-      Array.isArray(value) ? value.filter((item) => (path(item)[0] === wanted) === equal) : [],
-    );
 }
 
-function bracketStep(body: string): Step {
-  const filter = /^\?\((.*)\)$/s.exec(body);
-  if (filter !== null) return filterStep(filter[1] ?? "");
-  if (body === "*")
-    return (values) =>
-      values.flatMap((value) => (Array.isArray(value) ? value : isFields(value) ? Object.values(value) : []));
-  if (/^-?\d+$/.test(body)) {
-    return (values) =>
-      values.flatMap((value) => {
-        const found: unknown = Array.isArray(value) ? value.at(Number(body)) : undefined;
-        return found === undefined ? [] : [found];
-      });
-  }
-  return fieldStep(String(literal(body)));
+function parseFilter(expression: string): Filter {
+  const [, path, operator, literal] = /^@((?:\.[\w-]+)*)\s*(==|!=)\s*(.+)$/.exec(expression.trim()) ?? [];
+  if (path === undefined || literal === undefined) return { type: "filter", matches: () => false };
+  const find = evaluateJsonPath(path);
+  const wanted = parseLiteral(literal);
+  return { type: "filter", matches: (item) => (find(item)[0] === wanted) === (operator === "==") };
 }
 
-/** Compiles a JSONPath to a function that returns the matching values. */
+function select(value: unknown, segment: PathSegment | Filter): readonly unknown[] {
+  if (segment.type === "key") return isFields(value) ? [own(value, segment.key)] : [];
+  if (!Array.isArray(value)) return segment.type === "all" && isFields(value) ? Object.values(value) : [];
+  if (segment.type === "index") return [value.at(segment.index)];
+  return segment.type === "all" ? value : value.filter((item) => segment.matches(item));
+}
+
+/** Compiles a JSONPath to a function that returns the matching values. An unsupported path matches nothing. */
 export function evaluateJsonPath(path: string): (value: unknown) => readonly unknown[] {
-  const steps: Step[] = [];
-  const token = /\.((?:\\.|[^.[\]])+)|\[((?:\?\((?:[^()]|\([^()]*\))*\))|'[^']*'|"[^"]*"|[^\]]*)\]/g;
-  for (const match of path.matchAll(token)) {
-    if (match[2] !== undefined) steps.push(bracketStep(match[2]));
-    else if (match[1] === "*") steps.push(bracketStep("*"));
-    else steps.push(fieldStep((match[1] ?? "").replaceAll("\\", "")));
-  }
-  return (value) => {
-    let values: readonly unknown[] = [value];
-    for (const step of steps) values = step(values);
+  const { segments, problem } = parseSegments(path, DIALECT);
+  return (root) => {
+    let values: readonly unknown[] = problem === undefined ? [root] : [];
+    for (const segment of segments)
+      values = values.flatMap((value) => select(value, segment)).filter((value) => value !== undefined);
     return values;
   };
 }
+
+/** The keys of a path of the scale subresource, such as `.spec.replicas`. */
+export const jsonPathKeys = (path: string): readonly string[] =>
+  parseSegments(path, DIALECT).segments.map((segment) =>
+    segment.type === "key" ? segment.key : segment.type === "index" ? String(segment.index) : "*",
+  );

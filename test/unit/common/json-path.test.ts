@@ -1,0 +1,46 @@
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { evaluateJsonPath, jsonPathKeys } from "../../../src/devcluster/api/resources/json-path.ts";
+import { allValues, parseJsonPath } from "../../../src/stores/index.ts";
+import { jsonPath } from "../../../src/templating/functions/jsonpath.ts";
+
+const object = {
+  list: [
+    { type: "A", n: 1 },
+    { type: "B", n: 2 },
+  ],
+  "a.b": 3,
+  "a b=c": 4,
+};
+
+test("the configuration accepts negative indexes, but no braces, filters or spaces", () => {
+  assert.equal(allValues(parseJsonPath("list.[-1].n"), object), [2]);
+  for (const path of ["{.list}", "list[?(@.n==1)]", "a b", "$"]) assert.throws(() => parseJsonPath(path), /column/);
+});
+
+test("templates accept braces, spaces and the empty path, but no negative indexes or filters", () => {
+  assert.equal(jsonPath("{$.a b=c[0]*['x.y']}", "get"), ["a b=c", 0, undefined, "x.y"]);
+  assert.equal(jsonPath("$", "get"), []);
+  for (const rest of ["[-1]", "[?(@.n==1)]", ".[0]", "]"])
+    assert.throws(
+      () => jsonPath(`list${rest}`, "get"),
+      (error: Error) => error.message.endsWith(`at "${rest}"`),
+    );
+});
+
+test("printer columns accept filters, and an unsupported path matches nothing", () => {
+  for (const [path, values] of [
+    ['.list[?(@.type=="B")].n', [2]],
+    [".list[?(@.n != 2)].type", ["A"]],
+    [".list[*].n", [1, 2]],
+    [".list[-1].*", ["B", 2]],
+    [".a\\.b", [3]],
+    [".a b=c", [4]],
+    [".list[0:1]", []],
+    [".list[?(@.n)]", []],
+  ] as const)
+    assert.equal(evaluateJsonPath(path)(object), values, path);
+  assert.equal(jsonPathKeys(".spec.list[0]['a.b']"), ["spec", "list", "0", "a.b"]);
+});
+
+test.run();
