@@ -19,7 +19,7 @@ export type DevClusterEmitted =
   | { readonly type: "CLUSTER.LIVE" }
   | { readonly type: "CLUSTER.FAILED"; readonly message: string; readonly error?: unknown }
   /** A controller process exited unexpectedly. It is restarted after a backoff. */
-  | { readonly type: "CONTROLLER.ENDED"; readonly controller: string; readonly how: string };
+  | { readonly type: "CONTROLLER.ENDED"; readonly controller: string; readonly exitReason: string };
 
 export type DevClusterEvent = { readonly type: "CLUSTER.STOP" } | PodChanged | ContainerChanged;
 
@@ -29,7 +29,7 @@ export interface DevClusterInput extends Omit<DevContainerInput, "container" | "
   /** The restart backoff for controllers. Other containers use `backoffMs`. */
   readonly controllerBackoffMs: (recent: number) => number;
   /** Startup fails if the pods and controllers are not ready within this many milliseconds. */
-  readonly patienceMs: number;
+  readonly startupTimeoutMs: number;
 }
 
 interface DevClusterContext extends DevClusterInput {
@@ -87,11 +87,11 @@ export const devClusterMachine = setup({
       missing.unshift(...late.map((name) => `the ${name} is ${context.phases[name] ?? "starting"}`));
       return {
         type: "CLUSTER.FAILED",
-        message: `no live traffic after ${context.patienceMs / 1_000} s: ${missing.join(", ")}`,
+        message: `no live traffic after ${context.startupTimeoutMs / 1_000} s: ${missing.join(", ")}`,
       };
     }),
     announceIfControllerExited: enqueueActions(({ enqueue }, { container, phase, lastExit }: ContainerChanged) => {
-      if (phase === "waiting") enqueue.emit({ type: "CONTROLLER.ENDED", controller: container, how: lastExit });
+      if (phase === "waiting") enqueue.emit({ type: "CONTROLLER.ENDED", controller: container, exitReason: lastExit });
     }),
     startControllers: enqueueActions(({ context, enqueue }) => {
       for (const container of context.controllers) {
@@ -128,7 +128,7 @@ export const devClusterMachine = setup({
     areControllersStopped: ({ context }) => context.controllers.every((name) => context.phases[name] === "stopped"),
     arePodsStopped: ({ context }) => context.pods.every((pod) => context.states[pod]?.stopped === true),
   },
-  delays: { startupTimeout: ({ context }) => context.patienceMs, grace: 8_000 },
+  delays: { startupTimeout: ({ context }) => context.startupTimeoutMs, grace: 8_000 },
 }).createMachine({
   id: "devCluster",
   context: ({ input }) => ({ ...input, states: {}, phases: {} }),

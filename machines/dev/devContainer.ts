@@ -70,7 +70,7 @@ export const devContainerMachine = setup({
       restarts: context.restarts,
       lastExit: context.lastExit,
     })),
-    storeExitReason: assign((_, params: { how: string }) => ({ lastExit: params.how })),
+    storeExitReason: assign((_, params: { exitReason: string }) => ({ lastExit: params.exitReason })),
     countRestart: assign(({ context }) => ({ restarts: context.restarts + 1, recent: context.recent + 1 })),
     resetBackoff: assign({ recent: 0 }),
   },
@@ -91,11 +91,11 @@ export const devContainerMachine = setup({
           input: ({ context }) => ({ pod: context.pod, container: context.container }),
           onDone: {
             target: "waiting",
-            actions: { type: "storeExitReason", params: ({ event }) => ({ how: event.output }) },
+            actions: { type: "storeExitReason", params: ({ event }) => ({ exitReason: event.output }) },
           },
           onError: {
             target: "waiting",
-            actions: { type: "storeExitReason", params: ({ event }) => ({ how: String(event.error) }) },
+            actions: { type: "storeExitReason", params: ({ event }) => ({ exitReason: String(event.error) }) },
           },
         },
         {

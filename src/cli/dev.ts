@@ -5,11 +5,11 @@ import {
   type DevCluster,
   demoRoute,
   describeTraffic,
-  firstAnswer,
-  introduction,
-  type Outlet,
-  type Proof,
-  proveOnce,
+  firstResponse,
+  bannerLines,
+  type OutputSink,
+  type SmokeTestResult,
+  runSmokeTest,
   startDevCluster,
 } from "../devcluster/index.ts";
 import { HapticError, messageOf, UsageError } from "../common/errors.ts";
@@ -62,7 +62,7 @@ function age(): number {
   return performance.now();
 }
 
-function outletOf(json: boolean): Outlet {
+function createSink(json: boolean): OutputSink {
   return {
     line(text, fields) {
       const time = new Date();
@@ -80,7 +80,7 @@ async function traffic(cluster: DevCluster): Promise<string> {
   if (host === undefined) return "HAProxy is ready";
   const answers = cluster.session.pods.map(async ({ spec }) => ({
     pod: spec.name,
-    backend: await firstAnswer(spec, host),
+    backend: await firstResponse(spec, host),
   }));
   try {
     return describeTraffic(host, await Promise.all(answers));
@@ -90,21 +90,21 @@ async function traffic(cluster: DevCluster): Promise<string> {
 }
 
 /** Prints each process's last output after a failed start. */
-function explain({ narrator, session }: DevCluster): void {
-  for (const source of narrator.sources) {
-    process.stderr.write(`--- last lines of ${source}\n${narrator.tail(source).join("\n")}\n`);
+function explain({ reporter, session }: DevCluster): void {
+  for (const source of reporter.sources) {
+    process.stderr.write(`--- last lines of ${source}\n${reporter.tail(source).join("\n")}\n`);
   }
   if (session.options.keep) process.stderr.write(`files are kept in ${session.folder}\n`);
 }
 
-async function prove(cluster: DevCluster, outlet: Outlet, stopped: Promise<unknown>): Promise<number> {
+async function smokeTest(cluster: DevCluster, sink: OutputSink, stopped: Promise<unknown>): Promise<number> {
   const startMs = age();
-  outlet.line(`live after ${Math.round(startMs)} ms; running the smoke test`, { type: "live", startMs });
+  sink.line(`live after ${Math.round(startMs)} ms; running the smoke test`, { type: "live", startMs });
   const late = new Promise<string>((done) => {
     setTimeout(() => done("the smoke test timed out"), Math.max(0, ONCE_LIMIT_MS - age())).unref();
   });
   const interrupted = Promise.race([late, stopped.then(() => "stopped")]);
-  const outcome = await Promise.race([proveOnce(cluster, startMs), interrupted]);
+  const outcome = await Promise.race([runSmokeTest(cluster, startMs), interrupted]);
   const { version } = cluster.session.haproxy;
   const empty = {
     haproxy: version,
@@ -114,11 +114,12 @@ async function prove(cluster: DevCluster, outlet: Outlet, stopped: Promise<unkno
     inForceMs: { endpoint: -1, host: -1 },
     startMs,
   };
-  const proof: Proof = typeof outcome === "string" ? { ok: false, ...empty, problems: [outcome] } : outcome;
-  for (const problem of proof.problems ?? []) outlet.line(`problem: ${problem}`, { type: "problem", problem });
+  const smokeResult: SmokeTestResult =
+    typeof outcome === "string" ? { ok: false, ...empty, problems: [outcome] } : outcome;
+  for (const problem of smokeResult.problems ?? []) sink.line(`problem: ${problem}`, { type: "problem", problem });
   await cluster.stop();
-  process.stdout.write(`${JSON.stringify(proof)}\n`);
-  return proof.ok ? 0 : 1;
+  process.stdout.write(`${JSON.stringify(smokeResult)}\n`);
+  return smokeResult.ok ? 0 : 1;
 }
 
 export const command = defineCommand({
@@ -127,7 +128,7 @@ export const command = defineCommand({
   flags: flagSpecs,
   epilog: `With --once, the last line is JSON: {ok, haproxy, requests, failed, reloads, inForceMs: {endpoint, host}, startMs}`,
   async run(flags) {
-    const outlet = outletOf(flags.json);
+    const sink = createSink(flags.json);
     const stopped = stopSignal();
     const cluster = startDevCluster(
       {
@@ -144,7 +145,7 @@ export const command = defineCommand({
         configName: flags["crd-name"],
         environment: process.env,
       },
-      outlet,
+      sink,
       flags.verbose,
     );
     let wanted = false;
@@ -164,16 +165,16 @@ export const command = defineCommand({
       }
       throw error instanceof HapticError ? error : new Error(String(error), { cause: error });
     }
-    if (flags.once) return prove(cluster, outlet, stopped);
-    const lines = introduction(cluster.session);
-    if (flags.json) outlet.line(lines.join("\n"), { type: "live", startMs: Math.round(age()) });
+    if (flags.once) return smokeTest(cluster, sink, stopped);
+    const lines = bannerLines(cluster.session);
+    if (flags.json) sink.line(lines.join("\n"), { type: "live", startMs: Math.round(age()) });
     else process.stdout.write(`\n${lines.join("\n")}\n`);
     // Pending requests must not delay Ctrl-C.
-    const said = await Promise.race([traffic(cluster), stopped.then(() => undefined)]);
-    if (said !== undefined)
-      outlet.line(`${said} after ${(age() / 1_000).toFixed(1)} s; press Ctrl-C to stop`, { type: "note" });
+    const trafficSummary = await Promise.race([traffic(cluster), stopped.then(() => undefined)]);
+    if (trafficSummary !== undefined)
+      sink.line(`${trafficSummary} after ${(age() / 1_000).toFixed(1)} s; press Ctrl-C to stop`, { type: "note" });
     await cluster.ended;
-    outlet.line("stopped all processes", { type: "stopped" });
+    sink.line("stopped all processes", { type: "stopped" });
     return 0;
   },
 });

@@ -1,20 +1,20 @@
 /** Starts and stops the local cluster of `haptic dev`, for the command line and for tests. */
 import { createActor, waitFor } from "xstate";
 import { DevClusterError, HapticError } from "../common/errors.ts";
-import { ConsoleReporter, type Outlet } from "./console/reporter.ts";
+import { ConsoleReporter, type OutputSink } from "./console/reporter.ts";
 import { controllerNames } from "./workloads/controller-processes.ts";
-import { withPlaces } from "./console/error-locations.ts";
+import { addSourceLocations } from "./console/error-locations.ts";
 import { type DevOptions, DevSession } from "./session.ts";
 import { wireDevCluster } from "./wiring.ts";
 
 /** The startup timeout, from the first process to live traffic. */
-const PATIENCE_MS = 40_000;
+const STARTUP_TIMEOUT_MS = 40_000;
 /** A container's restart backoff is reset after it has run this long. */
 const SETTLED_MS = 10_000;
 
 export interface DevCluster {
   readonly session: DevSession;
-  readonly narrator: ConsoleReporter;
+  readonly reporter: ConsoleReporter;
   /** Resolves when the cluster serves traffic. Rejects with a DevClusterError if a startup step fails or times out. */
   readonly live: Promise<void>;
   /** Resolves when everything has stopped and been cleaned up. */
@@ -37,17 +37,17 @@ const CONTROLLER_PAUSE_MS = 10_000;
 const readinessHint = ({ httpPort }: DevOptions): string =>
   `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port`;
 
-export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = false): DevCluster {
-  const placed = (message: string): string => withPlaces(message, options.manifests);
-  const narrator = new ConsoleReporter({
+export function startDevCluster(options: DevOptions, sink: OutputSink, verbose = false): DevCluster {
+  const addLocations = (message: string): string => addSourceLocations(message, options.manifests);
+  const reporter = new ConsoleReporter({
     pods: options.pods,
     controllers: options.controllers,
-    outlet,
+    sink,
     now: () => performance.now(),
     verbose,
-    placed,
+    addLocations,
   });
-  const session = new DevSession(options, narrator);
+  const session = new DevSession(options, reporter);
   const actor = createActor(wireDevCluster(session), {
     input: {
       pods: Array.from({ length: options.pods }, (_, index) => `haproxy-${index + 1}`),
@@ -55,7 +55,7 @@ export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = f
       controllerBackoffMs: (recent) => Math.max(options.controllers > 1 ? CONTROLLER_PAUSE_MS : 0, backoffMs(recent)),
       backoffMs,
       settledMs: SETTLED_MS,
-      patienceMs: PATIENCE_MS,
+      startupTimeoutMs: STARTUP_TIMEOUT_MS,
     },
   });
   const live = new Promise<void>((resolve, reject) => {
@@ -72,18 +72,18 @@ export function startDevCluster(options: DevOptions, outlet: Outlet, verbose = f
       error: reject,
     });
   });
-  actor.on("CONTROLLER.ENDED", ({ controller, how }) => narrator.controllerEnded(controller, how));
+  actor.on("CONTROLLER.ENDED", ({ controller, exitReason }) => reporter.controllerEnded(controller, exitReason));
   // Avoid an unhandled rejection if the caller awaits only `ended`.
   live.catch(() => undefined);
   actor.start();
   const ended = waitFor(actor, (snapshot) => snapshot.status !== "active", { timeout: Infinity }).then(() => undefined);
   return {
     session,
-    narrator,
+    reporter,
     live,
     ended,
     stop() {
-      narrator.hush();
+      reporter.mute();
       actor.send({ type: "CLUSTER.STOP" });
       return ended;
     },

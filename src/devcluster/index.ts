@@ -3,15 +3,15 @@ export { type DevCluster, startDevCluster } from "./cluster.ts";
 export {
   startLane,
   sumOf,
-  type Answer,
+  type LoadResponse,
   type LoadGenerator,
   type LanePlan,
   type LaneReport,
   type Target,
 } from "./smoke/load/index.ts";
 export { createAuthority } from "./host/certificates.ts";
-export { demoRoute, describeTraffic, introduction } from "./console/banner.ts";
-export type { Outlet } from "./console/reporter.ts";
-export { firstAnswer, proveOnce, type Proof } from "./smoke/smoke-test.ts";
+export { demoRoute, describeTraffic, bannerLines } from "./console/banner.ts";
+export type { OutputSink } from "./console/reporter.ts";
+export { firstResponse, runSmokeTest, type SmokeTestResult } from "./smoke/smoke-test.ts";
 export type { ContainerName } from "./workloads/haproxy-pods.ts";
 export type { DevOptions, DevSession } from "./session.ts";

@@ -82,7 +82,7 @@ export class DevSession {
   readonly options: DevOptions;
   readonly #listener: DevListener;
   #folder: string | undefined;
-  #keeper: ProcessSupervisor | undefined;
+  #supervisor: ProcessSupervisor | undefined;
   #addresses: AddressBlock | undefined;
   #haproxy: LocatedHaproxy | undefined;
   #api: EmbeddedApi | undefined;
@@ -105,11 +105,11 @@ export class DevSession {
     this.controllers = controllerNames(options.controllers).map(
       (name, index) =>
         new DevController(name, index, () => ({
-          keeper: this.#there(this.#keeper),
+          supervisor: this.#required(this.#supervisor),
           folder: this.folder,
           kubeconfig: this.kubeconfigPath,
           haproxy: this.haproxy.path,
-          host: this.#there(this.#addresses).api,
+          host: this.#required(this.#addresses).api,
           config: this.config,
           webhook: this.#webhook,
           // Only the first controller reports to the Stately Inspector, because XState actor IDs are unique only within
@@ -121,26 +121,26 @@ export class DevSession {
   }
 
   get haproxy(): LocatedHaproxy {
-    return this.#there(this.#haproxy);
+    return this.#required(this.#haproxy);
   }
   get folder(): string {
-    return this.#there(this.#folder);
+    return this.#required(this.#folder);
   }
   get api(): EmbeddedApi {
-    return this.#there(this.#api);
+    return this.#required(this.#api);
   }
   get client(): KubeClient {
-    return this.#there(this.#client);
+    return this.#required(this.#client);
   }
   get workloads(): Workloads {
-    return this.#there(this.#workloads);
+    return this.#required(this.#workloads);
   }
   get kubeconfigPath(): string {
     return join(this.folder, "kubeconfig");
   }
   /** The configuration that the controller serves. */
   get config(): { readonly name: string; readonly namespace: string } {
-    return this.#there(this.#config);
+    return this.#required(this.#config);
   }
 
   /** Locates HAProxy, creates the working folder and allocates the addresses. */
@@ -149,7 +149,7 @@ export class DevSession {
     this.#haproxy = await locateHaproxy({ wanted: haproxy, environment, say: (line) => this.#listener.say(line) });
     if (this.#clearing) return;
     this.#folder = newFolder();
-    this.#keeper = new ProcessSupervisor(this.#folder, this.options.keep);
+    this.#supervisor = new ProcessSupervisor(this.#folder, this.options.keep);
     this.#addresses = await takeAddresses();
   }
 
@@ -159,21 +159,21 @@ export class DevSession {
   }
 
   async #openApi(): Promise<void> {
-    const { api: host } = this.#there(this.#addresses);
+    const { api: host } = this.#required(this.#addresses);
     const api = await startEmbeddedApi({
       host,
       port: this.options.apiPort,
       log: (text) => this.#listener.say(text),
     });
     this.#api = api;
-    api.onChange((resource, object, deleted) => this.#tellChange(resource, object, deleted));
+    api.onChange((resource, object, deleted) => this.#reportChange(resource, object, deleted));
     writeFileSync(this.kubeconfigPath, api.kubeconfig, { mode: 0o600 });
     this.#client = createKubeClient(directConnection({ server: api.url, origin: "haptic dev" }), {
       userAgent: "haptic-dev",
     });
     this.#workloads = new Workloads({
       client: this.#client,
-      addresses: this.#there(this.#addresses),
+      addresses: this.#required(this.#addresses),
       node: NODE,
       now: () => new Date(),
     });
@@ -208,7 +208,7 @@ export class DevSession {
     // A CRD's resource is served one event loop turn after the CRD is stored.
     await new Promise((done) => setImmediate(done));
     const { manifests, libraries = [], pods } = this.options;
-    const podAddresses = Array.from({ length: pods }, (_, index) => this.#there(this.#addresses).pod(index));
+    const podAddresses = Array.from({ length: pods }, (_, index) => this.#required(this.#addresses).pod(index));
     await this.api.follow(manifests, addBundledLibraries(libraries, podAddresses));
     const config = this.#chooseConfig();
     const { name, namespace = "default" } = config.metadata;
@@ -223,7 +223,7 @@ export class DevSession {
           name: `haproxy-${index + 1}`,
           namespace,
           labels: podSelector?.matchLabels ?? {},
-          address: this.#there(this.#addresses).pod(index),
+          address: this.#required(this.#addresses).pod(index),
           folder: join(this.folder, `haproxy-${index + 1}`),
           haproxy: path,
           haproxyVersion: version,
@@ -233,7 +233,7 @@ export class DevSession {
           environment: { HAPTIC_CACHE_TOKEN: cacheToken },
         },
         {
-          keeper: this.#there(this.#keeper),
+          supervisor: this.#required(this.#supervisor),
           client: this.client,
           node: NODE,
           now: () => new Date(),
@@ -245,7 +245,7 @@ export class DevSession {
     }
     const services = {
       folder: this.folder,
-      address: this.#there(this.#addresses).api,
+      address: this.#required(this.#addresses).api,
       environment: this.options.environment,
       say: (line: string) => this.#listener.say(line),
       start: (source: string, spec: Omit<ProcessSpec, "onLine">) => this.#startService(source, spec),
@@ -253,7 +253,7 @@ export class DevSession {
     startSharedLimits(config["spec"] as object, { ...services, pods: this.pods });
     startSharedCache(config["spec"] as object, {
       ...services,
-      originAddress: this.#there(this.#addresses).pod(0),
+      originAddress: this.#required(this.#addresses).pod(0),
       token: cacheToken,
       apply: (object) => void objects.apply(object),
     });
@@ -261,22 +261,24 @@ export class DevSession {
 
   /** Starts an optional process, which is not restarted. clear() stops it. */
   #startService(source: string, spec: Omit<ProcessSpec, "onLine">): void {
-    const { ended } = this.#there(this.#keeper).start({
+    const { ended } = this.#required(this.#supervisor).start({
       ...spec,
       onLine: (line) => this.#listener.output(source, line),
     });
-    void ended.then((how) => {
+    void ended.then((exitReason) => {
       if (this.#clearing) return;
       const lastLines = this.#listener
         .tail(source)
         .slice(-10)
         .map((line) => `  ${line}`);
-      this.#listener.say([`${source} ended with ${how}. Restart haptic dev to run it again.`, ...lastLines].join("\n"));
+      this.#listener.say(
+        [`${source} ended with ${exitReason}. Restart haptic dev to run it again.`, ...lastLines].join("\n"),
+      );
     });
   }
 
   pod(name: string): DevPod {
-    return this.#there(this.pods.find(({ spec }) => spec.name === name));
+    return this.#required(this.pods.find(({ spec }) => spec.name === name));
   }
 
   /** Stops the remaining processes and removes the working folder, unless `keep` is set. */
@@ -285,7 +287,7 @@ export class DevSession {
     await this.#apiEnd;
     // createObjects writes into the folder, and would recreate it if it were still running.
     await this.#objectsCreated?.catch(() => undefined);
-    await this.#keeper?.clear(GRACE_MS);
+    await this.#supervisor?.clear(GRACE_MS);
     this.#addresses?.release();
   }
 
@@ -293,7 +295,7 @@ export class DevSession {
    * Reports a change, except for status-only writes. Those are detected by generation, so kinds without one always
    * report.
    */
-  #tellChange(resource: string, object: ApiObject, deleted: boolean): void {
+  #reportChange(resource: string, object: ApiObject, deleted: boolean): void {
     const { uid = "", generation } = object.metadata;
     const isConfig = resource.startsWith("haproxytemplate");
     if (!isConfig && (isPublished(object) || !this.#watched().has(resource))) return;
@@ -347,12 +349,12 @@ export class DevSession {
     writeIdentity(join(this.folder, "agent-tls"), agent, authority);
     writeIdentity(join(this.folder, "controller-tls"), controller, authority);
     if (!this.options.webhook) return;
-    const webhook = await authority.issue([this.#there(this.#addresses).api], "server");
+    const webhook = await authority.issue([this.#required(this.#addresses).api], "server");
     writeIdentity(join(this.folder, "webhook-tls"), webhook, authority);
     this.#webhook = new WebhookRegistration(this.api, this.config, authority.certificate);
   }
 
-  #there<T>(part: T | undefined): T {
+  #required<T>(part: T | undefined): T {
     if (part === undefined) throw new DevClusterError("the dev cluster is not running");
     return part;
   }

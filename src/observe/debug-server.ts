@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { PastEvent } from "./tracing/event-history.ts";
 import type { LiveServer } from "./live/server.ts";
-import { answerRoutes, type RouteSource } from "./live/routes-api.ts";
+import { serveRoutes, type RouteSource } from "./live/routes-api.ts";
 import { LOG_LEVELS, readLogLevel } from "./logging/log-level.ts";
 import type { LogLevel } from "./logging/log-level.ts";
 import { serveInspection } from "./live/inspector.ts";
@@ -126,7 +126,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
         return send([403, { error: "the Host header must be localhost or an IP address" }]);
     }
     if (pathname.startsWith("/live/api/")) {
-      const { status, body } = await answerRoutes(options.routes, url, request, response);
+      const { status, body } = await serveRoutes(options.routes, url, request, response);
       return send([status, body]);
     }
     if (request.method === "PUT" && pathname === "/debug/log-level" && logLevel !== undefined)

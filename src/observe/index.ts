@@ -8,7 +8,7 @@ export { Correlator } from "./tracing/correlation.ts";
 export { type DebugServer, type DebugServerOptions, startDebugServer } from "./debug-server.ts";
 export { type Fault, FaultRegistry, type ActiveFault } from "./faults.ts";
 export { EventHistory, type PastEvent } from "./tracing/event-history.ts";
-export { choose, LiveFeed, type Page, toldEvent } from "./live/feed.ts";
+export { choose, LiveFeed, type Page, toFeedEvent } from "./live/feed.ts";
 export { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "./live/routes-api.ts";
 export { LiveServer } from "./live/server.ts";
 export { type ApplyNote, type RenderMetrics, type RenderTrace, RenderTraces } from "./tracing/render-traces.ts";

@@ -19,7 +19,7 @@ export { type DefinitionVersion, type PrinterColumn, specOf } from "./custom/crd
 export { validateCustomResource } from "./custom/custom-resource.ts";
 export { applyDefaults, customResourceType, dropNulls, prune, type StructuralSchema } from "./custom/structural.ts";
 export { builtinKinds, builtinOpenApi, customKinds, type KnownKind, normalizeCustom } from "./kinds.ts";
-export { labelFault, labelValueFault, qualifiedNameFault, subdomainFault } from "./names.ts";
+export { validateLabel, validateLabelValue, validateQualifiedName, validateSubdomain } from "./names.ts";
 export {
   type ApiObject,
   asText,

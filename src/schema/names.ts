@@ -16,12 +16,12 @@ const LABEL_VALUE_TEXT =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 
 /** Validates a DNS-1123 subdomain. Returns the error message, or undefined. */
-export function subdomainFault(name: string): string | undefined {
+export function validateSubdomain(name: string): string | undefined {
   if (name.length > 253) return "must be no more than 253 bytes";
   return SUBDOMAIN.test(name) ? undefined : SUBDOMAIN_TEXT;
 }
 
-export function labelFault(name: string): string | undefined {
+export function validateLabel(name: string): string | undefined {
   if (name.length > 63) return "must be no more than 63 bytes";
   return LABEL.test(name) ? undefined : LABEL_TEXT;
 }
@@ -30,14 +30,14 @@ export function labelFault(name: string): string | undefined {
 export const isLabel1035 = (name: string): boolean => name.length <= 63 && LABEL_1035.test(name);
 
 /** Validates a label or annotation key. Returns the error message, or undefined. */
-export function qualifiedNameFault(key: string): string | undefined {
+export function validateQualifiedName(key: string): string | undefined {
   const slash = key.indexOf("/");
   const prefix = slash === -1 ? undefined : key.slice(0, slash);
   const name = slash === -1 ? key : key.slice(slash + 1);
   if (prefix !== undefined) {
     if (prefix === "") return "prefix part must be non-empty";
-    const fault = subdomainFault(prefix);
-    if (fault !== undefined) return `prefix part ${fault}`;
+    const problem = validateSubdomain(prefix);
+    if (problem !== undefined) return `prefix part ${problem}`;
   }
   if (name === "") return `name part must be non-empty`;
   if (name.length > 63) return "name part must be no more than 63 bytes";
@@ -45,7 +45,7 @@ export function qualifiedNameFault(key: string): string | undefined {
 }
 
 /** Validates a label value. Returns the error message, or undefined. */
-export function labelValueFault(value: string): string | undefined {
+export function validateLabelValue(value: string): string | undefined {
   if (value.length > 63) return "must be no more than 63 bytes";
   return LABEL_VALUE.test(value) ? undefined : LABEL_VALUE_TEXT;
 }

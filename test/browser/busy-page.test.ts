@@ -34,11 +34,11 @@ test("the page holds at a thousand events a second: it draws, it keeps count, an
   const actor = createActor(busy);
   actor.start();
   const history = new EventHistory();
-  const lives = new RenderTraces({ now: () => performance.now(), wallClock: () => Date.now() });
+  const traces = new RenderTraces({ now: () => performance.now(), wallClock: () => Date.now() });
   const feed = new LiveFeed({
     history,
-    lives,
-    board: new ActorStates({ list: () => [["coordinator", actor]] }),
+    traces,
+    actorStates: new ActorStates({ list: () => [["coordinator", actor]] }),
     about: () => ({ identity: "busy", namespace: "n", config: "c", haproxy: "3.4.7" }),
     panels: () => ({
       term: { leading: true, epoch: 1, render: history.count },
@@ -72,8 +72,8 @@ test("the page holds at a thousand events a second: it draws, it keeps count, an
       for (; number < due; number += 1) {
         const event = { type: "RESOURCES.CHANGED", watch: "w", alias: "things", count: 1, revision: number } as const;
         history.add(Date.now(), event, "watcher:things", `c-${number}`);
-        lives.note(event, `c-${number}`);
-        if (number % 5 === 0) lives.renderBegan(`c-${number}`, []);
+        traces.note(event, `c-${number}`);
+        if (number % 5 === 0) traces.renderBegan(`c-${number}`, []);
         actor.send({ type: "FLIP" });
       }
       await new Promise((wake) => setTimeout(wake, 5));
@@ -88,7 +88,7 @@ test("the page holds at a thousand events a second: it draws, it keeps count, an
     const drawn = Number(await page.evaluate("window.drawn"));
     assert.ok(drawn >= 25, `${drawn} pictures in 5 s`);
     assert.ok((await page.locator("#events li").count()) <= 200);
-    assert.ok((await page.locator("#lives li").count()) <= 40);
+    assert.ok((await page.locator("#traces li").count()) <= 40);
     assert.ok(Number(await page.evaluate("document.querySelectorAll('*').length")) < 4_000);
     assert.equal(complaints, []);
   } finally {

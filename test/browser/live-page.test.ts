@@ -113,7 +113,7 @@ async function picture(name: string, of: Page, { stay = false, stir = true } = {
     await of.waitForTimeout(700);
   }
   if (stir) {
-    const newest = async (): Promise<unknown> => of.evaluate("document.querySelector('#lives li')?.dataset.id");
+    const newest = async (): Promise<unknown> => of.evaluate("document.querySelector('#traces li')?.dataset.id");
     const before = await newest();
     scale(3);
     // What has just happened is lit for a moment.
@@ -202,8 +202,8 @@ test("--inspect sends the relay a loadable definition of each actor before its e
 test("a change of a Service is followed across the page, from watcher to pods", async () => {
   const service = { apiVersion: "v1", kind: "Service", name: "api", namespace: "default" };
   cluster.session.api.objects.patch(service, { spec: { selector: { app: "web" } } });
-  await page.locator("#lives li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
-  const inForce = page.locator('#lives li[data-state="in force"]', { hasText: "EndpointSlice default/api" }).first();
+  await page.locator("#traces li", { hasText: "Service default/api" }).first().waitFor({ timeout: 10_000 });
+  const inForce = page.locator('#traces li[data-state="in force"]', { hasText: "EndpointSlice default/api" }).first();
   await inForce.waitFor({ timeout: 10_000 });
   await inForce.locator(".mode").nth(1).waitFor();
   const id = await inForce.getAttribute("data-id");
@@ -388,7 +388,7 @@ test("the leader is killed: the other's components light as soon as it has the L
   await other.locator('[data-component="coordinator"]:not(.absent)').waitFor();
   scale(5);
   await other
-    .locator('#lives li[data-state="in force"]', { hasText: "EndpointSlice default/web" })
+    .locator('#traces li[data-state="in force"]', { hasText: "EndpointSlice default/web" })
     .first()
     .waitFor({ timeout: 10_000 });
   assert.ok(
@@ -410,7 +410,7 @@ test("laptop and phone, light and dark: nothing runs over, keys reach everything
     [390, 844, "light", "live-phone"],
   ] as const) {
     const other = await open(width, height, scheme);
-    await other.locator("#lives li").first().waitFor();
+    await other.locator("#traces li").first().waitFor();
     const wider = await other.evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth");
     assert.is(wider, 0, `${name} does not scroll sideways`);
     await picture(name, other);

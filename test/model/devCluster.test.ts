@@ -92,7 +92,7 @@ function cluster(lifeBreaks = false): {
       backoffMs: () => 0,
       controllerBackoffMs: () => 5_000,
       settledMs: 60_000,
-      patienceMs: 30_000,
+      startupTimeoutMs: 30_000,
     },
   });
   actor.on("*", (event) => {
@@ -252,7 +252,7 @@ modelTests({
     backoffMs: () => 0,
     controllerBackoffMs: () => 5_000,
     settledMs: 1_000,
-    patienceMs: 30_000,
+    startupTimeoutMs: 30_000,
   },
   events: [
     { type: "CLUSTER.STOP" },

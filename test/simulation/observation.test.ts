@@ -32,7 +32,7 @@ function attach(world: World) {
 
 /** The feed looks ten times a second of real time. */
 const looked = (ms = 260): Promise<void> => new Promise((done) => setTimeout(done, ms));
-const livesOf = (world: World): readonly RenderTrace[] => world.controller.observation.traces.list();
+const tracesOf = (world: World): readonly RenderTrace[] => world.controller.observation.traces.list();
 
 const begun = async (seed: number): Promise<World> => {
   const world = await startWorld(seed, (empty) => {
@@ -48,18 +48,18 @@ test("a change has one id from the watcher to every pod, and its life says how i
   const world = await begun(1);
   world.setObject("a", 2);
   await world.advance(300);
-  const [life] = livesOf(world);
-  assert.is(life?.state, "in force");
-  assert.equal(life?.reasons, ["resource_change"]);
-  assert.equal(life?.changes, { things: 1 });
+  const [trace] = tracesOf(world);
+  assert.is(trace?.state, "in force");
+  assert.equal(trace?.reasons, ["resource_change"]);
+  assert.equal(trace?.changes, { things: 1 });
   assert.equal(
-    life?.pods.map(({ mode, ok }) => ({ mode, ok })),
+    trace?.pods.map(({ mode, ok }) => ({ mode, ok })),
     [
       { mode: "file_only", ok: true },
       { mode: "file_only", ok: true },
     ],
   );
-  const types = world.controller.observation.events(100, life?.id).map(({ type }) => type);
+  const types = world.controller.observation.events(100, trace?.id).map(({ type }) => type);
   assert.equal(types.toReversed().slice(0, 5), [
     "RESOURCES.CHANGED",
     "RECONCILE.TRIGGERED",
@@ -72,7 +72,7 @@ test("a change has one id from the watcher to every pod, and its life says how i
     correlation_id: string;
     validation: { passed: boolean };
   };
-  assert.is(pipeline.correlation_id, life?.id);
+  assert.is(pipeline.correlation_id, trace?.id);
   assert.is(pipeline.validation.passed, true);
   await world.close();
 });
@@ -85,7 +85,7 @@ test("changes that one render answers go on under its id, whichever of them one 
     world.controller.bus.publish({ type: "RECONCILE.TRIGGERED", reason: "resync", coalescible: true });
   }
   await world.advance(1_000);
-  const merged = livesOf(world).find((life) => life.merged > 0);
+  const merged = tracesOf(world).find((trace) => trace.merged > 0);
   assert.ok(merged, "a render answered several triggers");
   const trigger = observation
     .events(1_000, undefined)
@@ -149,7 +149,7 @@ test("no content and no message is told: not of an object, not HAProxy's words",
   assert.match(text, '"reason":"HAProxyValidationFailed"');
   assert.not.match(text, SECRET);
   assert.not.match(text, "[ALERT]");
-  const refused = livesOf(world).find(({ state }) => state === "refused by HAProxy");
+  const refused = tracesOf(world).find(({ state }) => state === "refused by HAProxy");
   assert.is(refused?.passed, false);
   page.leave();
   await world.close();
@@ -259,7 +259,7 @@ test("a render's life is one line of the log, with the id that the events carry"
   const lines = world.lines.filter((line) => line.startsWith("Reconciliation "));
   const last = JSON.parse(lines.at(-1)?.slice("Reconciliation ".length) ?? "{}") as Record<string, unknown>;
   assert.is(last["outcome"], "in force");
-  assert.is(last["correlation_id"], livesOf(world)[0]?.id);
+  assert.is(last["correlation_id"], tracesOf(world)[0]?.id);
   assert.equal(last["modes"], ["file_only"]);
   assert.is(last["pods"], 2);
   await world.close();

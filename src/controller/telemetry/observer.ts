@@ -66,7 +66,7 @@ export class ControllerObserver {
   readonly #log: Log;
   readonly #moment: () => Moment;
   /** Deferred telemetry work, oldest first. */
-  #seen: { readonly at: Moment; readonly look: () => void }[] = [];
+  #seen: { readonly at: Moment; readonly takeChanges: () => void }[] = [];
   /** The time of the event that is being processed. */
   #at: Moment;
 
@@ -84,9 +84,9 @@ export class ControllerObserver {
     });
     this.feed = new LiveFeed({
       history: this.history,
-      lives: this.traces,
+      traces: this.traces,
       wallClock,
-      board: new ActorStates(actors),
+      actorStates: new ActorStates(actors),
       about,
       panels,
     });
@@ -99,34 +99,34 @@ export class ControllerObserver {
       wallClock,
     });
     bus.observe("observation", (event, { source, cause }) => {
-      const look = (): void => {
+      const takeChanges = (): void => {
         const id = this.#correlator.note(event, cause);
         this.history.add(this.#at.wall, event, source, id);
         this.traces.note(event, id);
         this.metrics.note(event);
         this.#commentator.note(event, source, id);
       };
-      if (ON_THE_WAY.has(event.type)) this.#later(look);
-      else this.#atOnce(look);
+      if (ON_THE_WAY.has(event.type)) this.#later(takeChanges);
+      else this.#atOnce(takeChanges);
     });
   }
 
-  #atOnce(look: () => void): void {
+  #atOnce(takeChanges: () => void): void {
     this.#look();
-    this.#runAt(this.#moment(), look);
+    this.#runAt(this.#moment(), takeChanges);
   }
 
-  #runAt(at: Moment, look: () => void): void {
+  #runAt(at: Moment, takeChanges: () => void): void {
     this.#at = at;
     try {
-      look();
+      takeChanges();
     } catch (error) {
       this.#log.error({ event: "telemetry.failed", err: error }, "Failed to record telemetry");
     }
   }
 
-  #later(look: () => void): void {
-    this.#seen.push({ at: this.#moment(), look });
+  #later(takeChanges: () => void): void {
+    this.#seen.push({ at: this.#moment(), takeChanges });
     if (this.#seen.length > 1) return;
     setImmediate(() => {
       setImmediate(() => {
@@ -138,7 +138,7 @@ export class ControllerObserver {
   #look(): void {
     const seen = this.#seen;
     this.#seen = [];
-    for (const { at, look } of seen) this.#runAt(at, look);
+    for (const { at, takeChanges } of seen) this.#runAt(at, takeChanges);
   }
 
   /**

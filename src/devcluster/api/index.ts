@@ -33,7 +33,7 @@ export interface EmbeddedApiOptions {
   readonly random?: () => number;
   readonly log?: (text: string) => void;
   /** Serves the fault injection API at `/faults`; default false. */
-  readonly switchboard?: boolean;
+  readonly faultApi?: boolean;
   /** The number of changes kept per resource for resuming watches; default 10,000. */
   readonly history?: number;
 }
@@ -84,7 +84,7 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
     faults,
     counters,
     log,
-    switchboard: options.switchboard === true,
+    faultApi: options.faultApi === true,
   });
   const sockets = new Set<Socket>();
   server.on("connection", (socket: Socket) => {
@@ -96,7 +96,7 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
     server.listen(port, host);
     await once(server, "listening");
   };
-  const shut = async (): Promise<void> => {
+  const closeServer = async (): Promise<void> => {
     const closed = new Promise<void>((resolve) => server.close(() => resolve()));
     for (const socket of sockets) socket.destroy();
     await closed;
@@ -128,14 +128,14 @@ export async function startEmbeddedApi(options: EmbeddedApiOptions = {}): Promis
     onChange: (listener) =>
       state.database.listen((resource, change) => listener(resource.plural, change.after.object, change.deleted)),
     outage: async (ms) => {
-      await shut();
+      await closeServer();
       await new Promise((resolve) => setTimeout(resolve, ms));
       await listen(port);
     },
     close: async () => {
       closed = true;
       for (const folder of folders) folder.close();
-      await shut();
+      await closeServer();
     },
   };
 }

@@ -57,7 +57,7 @@ export class ManifestsFolder {
 
   /** Applies all files and starts watching the folder. */
   async start(): Promise<void> {
-    this.#watcher = watch(this.#folder, { recursive: true }, (_, file) => this.#soon(file));
+    this.#watcher = watch(this.#folder, { recursive: true }, (_, file) => this.#scheduleReload(file));
     this.#watcher.on("error", (error) => this.#log(`manifests: ${error.message}`));
     await this.#reload();
   }
@@ -67,7 +67,7 @@ export class ManifestsFolder {
     clearTimeout(this.#timer);
   }
 
-  #soon(file: string | null): void {
+  #scheduleReload(file: string | null): void {
     if (file !== null) this.#saved.add(file);
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {

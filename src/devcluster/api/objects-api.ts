@@ -1,10 +1,10 @@
 /** In-process access to the embedded API's objects. It bypasses HTTP and admission webhooks. */
 import { type ApiObject, badRequest, StatusError } from "../../schema/index.ts";
-import { unasked } from "./operations/asking.ts";
+import { runWithoutAdmission } from "./operations/admission-steps.ts";
 import { defaultWriteOptions } from "./operations/context.ts";
 import type { ApiState, WriteOptions } from "./operations/context.ts";
 import { defaultDeleteOptions, remove } from "./operations/delete.ts";
-import { shownObject } from "./operations/encode.ts";
+import { encodedObject } from "./operations/encode.ts";
 import { apply, create, patch, read, update } from "./operations/write.ts";
 import type { View } from "./resources/definition.ts";
 import { mergePatch } from "./patch/merge-patch.ts";
@@ -19,7 +19,7 @@ export interface ObjectName {
   readonly namespace?: string;
 }
 
-interface Given {
+interface InputObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: { readonly name?: string; readonly generateName?: string; readonly namespace?: string };
@@ -36,22 +36,25 @@ export class ObjectsApi {
 
   /** Creates an object, like POST. Do not modify the objects that this class returns: they are shared. */
   create(object: object): ApiObject {
-    const { view, namespace, body } = this.#given(object);
-    return shownObject(view, unasked(create(this.#state, view, namespace, body, this.#options)).stored);
+    const { view, namespace, body } = this.#resolveObject(object);
+    return encodedObject(view, runWithoutAdmission(create(this.#state, view, namespace, body, this.#options)).stored);
   }
 
   /** Server-side apply with force. */
   apply(object: object): ApiObject {
-    const { view, namespace, body, name } = this.#given(object);
-    return shownObject(view, unasked(apply(this.#state, view, namespace, name, body, this.#options)).stored);
+    const { view, namespace, body, name } = this.#resolveObject(object);
+    return encodedObject(
+      view,
+      runWithoutAdmission(apply(this.#state, view, namespace, name, body, this.#options)).stored,
+    );
   }
 
   /** Replaces an object, like PUT. */
   replace(object: object, subresource: "" | "status" = ""): ApiObject {
-    const { view, namespace, body, name } = this.#given(object);
-    return shownObject(
+    const { view, namespace, body, name } = this.#resolveObject(object);
+    return encodedObject(
       view,
-      unasked(update(this.#state, view, namespace, name, body, { ...this.#options, subresource })).stored,
+      runWithoutAdmission(update(this.#state, view, namespace, name, body, { ...this.#options, subresource })).stored,
     );
   }
 
@@ -61,14 +64,14 @@ export class ObjectsApi {
     const options = { ...this.#options, subresource };
     const namespace = this.#namespace(view, target);
     const steps = patch(this.#state, view, namespace, target.name, (object) => mergePatch(object, change), options);
-    return shownObject(view, unasked(steps).stored);
+    return encodedObject(view, runWithoutAdmission(steps).stored);
   }
 
   /** Returns undefined if the object does not exist. */
   get(target: ObjectName): ApiObject | undefined {
     const view = this.#view(target.apiVersion, target.kind);
     try {
-      return shownObject(view, read(this.#state, view, this.#namespace(view, target), target.name));
+      return encodedObject(view, read(this.#state, view, this.#namespace(view, target), target.name));
     } catch (error) {
       if (error instanceof StatusError && error.code === 404) return undefined;
       throw error;
@@ -79,14 +82,14 @@ export class ObjectsApi {
     const view = this.#view(apiVersion, kind);
     const records = this.#state.database.store(view.definition).records();
     const [from, to] = rangeOf(records, view.definition.namespaced ? namespace : undefined);
-    return records.slice(from, to).map((record) => shownObject(view, record));
+    return records.slice(from, to).map((record) => encodedObject(view, record));
   }
 
   /** Deletes an object with background propagation. Returns false if it does not exist. */
   delete(target: ObjectName): boolean {
     const view = this.#view(target.apiVersion, target.kind);
     try {
-      unasked(remove(this.#state, view, this.#namespace(view, target), target.name, defaultDeleteOptions));
+      runWithoutAdmission(remove(this.#state, view, this.#namespace(view, target), target.name, defaultDeleteOptions));
       return true;
     } catch (error) {
       if (error instanceof StatusError && error.code === 404) return false;
@@ -103,8 +106,8 @@ export class ObjectsApi {
     return this.#view(apiVersion, kind).definition.namespaced;
   }
 
-  #given(object: object): { view: View; namespace: string; name: string; body: Given } {
-    const body = object as Given;
+  #resolveObject(object: object): { view: View; namespace: string; name: string; body: InputObject } {
+    const body = object as InputObject;
     const view = this.#view(body.apiVersion, body.kind);
     const namespace = this.#namespace(view, { namespace: body.metadata.namespace });
     return { view, namespace, name: body.metadata.name ?? "", body };

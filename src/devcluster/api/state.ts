@@ -1,13 +1,13 @@
 /** Creates the state of a new API, with the built-in resources and the default namespaces. */
 import { randomUUID } from "node:crypto";
 import { Allocator } from "./operations/allocator.ts";
-import { aftermathOf, followOwners } from "./operations/collector.ts";
-import { unasked } from "./operations/asking.ts";
+import { createDeletionHooks, watchOwners } from "./operations/collector.ts";
+import { runWithoutAdmission } from "./operations/admission-steps.ts";
 import { defaultWriteOptions } from "./operations/context.ts";
 import type { ApiState } from "./operations/context.ts";
 import { create } from "./operations/write.ts";
 import { builtInViews } from "./resources/built-in.ts";
-import { followDefinitions } from "./resources/crd-controller.ts";
+import { watchDefinitions } from "./resources/crd-controller.ts";
 import { definitionView } from "./resources/crd-definition.ts";
 import { Registry } from "./resources/registry.ts";
 import { Database } from "./storage/database.ts";
@@ -26,18 +26,18 @@ export function newState(options: StateOptions): ApiState {
     database: new Database(options.history),
     registry,
     allocator: new Allocator(),
-    aftermath: aftermathOf(() => state),
+    deletionHooks: createDeletionHooks(() => state),
     now: options.now,
     random: options.random,
     uid: randomUUID,
   };
-  followDefinitions(state);
-  followOwners(state);
+  watchDefinitions(state);
+  watchOwners(state);
   const namespaces = registry.find("v1", "namespaces");
   if (namespaces !== undefined) {
     for (const name of ["default", "kube-node-lease", "kube-public", "kube-system"]) {
       const options = { ...defaultWriteOptions, fieldManager: "kube-apiserver" };
-      unasked(create(state, namespaces, "", { metadata: { name } }, options));
+      runWithoutAdmission(create(state, namespaces, "", { metadata: { name } }, options));
     }
   }
   return state;

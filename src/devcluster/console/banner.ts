@@ -75,18 +75,18 @@ function helloObject(route: DemoRoute, namespace: string): { readonly object: ob
 }
 
 /** Suggested commands: send a request, scale, and add a host. They use kubectl if it is installed, otherwise curl. */
-function tries(session: DevSession, route: DemoRoute): string[] {
+function suggestedCommands(session: DevSession, route: DemoRoute): string[] {
   const [pod] = session.pods;
   const { namespace } = session.config;
-  const front = `http://${pod!.spec.address}:${pod!.spec.httpPort}/`;
-  const ask = `  curl -H 'Host: ${route.host}' ${front}`;
-  const hello = `  curl -H 'Host: hello.localhost' ${front}`;
+  const frontendUrl = `http://${pod!.spec.address}:${pod!.spec.httpPort}/`;
+  const curlCommand = `  curl -H 'Host: ${route.host}' ${frontendUrl}`;
+  const hello = `  curl -H 'Host: hello.localhost' ${frontendUrl}`;
   const { object, collection } = helloObject(route, namespace);
   const deployment = { apiVersion: "apps/v1", kind: "Deployment", name: route.service, namespace };
   const ifScalable = (...lines: string[]): string[] => (session.api.objects.get(deployment) === undefined ? [] : lines);
   if (isOnPath("kubectl", session.options.environment["PATH"] ?? "")) {
     return [
-      ask,
+      curlCommand,
       ...ifScalable(`  kubectl scale deployment ${route.service} --replicas=5`),
       route.by === "Ingress"
         ? `  kubectl create ingress hello --rule='hello.localhost/*=${route.service}:${route.port}'; sleep 1`
@@ -96,7 +96,7 @@ function tries(session: DevSession, route: DemoRoute): string[] {
   }
   const { url } = session.api;
   return [
-    ask,
+    curlCommand,
     ...ifScalable(
       `  curl -X PATCH -H 'Content-Type: application/merge-patch+json' -d '{"spec":{"replicas":5}}' \\`,
       `    ${url}/apis/apps/v1/namespaces/${namespace}/deployments/${route.service}/scale`,
@@ -108,13 +108,15 @@ function tries(session: DevSession, route: DemoRoute): string[] {
 }
 
 /** `backend` is empty unless an echo backend responded, because only those report their name. */
-export function describeTraffic(host: string, answers: readonly { pod: string; backend: string }[]): string {
-  const paths = answers.map(({ pod, backend }) => (backend === "" ? `through ${pod}` : `by ${backend} through ${pod}`));
+export function describeTraffic(host: string, responses: readonly { pod: string; backend: string }[]): string {
+  const paths = responses.map(({ pod, backend }) =>
+    backend === "" ? `through ${pod}` : `by ${backend} through ${pod}`,
+  );
   return `live traffic: ${host} is served ${paths.join(", ")}`;
 }
 
 /** The lines of the banner. */
-export function introduction(session: DevSession): string[] {
+export function bannerLines(session: DevSession): string[] {
   const { name, namespace } = session.config;
   const route = demoRoute(session);
   return [
@@ -123,16 +125,16 @@ export function introduction(session: DevSession): string[] {
     `Kubernetes API: ${session.api.url}, kubeconfig ${session.kubeconfigPath}`,
     `serving HAProxyTemplateConfig ${namespace}/${name}; manifests in ${session.options.manifests}`,
     ...session.controllers.flatMap(({ name, livePage, metricsUrl, debugUrl }) => {
-      const whose = session.controllers.length > 1 ? ` of ${name}` : "";
+      const ownerSuffix = session.controllers.length > 1 ? ` of ${name}` : "";
       return [
-        `live page${whose}: ${livePage}`,
-        `metrics${whose}: ${metricsUrl}; debug variables: ${debugUrl}/debug/vars`,
+        `live page${ownerSuffix}: ${livePage}`,
+        `metrics${ownerSuffix}: ${metricsUrl}; debug variables: ${debugUrl}/debug/vars`,
       ];
     }),
     "",
     "Try, in another terminal:",
     `  export KUBECONFIG=${session.kubeconfigPath}`,
-    ...(route === undefined ? [] : tries(session, route)),
+    ...(route === undefined ? [] : suggestedCommands(session, route)),
     "",
   ];
 }

@@ -10,14 +10,14 @@ const PROBLEM = /^\S.*?:(\d+):\d+: /;
 const ORIGIN = /^ *in (\S+) (?:(\S+)\/)?(\S+) (spec\.\S.*)$/;
 
 /** Appends `(FILE:LINE)` to each origin line whose object is defined in one of the folder's files. */
-export function withPlaces(message: string, folder: string): string {
+export function addSourceLocations(message: string, folder: string): string {
   let objects: readonly LoadedObject[] | undefined;
   let line = 1;
   return message
     .split("\n")
     .map((text) => {
-      const began = PROBLEM.exec(text);
-      if (began !== null) line = Number(began[1]);
+      const match = PROBLEM.exec(text);
+      if (match !== null) line = Number(match[1]);
       const origin = ORIGIN.exec(text);
       if (origin === null) return text;
       objects ??= loadFiles([folder], { recursive: true }).objects;

@@ -7,20 +7,20 @@ import { RolloutTracker, type CompletedRollout } from "./rollout-tracker.ts";
 import type { DevListener } from "../session.ts";
 
 /** Receives each output line, as text and as fields for JSON output. */
-export interface Outlet {
+export interface OutputSink {
   line(text: string, fields: Readonly<Record<string, unknown>>): void;
 }
 
 export interface ConsoleReporterOptions {
   readonly pods: number;
   readonly controllers: number;
-  readonly outlet: Outlet;
+  readonly sink: OutputSink;
   /** A monotonic clock in milliseconds. */
   readonly now: () => number;
   /** Also prints the output of every container. */
   readonly verbose: boolean;
   /** Adds manifest file positions to a message. */
-  readonly placed?: (message: string) => string;
+  readonly addLocations?: (message: string) => string;
 }
 
 const KEPT_LINES = 20;
@@ -29,7 +29,7 @@ const BIND_HINT =
   '\n  hint: all pods share this machine; give each its own address with bind "${HAPTIC_BIND_ADDRESS-*}:PORT"';
 
 /** The summary lines that HAProxy prints after the actual errors of a rejected configuration. */
-const CLOSING_REMARK = /Error\(s\) found in configuration file|Fatal errors found in configuration\./;
+const SUMMARY_LINE = /Error\(s\) found in configuration file|Fatal errors found in configuration\./;
 
 /**
  * The prefix that an HAProxy pod's agent uses when it repeats HAProxy's earlier error instead of trying the same files
@@ -68,13 +68,13 @@ export class ConsoleReporter implements DevListener {
   readonly #options: ConsoleReporterOptions;
   readonly #tracker: RolloutTracker;
   readonly #tails = new Map<string, string[]>();
-  #hushed = false;
+  #muted = false;
   #serves = false;
   /** The controllers that currently report each fault or warning. */
   readonly #faults = new Map<string, Set<string>>();
   /** The faults that were printed and are not yet resolved, by object and reason. */
-  readonly #standing = new Set<string>();
-  readonly #followers = new Set<(reached: CompletedRollout) => void>();
+  readonly #activeFaults = new Set<string>();
+  readonly #listeners = new Set<(rollout: CompletedRollout) => void>();
 
   constructor(options: ConsoleReporterOptions) {
     this.#options = options;
@@ -82,13 +82,13 @@ export class ConsoleReporter implements DevListener {
   }
 
   say(line: string): void {
-    this.#options.outlet.line(line, { type: "note" });
+    this.#options.sink.line(line, { type: "note" });
   }
 
-  /** Calls `follower` for each completed rollout. Returns a function that unsubscribes. */
-  onInForce(follower: (reached: CompletedRollout) => void): () => void {
-    this.#followers.add(follower);
-    return () => this.#followers.delete(follower);
+  /** Calls `listener` for each completed rollout. Returns a function that unsubscribes. */
+  onDeployed(listener: (rollout: CompletedRollout) => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
   }
 
   changed(object: string): void {
@@ -100,17 +100,17 @@ export class ConsoleReporter implements DevListener {
   output(source: string, line: string): void {
     const tail = this.#tails.get(source) ?? [];
     this.#tails.set(source, [...tail, line].slice(-KEPT_LINES));
-    if (this.#options.verbose) this.#options.outlet.line(`${source}: ${line}`, { type: "output", source });
-    if (this.#hushed) return;
+    if (this.#options.verbose) this.#options.sink.line(`${source}: ${line}`, { type: "output", source });
+    if (this.#muted) return;
     const entry = parse(line);
-    if (entry !== undefined && source.startsWith("controller")) this.#controllerSaid(source, entry);
-    else if (!this.#options.verbose && /\[ALERT\]/.test(line) && !CLOSING_REMARK.test(line))
+    if (entry !== undefined && source.startsWith("controller")) this.#handleControllerLog(source, entry);
+    else if (!this.#options.verbose && /\[ALERT\]/.test(line) && !SUMMARY_LINE.test(line))
       this.say(`${source}: ${line}${line.includes("Address already in use") ? BIND_HINT : ""}`);
   }
 
   /** Stops reporting container output and exits, because shutdown has begun. */
-  hush(): void {
-    this.#hushed = true;
+  mute(): void {
+    this.#muted = true;
   }
 
   /** The last lines of a source's output, for error reports. */
@@ -122,69 +122,70 @@ export class ConsoleReporter implements DevListener {
     return [...this.#tails.keys()];
   }
 
-  controllerEnded(controller: string, how: string): void {
-    if (this.#hushed) return;
+  controllerEnded(controller: string, exitReason: string): void {
+    if (this.#muted) return;
     for (const sources of this.#faults.values()) sources.delete(controller);
-    this.#options.outlet.line(`${controller} exited (${how}); restarting`, {
+    this.#options.sink.line(`${controller} exited (${exitReason}); restarting`, {
       type: "controllerEnded",
       controller,
-      how,
+      how: exitReason,
     });
   }
 
   /**
    * Deduplicates faults across controllers: a fault is reported when the first raises it and when the last resolves it.
    */
-  #isNews(source: string, key: string, begins: boolean): boolean {
+  #shouldReport(source: string, key: string, isRaised: boolean): boolean {
     const sources = this.#faults.get(key) ?? new Set();
     this.#faults.set(key, sources);
-    if (!begins) return sources.delete(source) && sources.size === 0;
-    const news = sources.size === 0 || sources.has(source);
+    if (!isRaised) return sources.delete(source) && sources.size === 0;
+    const isNew = sources.size === 0 || sources.has(source);
     sources.add(source);
-    return news;
+    return isNew;
   }
 
-  #tell(reached: CompletedRollout | undefined): void {
-    if (reached === undefined) return;
+  #reportRollout(rollout: CompletedRollout | undefined): void {
+    if (rollout === undefined) return;
     // Skip the first rollout, which the "live traffic" message already reports.
-    if (this.#serves) this.#options.outlet.line(sentence(reached), { type: "inForce", ...reached });
+    if (this.#serves) this.#options.sink.line(formatRollout(rollout), { type: "inForce", ...rollout });
     this.#serves = true;
-    for (const follower of this.#followers) follower(reached);
+    for (const listener of this.#listeners) listener(rollout);
   }
 
-  #controllerSaid(source: string, entry: LogLine): void {
-    const { outlet, now, controllers } = this.#options;
+  #handleControllerLog(source: string, entry: LogLine): void {
+    const { sink, now, controllers } = this.#options;
     const { event, msg, object = "", field = "", reason = "", message = "", pod = "", plan = "", mode = "" } = entry;
     if (event?.startsWith("pod.") === true) for (const each of entry.reasons ?? []) this.reloadReasons.add(each);
     if (event === "pod.applied") {
-      this.#tell(this.#tracker.applied({ pod, plan, mode }, now()));
+      this.#reportRollout(this.#tracker.applied({ pod, plan, mode }, now()));
     } else if (event === "config.accepted") {
-      this.#tell(this.#tracker.configurationAccepted(plan, now()));
+      this.#reportRollout(this.#tracker.configurationAccepted(plan, now()));
     } else if (event === "leader.elected" && controllers > 1) {
-      outlet.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
+      sink.line(`${source} leads, epoch ${entry.epoch}`, { type: "leads", controller: source, epoch: entry.epoch });
     } else if (event === "fault.raised") {
-      if (isConfiguration(object)) this.#tracker.configurationRefused();
-      const isTold = this.#standing.has(`${object} ${reason}`);
-      if (!this.#isNews(source, `${object} ${reason} ${message}`, true) || (isTold && REPEATED.test(message))) return;
-      this.#standing.add(`${object} ${reason}`);
-      const told = this.#options.placed?.(message) ?? message;
-      outlet.line(`fault: ${object}: ${reason}: ${told}`, { type: "fault", object, reason, message: told });
+      if (isConfiguration(object)) this.#tracker.configurationRejected();
+      const isReported = this.#activeFaults.has(`${object} ${reason}`);
+      if (!this.#shouldReport(source, `${object} ${reason} ${message}`, true) || (isReported && REPEATED.test(message)))
+        return;
+      this.#activeFaults.add(`${object} ${reason}`);
+      const located = this.#options.addLocations?.(message) ?? message;
+      sink.line(`fault: ${object}: ${reason}: ${located}`, { type: "fault", object, reason, message: located });
     } else if (event === "fault.resolved") {
       if (
         ![...this.#faults.keys()]
           .filter((key) => key.startsWith(`${object} ${reason} `))
-          .some((key) => this.#isNews(source, key, false))
+          .some((key) => this.#shouldReport(source, key, false))
       )
         return;
-      this.#standing.delete(`${object} ${reason}`);
-      outlet.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
+      this.#activeFaults.delete(`${object} ${reason}`);
+      sink.line(`resolved: ${object}: ${reason}`, { type: "mended", object, reason });
     } else if (event === "config.warning") {
-      if (!this.#isNews(source, `warning ${object} ${field} ${message}`, true)) return;
-      outlet.line(`warning: ${object} ${field}: ${message}`, { type: "warning", object, field, message });
+      if (!this.#shouldReport(source, `warning ${object} ${field} ${message}`, true)) return;
+      sink.line(`warning: ${object} ${field}: ${message}`, { type: "warning", object, field, message });
     } else if (entry.event === "inspector.connected" || entry.event === "inspector.unreachable") {
       this.say(`${entry.msg} (${entry.relay})`);
     } else if ((entry.level ?? 0) >= 50 && !this.#options.verbose) {
-      outlet.line(`${source}: ${msg ?? ""} ${message}`.trimEnd(), { type: "error", message: msg });
+      sink.line(`${source}: ${msg ?? ""} ${message}`.trimEnd(), { type: "error", message: msg });
     }
   }
 }
@@ -195,7 +196,7 @@ export class ConsoleReporter implements DevListener {
 const isConfiguration = (object: string): boolean => /^HAProxyTemplate(Config|Library) /.test(object);
 
 /** Formats a rollout: `EndpointSlice default/web-dev: deployed on 2 pods after 8 ms, no reload`. */
-export function sentence({ objects, pods, tookMs, mode }: CompletedRollout): string {
+export function formatRollout({ objects, pods, tookMs, mode }: CompletedRollout): string {
   const [first = "", second, ...more] = objects;
   const what =
     more.length > 0

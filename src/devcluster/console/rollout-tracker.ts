@@ -30,12 +30,12 @@ interface Change {
 const FORGET_MS = 2_000;
 
 /** After this long, an awaited plan is assumed to have been superseded by a newer one. */
-const OVERTAKEN_MS = 1_000;
+const SUPERSEDED_MS = 1_000;
 
 export class RolloutTracker {
   readonly #pods: number;
   #changes: Change[] = [];
-  #unjudged: Change[] = [];
+  #unvalidated: Change[] = [];
   #accepted: { readonly plan: string; readonly at: number; readonly changes: readonly Change[] } | undefined;
   #plan = "";
   #startedWith: readonly Change[] = [];
@@ -53,7 +53,7 @@ export class RolloutTracker {
 
   /** Records a configuration change. Plans do not include it until the controller accepts it. */
   configurationChanged(object: string, at: number): void {
-    this.#unjudged.push({ object, at });
+    this.#unvalidated.push({ object, at });
   }
 
   /**
@@ -61,8 +61,8 @@ export class RolloutTracker {
    * current plan, the rollout is complete at once, because nothing will be applied.
    */
   configurationAccepted(plan: string, at: number): CompletedRollout | undefined {
-    const changes = [...(this.#accepted?.changes ?? []), ...this.#unjudged];
-    this.#unjudged = [];
+    const changes = [...(this.#accepted?.changes ?? []), ...this.#unvalidated];
+    this.#unvalidated = [];
     this.#accepted = undefined;
     if (plan !== this.#plan) {
       this.#accepted = { plan, at, changes };
@@ -72,14 +72,14 @@ export class RolloutTracker {
     return this.#settled(["noop"], at);
   }
 
-  configurationRefused(): void {
-    this.#unjudged = [];
+  configurationRejected(): void {
+    this.#unvalidated = [];
   }
 
   /** The configuration changes that `plan` deploys, if it is the awaited plan or one that superseded it. */
   #acceptedBy(plan: string, at: number): readonly Change[] {
     const accepted = this.#accepted;
-    if (accepted === undefined || (plan !== accepted.plan && at - accepted.at < OVERTAKEN_MS)) return [];
+    if (accepted === undefined || (plan !== accepted.plan && at - accepted.at < SUPERSEDED_MS)) return [];
     this.#accepted = undefined;
     return accepted.changes;
   }

@@ -115,8 +115,8 @@ export function writeIdentity(folder: string, identity: Identity, authority: Aut
 
 /** Creates or replaces a symlink atomically. */
 function linkOver(folder: string, target: string, name: string): void {
-  const beside = join(folder, `..${name}_tmp`);
-  rmSync(beside, { force: true });
-  symlinkSync(target, beside);
-  renameSync(beside, join(folder, name));
+  const temporary = join(folder, `..${name}_tmp`);
+  rmSync(temporary, { force: true });
+  symlinkSync(target, temporary);
+  renameSync(temporary, join(folder, name));
 }

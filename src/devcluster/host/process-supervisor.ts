@@ -100,9 +100,9 @@ export class ProcessSupervisor {
       end: async (graceMs) => {
         if (pid === undefined) return;
         signalGroup(pid, "SIGTERM");
-        const insist = setTimeout(() => signalGroup(pid, "SIGKILL"), graceMs);
+        const killTimer = setTimeout(() => signalGroup(pid, "SIGKILL"), graceMs);
         await ended;
-        clearTimeout(insist);
+        clearTimeout(killTimer);
       },
     };
     this.#running.add(running);

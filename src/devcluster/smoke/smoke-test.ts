@@ -7,10 +7,10 @@ import { DevClusterError } from "../../common/errors.ts";
 import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";
-import { type Answer, type LoadGenerator, type LaneReport, startLane, sumOf } from "./load/index.ts";
+import { type LoadResponse, type LoadGenerator, type LaneReport, startLane, sumOf } from "./load/index.ts";
 import { NEW_HOST, newWorkload, type Scenario, selectScenario } from "./scenarios.ts";
 
-export interface Proof {
+export interface SmokeTestResult {
   readonly ok: boolean;
   /** The HAProxy version. */
   readonly haproxy: string;
@@ -28,7 +28,7 @@ export interface Proof {
   readonly problems?: readonly string[];
 }
 
-const LEAST_REQUESTS = 1_000;
+const MIN_REQUESTS = 1_000;
 /** The number of requests before the first change, so that the clients have their connections open. */
 const FIRST_REQUESTS = 200;
 /**
@@ -48,10 +48,10 @@ interface EndpointSliceShape {
   }[];
 }
 
-async function within<T>(what: string, look: () => T | undefined | Promise<T | undefined>): Promise<T> {
+async function waitUntil<T>(what: string, poll: () => T | undefined | Promise<T | undefined>): Promise<T> {
   const end = performance.now() + STEP_LIMIT_MS;
   for (;;) {
-    const seen = await look();
+    const seen = await poll();
     if (seen !== undefined) return seen;
     if (performance.now() > end)
       throw new DevClusterError(`timed out after ${STEP_LIMIT_MS / 1_000} s waiting for ${what}`);
@@ -60,11 +60,11 @@ async function within<T>(what: string, look: () => T | undefined | Promise<T | u
 }
 
 async function requestsMade(lanes: readonly LoadGenerator[], count: number): Promise<void> {
-  await within(`${count} requests`, () => sumOf(lanes.map((lane) => lane.report())).requests >= count || undefined);
+  await waitUntil(`${count} requests`, () => sumOf(lanes.map((lane) => lane.report())).requests >= count || undefined);
 }
 
 /** Runs the smoke test on a live cluster. Test failures are returned in `problems`, not thrown. */
-export async function proveOnce(cluster: DevCluster, startMs: number): Promise<Proof> {
+export async function runSmokeTest(cluster: DevCluster, startMs: number): Promise<SmokeTestResult> {
   const { session } = cluster;
   const scenario = selectScenario(cluster);
   const problems: string[] = [];
@@ -73,23 +73,23 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   let reloads = -1;
   const lanes: LoadGenerator[] = [];
   try {
-    await Promise.all(session.pods.map(({ spec }) => firstAnswer(spec, scenario.host)));
+    await Promise.all(session.pods.map(({ spec }) => firstResponse(spec, scenario.host)));
     // Each pod loads its first configuration with a reload, and may serve it before the controller has counted that
     // reload.
-    const before = await within("the first deployment", async () => {
+    const before = await waitUntil("the first deployment", async () => {
       const { deployments, reloads: count } = await countersOf(session);
       return deployments > 0 && count >= session.pods.length ? count : undefined;
     });
-    cluster.narrator.reloadReasons.clear();
+    cluster.reporter.reloadReasons.clear();
     // Watches are ordered: once the scale-up is served, the controller also knows this earlier EndpointSlice.
     await createWorkload(session);
-    const seen = new FirstAnswers();
+    const seen = new FirstResponses();
     for (const { spec } of session.pods) lanes.push(...startTraffic(spec.name, spec.address, scenario, seen));
     await requestsMade(lanes, FIRST_REQUESTS);
     inForceMs.endpoint = await scaleUp(cluster, scenario, seen);
     scale(cluster, scenario, 1);
     inForceMs.host = await addHost(cluster, scenario, reports);
-    await requestsMade(lanes, LEAST_REQUESTS);
+    await requestsMade(lanes, MIN_REQUESTS);
     reloads = (await countersOf(session)).reloads - before;
   } catch (error) {
     problems.push(error instanceof Error ? error.message : String(error));
@@ -98,7 +98,7 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
   const { requests, failed, failures } = sumOf(reports);
   if (failed > 0) problems.push(`${failed} of ${requests} requests failed: ${failures.slice(0, 5).join("; ")}`);
   const mayReload = /^3\.[0-3]\./.test(session.haproxy.version);
-  if (reloads > 0 && !mayReload) problems.push(`${reloads} reloads: ${[...cluster.narrator.reloadReasons].join("; ")}`);
+  if (reloads > 0 && !mayReload) problems.push(`${reloads} reloads: ${[...cluster.reporter.reloadReasons].join("; ")}`);
   return {
     ok: problems.length === 0,
     haproxy: session.haproxy.version,
@@ -112,12 +112,12 @@ export async function proveOnce(cluster: DevCluster, startMs: number): Promise<P
 }
 
 /** Records when each HAProxy pod first returned a response from each backend. */
-class FirstAnswers {
+class FirstResponses {
   readonly #at = new Map<string, number>();
 
-  note(pod: string, answer: Answer): void {
-    const key = `${pod} ${answer.headers["x-served-by"] ?? ""}`;
-    if (!this.#at.has(key)) this.#at.set(key, answer.endedAt);
+  note(pod: string, response: LoadResponse): void {
+    const key = `${pod} ${response.headers["x-served-by"] ?? ""}`;
+    if (!this.#at.has(key)) this.#at.set(key, response.endedAt);
   }
 
   of(pod: string, backend: string): number | undefined {
@@ -125,13 +125,13 @@ class FirstAnswers {
   }
 }
 
-function startTraffic(pod: string, address: string, { host, tls }: Scenario, seen: FirstAnswers): LoadGenerator[] {
+function startTraffic(pod: string, address: string, { host, tls }: Scenario, seen: FirstResponses): LoadGenerator[] {
   const common = {
     host,
     path: "/",
     workers: 2,
     pauseMs: PAUSE_MS,
-    onAnswer: (answer: Answer) => seen.note(pod, answer),
+    onResponse: (response: LoadResponse) => seen.note(pod, response),
   };
   const http = { address, port: HTTP_PORT };
   const kept = { ...common, target: http, protocol: "http/1.1", connection: "keep-alive", method: "GET" } as const;
@@ -150,11 +150,11 @@ function startTraffic(pod: string, address: string, { host, tls }: Scenario, see
 /**
  * Waits until a pod serves a host, because endpoints arrive shortly after the pod is ready. Returns the backend's name.
  */
-export async function firstAnswer(
+export async function firstResponse(
   { address, httpPort }: Pick<PodSpec, "address" | "httpPort">,
   host: string,
 ): Promise<string> {
-  return within(`a response from ${host} through ${address}`, async () => {
+  return waitUntil(`a response from ${host} through ${address}`, async () => {
     let servedBy: string | undefined;
     const lane = startLane({
       name: "first",
@@ -166,7 +166,7 @@ export async function firstAnswer(
       path: "/",
       workers: 1,
       limit: 1,
-      onAnswer: ({ status, headers }) => {
+      onResponse: ({ status, headers }) => {
         if (status === 200) servedBy = headers["x-served-by"] ?? "";
       },
     });
@@ -180,7 +180,7 @@ function scale({ session }: DevCluster, { deployment }: Scenario, replicas: numb
 }
 
 /** Doubles the demo's pods. Returns the longest time from storing a new endpoint to its first response. */
-async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswers): Promise<number> {
+async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstResponses): Promise<number> {
   const { session } = cluster;
   const owner = `default/${scenario.deployment}`;
   const old = new Set(session.workloads.serving(owner));
@@ -193,8 +193,8 @@ async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswe
     }
   });
   scale(cluster, scenario, old.size * 2);
-  await within("the new pods' endpoints", () => (storedAt.size === old.size ? true : undefined));
-  const took = await within("a response from each new pod through each HAProxy", () => {
+  await waitUntil("the new pods' endpoints", () => (storedAt.size === old.size ? true : undefined));
+  const durationsMs = await waitUntil("a response from each new pod through each HAProxy", () => {
     const times = session.pods.flatMap(({ spec }) =>
       [...storedAt].map(([name, at]) => {
         const answered = seen.of(spec.name, name);
@@ -203,12 +203,12 @@ async function scaleUp(cluster: DevCluster, scenario: Scenario, seen: FirstAnswe
     );
     return times.every((time) => time !== undefined) ? times : undefined;
   });
-  return rounded(Math.max(...took));
+  return rounded(Math.max(...durationsMs));
 }
 
 async function createWorkload(session: DevSession): Promise<void> {
   for (const object of newWorkload) session.api.objects.create(object);
-  await within("the new workload's endpoint", () => {
+  await waitUntil("the new workload's endpoint", () => {
     const slice = session.api.objects.get({
       apiVersion: "discovery.k8s.io/v1",
       kind: "EndpointSlice",
@@ -234,18 +234,18 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
       pauseMs: 5,
       // 404 is expected until the host is deployed.
       expect: [200, 404],
-      onAnswer: ({ status, endedAt }) => {
+      onResponse: ({ status, endedAt }) => {
         if (status === 200 && !first.has(spec.name)) first.set(spec.name, endedAt);
       },
     }),
   );
   try {
-    await within("a response for the new host before it is added", () =>
+    await waitUntil("a response for the new host before it is added", () =>
       lanes.every((lane) => lane.report().requests > 0) ? true : undefined,
     );
     const storedAt = performance.now();
     session.api.objects.create(scenario.newHost);
-    await within("a response from the new host through each HAProxy", () =>
+    await waitUntil("a response from the new host through each HAProxy", () =>
       first.size === session.pods.length ? true : undefined,
     );
     return rounded(Math.max(...[...first.values()].map((at) => at - storedAt)));
@@ -257,8 +257,8 @@ async function addHost({ session }: DevCluster, scenario: Scenario, reports: Lan
 /** Sums the counters of all controllers. Only a leader increments them. */
 async function countersOf(session: DevSession): Promise<{ readonly reloads: number; readonly deployments: number }> {
   const counters = session.controllers.map(async ({ debugUrl }) => {
-    const answer = await fetch(`${debugUrl}/debug/vars/counters`, { signal: AbortSignal.timeout(5_000) });
-    return (await answer.json()) as { reloads: number; deployments: number };
+    const response = await fetch(`${debugUrl}/debug/vars/counters`, { signal: AbortSignal.timeout(5_000) });
+    return (await response.json()) as { reloads: number; deployments: number };
   });
   const sums = { reloads: 0, deployments: 0 };
   for (const { reloads, deployments } of await Promise.all(counters)) {

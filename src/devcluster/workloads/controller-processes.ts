@@ -16,8 +16,8 @@ const GRACE_MS = 5_000;
 /** Much shorter than in a cluster, so that failover is quick to see after killing the leader. */
 const LEASE_TIMES = "8s,5s,1s";
 
-export interface ControllerSurroundings {
-  readonly keeper: ProcessSupervisor;
+export interface ControllerEnvironment {
+  readonly supervisor: ProcessSupervisor;
   readonly folder: string;
   readonly kubeconfig: string;
   readonly haproxy: string;
@@ -35,14 +35,14 @@ export class DevController {
   /** The container's name, such as `controller-2`. */
   readonly name: string;
   readonly #index: number;
-  readonly #around: () => ControllerSurroundings;
+  readonly #environment: () => ControllerEnvironment;
   #process: RunningProcess | undefined;
 
   /** `index` counts from 0. */
-  constructor(name: string, index: number, around: () => ControllerSurroundings) {
+  constructor(name: string, index: number, environment: () => ControllerEnvironment) {
     this.name = name;
     this.#index = index;
-    this.#around = around;
+    this.#environment = environment;
   }
 
   /** The identity that holds the Lease while this controller leads. */
@@ -51,13 +51,13 @@ export class DevController {
   }
   /** `http://ADDRESS:PORT` of its debug endpoint. */
   get debugUrl(): string {
-    return `http://${this.#around().host}:${DEBUG_PORT + 2 * this.#index}`;
+    return `http://${this.#environment().host}:${DEBUG_PORT + 2 * this.#index}`;
   }
   get livePage(): string {
     return `${this.debugUrl}/live/`;
   }
   get metricsUrl(): string {
-    return `http://${this.#around().host}:${METRICS_PORT + 2 * this.#index}/metrics`;
+    return `http://${this.#environment().host}:${METRICS_PORT + 2 * this.#index}/metrics`;
   }
   /** The process ID, or undefined if it is not running. */
   get pid(): number | undefined {
@@ -66,7 +66,8 @@ export class DevController {
 
   /** Runs the controller until it exits, and resolves with its exit status. */
   run(): Promise<string> {
-    const { keeper, folder, kubeconfig, haproxy, host, config, webhook, inspectorUrl, onLine } = this.#around();
+    const { supervisor, folder, kubeconfig, haproxy, host, config, webhook, inspectorUrl, onLine } =
+      this.#environment();
     const [command, ...args] = hapticCommand([
       "run",
       `--crd-name=${config.name}`,
@@ -84,7 +85,7 @@ export class DevController {
       ...(inspectorUrl === undefined ? [] : [`--inspect=${inspectorUrl}`]),
       `--lease-times=${LEASE_TIMES}`,
     ]);
-    this.#process = keeper.start({
+    this.#process = supervisor.start({
       command,
       args,
       channel: true,
@@ -106,17 +107,17 @@ export class DevController {
 
   async probe(): Promise<boolean> {
     try {
-      const answer = await fetch(`${this.debugUrl}/readyz`, { signal: AbortSignal.timeout(1_000) });
-      await answer.arrayBuffer();
-      this.#setReady(answer.ok);
-      return answer.ok;
+      const response = await fetch(`${this.debugUrl}/readyz`, { signal: AbortSignal.timeout(1_000) });
+      await response.arrayBuffer();
+      this.#setReady(response.ok);
+      return response.ok;
     } catch {
       return false;
     }
   }
 
   #setReady(isReady: boolean): void {
-    const { host, webhook } = this.#around();
+    const { host, webhook } = this.#environment();
     webhook?.setReady(`https://${host}:${WEBHOOK_PORT + this.#index}/validate`, isReady);
   }
 }

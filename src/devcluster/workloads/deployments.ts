@@ -64,7 +64,7 @@ export class Workloads {
   readonly #podObjects: ObjectCache;
   #pods: RunningPod[] = [];
   /** Terminating pods whose endpoints are not yet marked as terminating. */
-  readonly #leaving: RunningPod[] = [];
+  readonly #terminating: RunningPod[] = [];
   #serial = 0;
   #closed = false;
   /** The last content written for each object, to skip identical writes. */
@@ -86,7 +86,7 @@ export class Workloads {
     subscription.add(
       this.#podObjects.follow((type, object) => {
         if (type === undefined || object === undefined) return;
-        if (type === "DELETED" || object.metadata["deletionTimestamp"] !== undefined) this.#takeAway(object);
+        if (type === "DELETED" || object.metadata["deletionTimestamp"] !== undefined) this.#terminateDeleted(object);
       }),
     );
     return subscription;
@@ -108,12 +108,12 @@ export class Workloads {
     for (const deployment of this.#deployments.values()) await this.#scale(deployment);
     for (const pod of this.#pods) if (!this.#deployments.has(pod.owner)) this.#terminate(pod);
     await this.#publishEndpoints();
-    this.#endLeaving();
+    this.#deleteTerminating();
     for (const deployment of this.#deployments.values()) await this.#publishStatus(deployment);
   }
 
   /** Terminates the backend of a deleted Pod. The next reconcile starts a replacement. */
-  #takeAway(object: KubeObject): void {
+  #terminateDeleted(object: KubeObject): void {
     const pod = this.#pods.find((one) => one.uid === object.metadata.uid);
     if (pod === undefined || pod.terminating) return;
     this.#terminate(pod);
@@ -197,11 +197,11 @@ export class Workloads {
   #terminate(pod: RunningPod): void {
     if (pod.terminating) return;
     pod.terminating = true;
-    this.#leaving.push(pod);
+    this.#terminating.push(pod);
   }
 
-  #endLeaving(): void {
-    for (const pod of this.#leaving.splice(0)) {
+  #deleteTerminating(): void {
+    for (const pod of this.#terminating.splice(0)) {
       // Deletion can fail only if the Pod is already gone or the API is closing.
       this.#end(pod).catch(() => undefined);
     }

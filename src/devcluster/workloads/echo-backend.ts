@@ -45,9 +45,9 @@ export async function startSample(options: SampleOptions): Promise<EchoBackend> 
     // `new URL` would normalize the path, and throws on "//".
     const [path, query = ""] = (request.url ?? "/").split(/\?(.*)/);
     const parameters = new URLSearchParams(query);
-    const answer = (): void => {
+    const respond = (): void => {
       answered += 1;
-      const said = {
+      const body = {
         pod: options.name,
         address: options.address,
         host: request.headers.host ?? "",
@@ -62,11 +62,11 @@ export async function startSample(options: SampleOptions): Promise<EchoBackend> 
         "content-type": "application/json",
         "x-served-by": options.name,
       });
-      response.end(`${JSON.stringify(said)}\n`);
+      response.end(`${JSON.stringify(body)}\n`);
     };
     const delay = Math.min(Number(parameters.get("delay") ?? 0), MAX_DELAY_MS);
-    if (delay > 0) setTimeout(answer, delay);
-    else answer();
+    if (delay > 0) setTimeout(respond, delay);
+    else respond();
   };
   const servers = options.ports.map(() => {
     const server = createServer((request, response) => {

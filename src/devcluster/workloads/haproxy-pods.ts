@@ -46,7 +46,7 @@ export interface PodSpec {
 }
 
 export interface PodDeps {
-  readonly keeper: ProcessSupervisor;
+  readonly supervisor: ProcessSupervisor;
   readonly client: KubeClient;
   readonly node: string;
   readonly now: () => Date;
@@ -80,7 +80,7 @@ export class DevPod {
   async run(container: ContainerName): Promise<string> {
     mkdirSync(this.baseDir, { recursive: true });
     const [command, ...args] = container === "agent" ? this.#agentCommand() : this.#haproxyCommand();
-    const running = this.#deps.keeper.start({
+    const running = this.#deps.supervisor.start({
       command,
       args,
       channel: container === "agent",
@@ -96,9 +96,9 @@ export class DevPod {
       onLine: (line) => this.#deps.onLine(this.spec.name, container, line),
     });
     this.#processes.set(container, { running, startedAt: this.#timestamp() });
-    const how = await running.ended;
+    const exitReason = await running.ended;
     this.#processes.delete(container);
-    return how;
+    return exitReason;
   }
 
   async terminate(container: ContainerName): Promise<void> {
@@ -212,7 +212,7 @@ export class DevPod {
 
   #agentReady(): Promise<boolean> {
     return new Promise((done) => {
-      const ask = request({
+      const probe = request({
         host: this.spec.address,
         port: AGENT_PORT,
         path: "/readyz",
@@ -221,13 +221,13 @@ export class DevPod {
         agent: false,
         timeout: 1_000,
       });
-      ask.on("response", (response) => {
+      probe.on("response", (response) => {
         response.resume();
         done(response.statusCode === 200);
       });
-      ask.on("timeout", () => ask.destroy(new Error("timeout")));
-      ask.on("error", () => done(false));
-      ask.end();
+      probe.on("timeout", () => probe.destroy(new Error("timeout")));
+      probe.on("error", () => done(false));
+      probe.end();
     });
   }
 
@@ -253,6 +253,6 @@ export class DevPod {
 }
 
 /** The exit code for the Pod's status. Death by any signal is reported as 137. */
-function exitCodeOf(how: string): number {
-  return Number(/exit code (\d+)/.exec(how)?.[1] ?? 137);
+function exitCodeOf(exitReason: string): number {
+  return Number(/exit code (\d+)/.exec(exitReason)?.[1] ?? 137);
 }

@@ -37,7 +37,7 @@ interface ObservedState {
   heard: string[];
 }
 
-const HEARD = 12;
+const MAX_RECENT_EVENTS = 12;
 /** Maximum number of states, and of transitions, that one update reports for an actor. */
 const MARKS = 64;
 
@@ -81,7 +81,7 @@ function edgesOf({ root }: Machine): ReadonlyMap<AnyTransitionDefinition, string
 export class ActorStates {
   readonly #source: ActorSource;
   readonly #systems = new Map<System, { unsubscribe(): void }>();
-  readonly #sights = new Map<AnyActorRef, ObservedState>();
+  readonly #observed = new Map<AnyActorRef, ObservedState>();
   readonly #changed = new Set<AnyActorRef>();
   readonly #edges = new WeakMap<Machine, ReadonlyMap<AnyTransitionDefinition, string>>();
   #listener: ((event: InspectionEvent) => void) | undefined;
@@ -96,61 +96,61 @@ export class ActorStates {
   /** Starts inspecting. `listener` also receives every inspection event. */
   open(listener?: (event: InspectionEvent) => void): void {
     this.#listener = listener;
-    this.#meet();
+    this.#syncActors();
   }
 
   /** Stops inspecting and clears all state. */
   close(): void {
     for (const subscription of this.#systems.values()) subscription.unsubscribe();
     this.#systems.clear();
-    this.#sights.clear();
+    this.#observed.clear();
     this.#changed.clear();
     this.#listener = undefined;
   }
 
   /** Returns all running actors, sorted by name. */
   all(): readonly ActorView[] {
-    this.#meet();
-    return [...this.#sights.keys()].map((actor) => this.#view(actor)).sort(byName);
+    this.#syncActors();
+    return [...this.#observed.keys()].map((actor) => this.#view(actor)).sort(byName);
   }
 
   actors(): readonly AnyActorRef[] {
-    return [...this.#sights.keys()];
+    return [...this.#observed.keys()];
   }
 
   /** Returns the actors that started or changed since the last call, and the names of those that stopped. */
-  look(): { readonly changed: readonly ActorView[]; readonly gone: readonly string[] } {
-    const gone = this.#meet();
+  takeChanges(): { readonly changed: readonly ActorView[]; readonly gone: readonly string[] } {
+    const gone = this.#syncActors();
     const changed = [...this.#changed].map((actor) => this.#view(actor)).sort(byName);
     this.#changed.clear();
-    for (const sight of this.#sights.values()) {
-      if (sight.passed.size > 0) sight.passed = new Set();
-      if (sight.edges.size > 0) sight.edges = new Set();
+    for (const observed of this.#observed.values()) {
+      if (observed.passed.size > 0) observed.passed = new Set();
+      if (observed.edges.size > 0) observed.edges = new Set();
     }
     return { changed, gone };
   }
 
   /** Starts tracking new actors, and returns the names of those that stopped. */
-  #meet(): readonly string[] {
-    const living = new Map<AnyActorRef, string>();
-    for (const [name, actor] of this.#source.list()) living.set(actor, name);
+  #syncActors(): readonly string[] {
+    const running = new Map<AnyActorRef, string>();
+    for (const [name, actor] of this.#source.list()) running.set(actor, name);
     const gone: string[] = [];
-    for (const [actor, { name }] of this.#sights) {
-      if (living.has(actor)) continue;
-      this.#sights.delete(actor);
+    for (const [actor, { name }] of this.#observed) {
+      if (running.has(actor)) continue;
+      this.#observed.delete(actor);
       this.#changed.delete(actor);
       gone.push(name);
     }
     const systems = new Set<System>();
-    for (const [actor, name] of living) {
+    for (const [actor, name] of running) {
       systems.add(actor.system);
       if (!this.#systems.has(actor.system))
-        this.#systems.set(actor.system, actor.system.inspect({ next: (event) => this.#hear(event) }));
-      if (this.#sights.has(actor)) continue;
-      this.#sights.set(actor, { name, passed: new Set(), edges: new Set(), steps: 0, heard: [] });
+        this.#systems.set(actor.system, actor.system.inspect({ next: (event) => this.#onInspectionEvent(event) }));
+      if (this.#observed.has(actor)) continue;
+      this.#observed.set(actor, { name, passed: new Set(), edges: new Set(), steps: 0, heard: [] });
       this.#changed.add(actor);
       // The actor may have started before its system was inspected.
-      this.#hear({ type: "@xstate.actor", actorRef: actor, rootId: actor.sessionId });
+      this.#onInspectionEvent({ type: "@xstate.actor", actorRef: actor, rootId: actor.sessionId });
     }
     for (const [system, subscription] of this.#systems) {
       if (systems.has(system)) continue;
@@ -158,7 +158,7 @@ export class ActorStates {
       this.#systems.delete(system);
     }
     // An actor that was replaced by one of the same name stays on the page.
-    const names = new Set(living.values());
+    const names = new Set(running.values());
     return gone.filter((name) => !names.has(name));
   }
 
@@ -166,7 +166,7 @@ export class ActorStates {
    * Catches errors, because XState would otherwise stop the inspected actor. A display bug must not affect the
    * controller.
    */
-  #hear(event: InspectionEvent): void {
+  #onInspectionEvent(event: InspectionEvent): void {
     try {
       this.#inspect(event);
     } catch {
@@ -176,28 +176,28 @@ export class ActorStates {
 
   #inspect(event: InspectionEvent): void {
     const actor = event.actorRef as AnyActorRef;
-    const sight = this.#sights.get(actor);
-    if (sight !== undefined) {
+    const observed = this.#observed.get(actor);
+    if (observed !== undefined) {
       if (event.type === "@xstate.event") {
-        sight.heard.unshift(event.event.type);
-        if (sight.heard.length > HEARD) sight.heard.length = HEARD;
+        observed.heard.unshift(event.event.type);
+        if (observed.heard.length > MAX_RECENT_EVENTS) observed.heard.length = MAX_RECENT_EVENTS;
         this.#changed.add(actor);
       } else if (event.type === "@xstate.microstep") {
-        sight.steps += event._transitions.length;
+        observed.steps += event._transitions.length;
         const names = this.#edgesOf(actor);
         for (const transition of event._transitions) {
           const edge = names?.get(transition);
-          if (edge !== undefined && sight.edges.size < MARKS) sight.edges.add(edge);
+          if (edge !== undefined && observed.edges.size < MARKS) observed.edges.add(edge);
         }
-        this.#pass(sight, event.snapshot as AnyMachineSnapshot);
+        this.#pass(observed, event.snapshot as AnyMachineSnapshot);
         this.#changed.add(actor);
       }
     }
     this.#listener?.(event);
   }
 
-  #pass(sight: ObservedState, snapshot: AnyMachineSnapshot): void {
-    for (const { id } of snapshot._nodes ?? []) if (sight.passed.size < MARKS) sight.passed.add(id);
+  #pass(observed: ObservedState, snapshot: AnyMachineSnapshot): void {
+    for (const { id } of snapshot._nodes ?? []) if (observed.passed.size < MARKS) observed.passed.add(id);
   }
 
   #edgesOf(actor: AnyActorRef): ReadonlyMap<AnyTransitionDefinition, string> | undefined {
@@ -211,18 +211,18 @@ export class ActorStates {
   }
 
   #view(actor: AnyActorRef): ActorView {
-    const sight = this.#sights.get(actor) as ObservedState;
+    const observed = this.#observed.get(actor) as ObservedState;
     const states = statesOf(actor);
     const parent = (actor as { readonly _parent?: AnyActorRef })._parent;
     return {
-      name: sight.name,
+      name: observed.name,
       machine: machineOf(actor)?.id ?? "",
-      parent: (parent === undefined ? undefined : this.#sights.get(parent)?.name) ?? "",
+      parent: (parent === undefined ? undefined : this.#observed.get(parent)?.name) ?? "",
       states,
-      passed: [...sight.passed].filter((id) => !states.includes(id)),
-      edges: [...sight.edges],
-      steps: sight.steps,
-      heard: [...sight.heard],
+      passed: [...observed.passed].filter((id) => !states.includes(id)),
+      edges: [...observed.edges],
+      steps: observed.steps,
+      heard: [...observed.heard],
     };
   }
 }

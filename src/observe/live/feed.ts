@@ -21,10 +21,10 @@ export interface Page {
 
 export interface LiveSources {
   readonly history: EventHistory;
-  readonly lives: RenderTraces;
+  readonly traces: RenderTraces;
   /** Milliseconds since the Unix epoch. */
   readonly wallClock: () => number;
-  readonly board: ActorStates;
+  readonly actorStates: ActorStates;
   /** Describes this controller. Sent only in full frames. */
   readonly about: () => object;
   /** Returns the data for the page's panels, such as stores and pods. Polled twice a second. */
@@ -35,16 +35,16 @@ export interface LiveSources {
 
 const TICK_MS = 100;
 const TICKS_BETWEEN_PANELS = 5;
-const TICKS_BETWEEN_SIGNS_OF_LIFE = 100;
+const TICKS_BETWEEN_HEARTBEATS = 100;
 /** Maximum number of individual events in a frame. Further events are sent only as counts by type. */
-const EVENTS_TOLD = 40;
-const EVENTS_AT_FIRST = 150;
-const LIVES_TOLD = 12;
+const MAX_TICK_EVENTS = 40;
+const MAX_INITIAL_EVENTS = 150;
+const MAX_TICK_TRACES = 12;
 /** A page with more unsent bytes than this gets no frames until it has caught up. */
 const BACKLOG_LIMIT = 1 << 20;
 
 /** The event fields that are safe to send: numbers, names and constants. */
-const TOLD: ReadonlySet<string> = new Set(
+const SAFE_FIELDS: ReadonlySet<string> = new Set(
   (
     "alias count revision reason reasons coalescible planId seq iteration deployment total succeeded failed pending pod name mode " +
     "epoch generation verify pods candidates"
@@ -60,10 +60,10 @@ export interface FeedEvent {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-export function toldEvent({ number, at, source, correlation, event }: Slot): FeedEvent {
+export function toFeedEvent({ number, at, source, correlation, event }: Slot): FeedEvent {
   const fields: Record<string, unknown> = {};
   for (const [key, value] of Object.entries(event)) {
-    if (!TOLD.has(key)) continue;
+    if (!SAFE_FIELDS.has(key)) continue;
     fields[key] = Array.isArray(value) && value.some((item) => typeof item === "object") ? value.length : value;
   }
   return { number, at, type: event.type, source, id: correlation, fields };
@@ -100,8 +100,8 @@ export class LiveFeed {
   readonly #pages = new Set<Attached>();
   readonly #inspectors = new Set<(event: InspectionEvent) => void>();
   #running: Subscription | undefined;
-  #told = 0;
-  #lives = -1;
+  #sentEvents = 0;
+  #sentRevision = -1;
   #panels = "";
   #tick = 0;
   #silent = 0;
@@ -118,31 +118,31 @@ export class LiveFeed {
 
   /** Sends the page a full frame and then updates. Returns a function that disconnects it. */
   attach(page: Page): () => void {
-    this.#begin();
+    this.#start();
     const attached: Attached = { page, behind: false };
     // Flush pending changes to the other pages first, so that all pages continue from the same point.
     this.#advance();
     this.#pages.add(attached);
-    page.write(this.#everything());
+    page.write(this.#fullFrame());
     return () => {
       this.#pages.delete(attached);
-      this.#end();
+      this.#stopIfUnused();
     };
   }
 
   /** Subscribes to XState's raw inspection events. Returns a function that unsubscribes. */
   inspect(listener: (event: InspectionEvent) => void): () => void {
     this.#inspectors.add(listener);
-    this.#begin();
+    this.#start();
     return () => {
       this.#inspectors.delete(listener);
-      this.#end();
+      this.#stopIfUnused();
     };
   }
 
   /** Returns the running actors, for a newly connected inspector. */
   actors(): readonly AnyActorRef[] {
-    return this.#sources.board.actors();
+    return this.#sources.actorStates.actors();
   }
 
   wallClock(): number {
@@ -152,89 +152,89 @@ export class LiveFeed {
   close(): void {
     this.#pages.clear();
     this.#inspectors.clear();
-    this.#end();
+    this.#stopIfUnused();
   }
 
-  #begin(): void {
+  #start(): void {
     if (this.#running !== undefined) return;
-    const { board, history, lives } = this.#sources;
-    board.open((event) => {
+    const { actorStates, history, traces } = this.#sources;
+    actorStates.open((event) => {
       for (const listener of this.#inspectors) listener(event);
     });
-    this.#told = history.count;
-    this.#lives = lives.revision;
+    this.#sentEvents = history.count;
+    this.#sentRevision = traces.revision;
     this.#running = (this.#sources.ticks ?? interval(TICK_MS)).subscribe({
       next: () => this.#advance(),
       error: () => this.close(),
     });
   }
 
-  #end(): void {
+  #stopIfUnused(): void {
     if (this.#pages.size > 0 || this.#inspectors.size > 0) return;
     this.#running?.unsubscribe();
     this.#running = undefined;
-    this.#sources.board.close();
+    this.#sources.actorStates.close();
   }
 
-  #everything(): string {
-    const { history, lives, board, about, panels } = this.#sources;
-    const slots = choose(history.since(0), EVENTS_AT_FIRST);
+  #fullFrame(): string {
+    const { history, traces, actorStates, about, panels } = this.#sources;
+    const slots = choose(history.since(0), MAX_INITIAL_EVENTS);
     return frame("full", {
       about: about(),
       count: history.count,
-      events: slots.map(toldEvent),
-      actors: board.all(),
-      lives: lives.list(),
+      events: slots.map(toFeedEvent),
+      actors: actorStates.all(),
+      lives: traces.list(),
       panels: panels(),
     });
   }
 
   #advance(): void {
-    const { history, lives, board } = this.#sources;
-    const { changed, gone } = board.look();
+    const { history, traces, actorStates } = this.#sources;
+    const { changed, gone } = actorStates.takeChanges();
     if (this.#pages.size === 0) {
-      this.#told = history.count;
-      this.#lives = lives.revision;
+      this.#sentEvents = history.count;
+      this.#sentRevision = traces.revision;
       return;
     }
     this.#tick += 1;
-    const slots = history.since(this.#told);
-    const left = history.count - this.#told;
-    const chosen = choose(slots, EVENTS_TOLD);
+    const slots = history.since(this.#sentEvents);
+    const left = history.count - this.#sentEvents;
+    const chosen = choose(slots, MAX_TICK_EVENTS);
     this.summarized += left - chosen.length;
-    this.#told = history.count;
+    this.#sentEvents = history.count;
     const flows: Record<string, number> = {};
     for (const { source, event } of slots) {
       const key = `${source} ${event.type}`;
       flows[key] = (flows[key] ?? 0) + 1;
     }
-    const news = lives.list(this.#lives).slice(0, LIVES_TOLD);
-    this.#lives = lives.revision;
+    const changedTraces = traces.list(this.#sentRevision).slice(0, MAX_TICK_TRACES);
+    this.#sentRevision = traces.revision;
     const panels = this.#panelsIfNew();
     this.#silent += 1;
-    if (chosen.length + changed.length + gone.length + news.length === 0 && panels === undefined) {
-      if (this.#silent < TICKS_BETWEEN_SIGNS_OF_LIFE) return;
+    if (chosen.length + changed.length + gone.length + changedTraces.length === 0 && panels === undefined) {
+      if (this.#silent < TICKS_BETWEEN_HEARTBEATS) return;
     }
     this.#silent = 0;
     const text = frame("tick", {
       count: history.count,
       left: left - chosen.length,
-      events: chosen.map(toldEvent),
+      events: chosen.map(toFeedEvent),
       flows,
       actors: changed,
       gone,
-      lives: news,
+      lives: changedTraces,
       ...(panels !== undefined && { panels }),
     });
-    for (const attached of this.#pages) this.#tell(attached, text);
+    for (const attached of this.#pages) this.#send(attached, text);
   }
 
-  #tell(attached: Attached, text: string): void {
+  #send(attached: Attached, text: string): void {
     const backlog = attached.page.backlog();
     if (attached.behind) {
       if (backlog > 0) return;
       attached.behind = false;
-      attached.page.write(this.#everything());
+      attached.page.write(this.#fullFrame());
     } else if (backlog > BACKLOG_LIMIT) attached.behind = true;
     else attached.page.write(text);
   }

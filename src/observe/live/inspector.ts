@@ -34,7 +34,7 @@ function nameOf(actor: AnyActorRef): string {
 }
 
 /** Returns undefined if the snapshot is not readable yet, because XState announces an actor before that. */
-function presentOf(actor: AnyActorRef): unknown {
+function tryGetSnapshot(actor: AnyActorRef): unknown {
   try {
     return actor.getSnapshot();
   } catch {
@@ -65,7 +65,7 @@ export function messageOf(event: InspectionEvent, number: number, epochMs: numbe
         name: nameOf(actor),
         parentId: parent?.sessionId,
         definition: definitionOf(actor),
-        snapshot: snapshotOf(presentOf(actor)),
+        snapshot: snapshotOf(tryGetSnapshot(actor)),
       };
     case "@xstate.event":
       return {
@@ -136,9 +136,9 @@ export function serveInspection(
     // Node removes its error handler on an upgrade. Without this one, a connection reset would crash the process.
     stream.on("error", () => stream.destroy());
     const { origin, host } = request.headers;
-    const isOurs = origin === undefined || origin === `http://${host}`;
-    const isHere = URL.parse(request.url ?? "/", "http://localhost")?.pathname === path;
-    if (!isHere || !isOurs || !admits(request) || sockets.clients.size >= MAX_TOOLS) {
+    const isSameOrigin = origin === undefined || origin === `http://${host}`;
+    const matchesPath = URL.parse(request.url ?? "/", "http://localhost")?.pathname === path;
+    if (!matchesPath || !isSameOrigin || !admits(request) || sockets.clients.size >= MAX_TOOLS) {
       stream.end("HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
       return;
     }

@@ -72,7 +72,7 @@ async function explain(source: RouteSource, request: IncomingMessage, response: 
 }
 
 /** Answers the paths below `/live/api/`. */
-export async function answerRoutes(
+export async function serveRoutes(
   source: RouteSource | undefined,
   { pathname, searchParams }: URL,
   request: IncomingMessage,

@@ -13,7 +13,7 @@ export interface Shape {
   readonly status?: true;
   readonly scale?: true;
   readonly statusTakesMetadata?: true;
-  readonly deleteAnswersObject?: true;
+  readonly deleteReturnsObject?: true;
   readonly createOnUpdate?: true;
   readonly conditionalUpdate?: true;
   /** DELETE without a propagationPolicy orphans the dependents. */
@@ -55,7 +55,7 @@ export const shapes: readonly Shape[] = [
     cluster: true,
     status: true,
     statusTakesMetadata: true,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
     fields: ["status.phase"],
   },
   {
@@ -79,7 +79,7 @@ export const shapes: readonly Shape[] = [
     generation: true,
     status: true,
     statusTakesMetadata: true,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
     fields: ["spec.nodeName", "spec.restartPolicy", "spec.serviceAccountName", "status.phase", "status.podIP"],
   },
   { group: "", version: "v1", kind: "Secret", plural: "secrets", fields: ["type"] },
@@ -89,7 +89,7 @@ export const shapes: readonly Shape[] = [
     kind: "ServiceAccount",
     plural: "serviceaccounts",
     shortNames: ["sa"],
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
   },
   {
     group: "",
@@ -100,7 +100,7 @@ export const shapes: readonly Shape[] = [
     categories: ["all"],
     status: true,
     statusTakesMetadata: true,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
     fields: ["spec.clusterIP", "spec.type"],
   },
   { group: "", version: "v1", kind: "LimitRange", plural: "limitranges", shortNames: ["limits"], createOnUpdate: true },
@@ -112,7 +112,7 @@ export const shapes: readonly Shape[] = [
     shortNames: ["pvc"],
     status: true,
     statusTakesMetadata: true,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
   },
   {
     group: "",
@@ -122,7 +122,7 @@ export const shapes: readonly Shape[] = [
     shortNames: ["quota"],
     status: true,
     statusTakesMetadata: true,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
   },
   {
     group: "apps",

@@ -42,12 +42,12 @@ const withRules = new WeakMap<object, boolean>();
 export function hasRules(schema: StructuralSchema): boolean {
   let known = withRules.get(schema);
   if (known === undefined) {
-    const below = [
+    const child = [
       ...Object.values(schema.properties ?? {}),
       ...(schema.items === undefined ? [] : [schema.items]),
       ...(isFields(schema.additionalProperties) ? [schema.additionalProperties as StructuralSchema] : []),
     ];
-    known = (schema["x-kubernetes-validations"]?.length ?? 0) > 0 || below.some(hasRules);
+    known = (schema["x-kubernetes-validations"]?.length ?? 0) > 0 || child.some(hasRules);
     withRules.set(schema, known);
   }
   return known;
@@ -78,7 +78,7 @@ class Rules {
 
   visit(value: unknown, old: unknown, schema: StructuralSchema, path: string): void {
     if (!hasRules(schema) || value === null || value === undefined) return;
-    for (const rule of schema["x-kubernetes-validations"] ?? []) this.#judge(rule, value, old, schema, path);
+    for (const rule of schema["x-kubernetes-validations"] ?? []) this.#evaluate(rule, value, old, schema, path);
     if (Array.isArray(value) && schema.items !== undefined) {
       const before = oldItems(old, schema);
       for (const [i, item] of value.entries()) this.visit(item, before(item), schema.items, `${path}[${i}]`);
@@ -89,14 +89,14 @@ class Rules {
     const before = isFields(old) ? old : {};
     for (const key of Object.keys(value)) {
       const property = own(schema.properties ?? {}, key);
-      const below = property ?? (isFields(schema.additionalProperties) ? schema.additionalProperties : undefined);
-      if (below === undefined) continue;
+      const child = property ?? (isFields(schema.additionalProperties) ? schema.additionalProperties : undefined);
+      if (child === undefined) continue;
       const at = property === undefined ? `${path}[${key}]` : path === "" ? key : `${path}.${key}`;
-      this.visit(value[key], own(before, key), below, at);
+      this.visit(value[key], own(before, key), child, at);
     }
   }
 
-  #judge(rule: CelRule, value: unknown, old: unknown, schema: StructuralSchema, path: string): void {
+  #evaluate(rule: CelRule, value: unknown, old: unknown, schema: StructuralSchema, path: string): void {
     if (usesOldSelf(rule) && old === undefined && rule.optionalOldSelf !== true) return;
     // Validation ratcheting: an unchanged value stays valid even if a newer rule would reject it.
     if (!usesOldSelf(rule) && old !== undefined && deepEqual(value, old)) return;

@@ -21,10 +21,10 @@ export function celName(property: string): string | undefined {
 }
 
 /** The CEL library inspects an object's `constructor`, so these keys are safe only in a Map. */
-const HOSTILE = ["__proto__", "constructor"];
+const UNSAFE_KEYS = ["__proto__", "constructor"];
 
 function objectValue(value: Fields, schema: StructuralSchema): Fields | Map<string, unknown> {
-  if (isFields(schema.additionalProperties) && HOSTILE.some((key) => Object.hasOwn(value, key))) {
+  if (isFields(schema.additionalProperties) && UNSAFE_KEYS.some((key) => Object.hasOwn(value, key))) {
     const items = schema.additionalProperties as StructuralSchema;
     return new Map(Object.keys(value).map((key) => [key, celValue(value[key], items)]));
   }
@@ -36,7 +36,7 @@ function objectValue(value: Fields, schema: StructuralSchema): Fields | Map<stri
       const name = celName(key);
       if (name !== undefined) result[name] = celValue(value[key], property as StructuralSchema);
     } else if (extra !== undefined) result[key] = celValue(value[key], extra);
-    else if (!HOSTILE.includes(key)) result[key] = celValue(value[key], {});
+    else if (!UNSAFE_KEYS.includes(key)) result[key] = celValue(value[key], {});
   }
   return result;
 }

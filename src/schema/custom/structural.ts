@@ -120,10 +120,10 @@ export function dropNulls(value: unknown, schema: StructuralSchema): void {
   if (!isFields(value)) return;
   for (const key of Object.keys(value)) {
     const property = schema.properties === undefined ? undefined : own(schema.properties, key);
-    const below = (property as StructuralSchema | undefined) ?? additional(schema);
-    if (below === undefined) continue;
-    if (value[key] === null && below.nullable !== true && property !== undefined) delete value[key];
-    else dropNulls(value[key], below);
+    const child = (property as StructuralSchema | undefined) ?? additional(schema);
+    if (child === undefined) continue;
+    if (value[key] === null && child.nullable !== true && property !== undefined) delete value[key];
+    else dropNulls(value[key], child);
   }
 }
 

@@ -74,13 +74,13 @@ class Validation {
     if (schema.maxLength !== undefined && length > schema.maxLength)
       this.errors.push(fieldTooLong(path, schema.maxLength));
     else if (schema.minLength !== undefined && length < schema.minLength) {
-      this.#refuse(path, value, `should be at least ${schema.minLength} chars long`);
+      this.#reject(path, value, `should be at least ${schema.minLength} chars long`);
     } else if (
       schema.pattern !== undefined &&
       schema.pattern !== "" &&
       !compiledPattern(schema.pattern).matcher(value).find()
     ) {
-      this.#refuse(path, value, `should match '${schema.pattern}'`);
+      this.#reject(path, value, `should match '${schema.pattern}'`);
     }
     if (schema.format !== undefined && hasFormat(value, schema.format) === false) {
       const detail = `${path} in body must be of type ${schema.format}: ${JSON.stringify(value)}`;
@@ -91,17 +91,17 @@ class Validation {
   #number(value: number, schema: StructuralSchema, path: string): void {
     const { minimum, maximum, multipleOf } = schema;
     if (multipleOf !== undefined && !Number.isInteger(value / multipleOf)) {
-      this.#refuse(path, value, `should be a multiple of ${multipleOf}`);
+      this.#reject(path, value, `should be a multiple of ${multipleOf}`);
     }
     if (maximum !== undefined && (schema.exclusiveMaximum === true ? value >= maximum : value > maximum)) {
-      this.#refuse(
+      this.#reject(
         path,
         value,
         `should be less than ${schema.exclusiveMaximum === true ? "" : "or equal to "}${maximum}`,
       );
     }
     if (minimum !== undefined && (schema.exclusiveMinimum === true ? value <= minimum : value < minimum)) {
-      this.#refuse(
+      this.#reject(
         path,
         value,
         `should be greater than ${schema.exclusiveMinimum === true ? "" : "or equal to "}${minimum}`,
@@ -117,7 +117,7 @@ class Validation {
       this.errors.push(fieldTooMany(path, value.length, schema.maxItems));
     }
     if (schema.minItems !== undefined && value.length < schema.minItems) {
-      this.#refuse(path, value.length, `should have at least ${schema.minItems} items`);
+      this.#reject(path, value.length, `should have at least ${schema.minItems} items`);
     }
     this.#duplicates(value, schema, path);
     if (schema.items === undefined) return;
@@ -146,7 +146,7 @@ class Validation {
       this.errors.push(fieldTooMany(path, count, schema.maxProperties));
     }
     if (schema.minProperties !== undefined && count < schema.minProperties) {
-      this.#refuse(path, count, `should have at least ${schema.minProperties} properties`);
+      this.#reject(path, count, `should have at least ${schema.minProperties} properties`);
     }
     const extra = schema.additionalProperties;
     for (const key of Object.keys(value)) {
@@ -160,11 +160,11 @@ class Validation {
   }
 
   #combined(value: unknown, schema: StructuralSchema, path: string): void {
-    const fits = (part: StructuralSchema): boolean => judge(value, part, path).length === 0;
+    const fits = (part: StructuralSchema): boolean => validateValue(value, part, path).length === 0;
     const whole = (text: string): void => {
       this.errors.push(fieldInvalid("", "", `${JSON.stringify(path)} ${text}`));
     };
-    for (const part of schema.allOf ?? []) this.errors.push(...judge(value, part, path));
+    for (const part of schema.allOf ?? []) this.errors.push(...validateValue(value, part, path));
     if (schema.anyOf !== undefined && schema.anyOf.length > 0 && !schema.anyOf.some(fits)) {
       whole("must validate at least one schema (anyOf)");
       this.errors.push(...bestErrors(value, schema.anyOf, path));
@@ -180,7 +180,7 @@ class Validation {
     if (schema.not !== undefined && fits(schema.not)) whole("must not validate the schema (not)");
   }
 
-  #refuse(path: string, value: unknown, detail: string): void {
+  #reject(path: string, value: unknown, detail: string): void {
     this.errors.push(fieldInvalid(path, value, `${path} in body ${detail}`));
   }
 }
@@ -193,7 +193,7 @@ const keysOf = (item: unknown, keys: readonly string[]): Fields => {
 
 /** The errors of the alternative with the fewest errors. */
 function bestErrors(value: unknown, parts: readonly StructuralSchema[], path: string): readonly FieldError[] {
-  const all = parts.map((part) => judge(value, part, path));
+  const all = parts.map((part) => validateValue(value, part, path));
   return all.toSorted((a, b) => a.length - b.length)[0] ?? [];
 }
 
@@ -205,7 +205,7 @@ function oldItems(old: unknown, schema: StructuralSchema): (item: unknown) => un
   return (item) => byKey.get(canonicalJson(keysOf(item, keys)));
 }
 
-function judge(value: unknown, schema: StructuralSchema, path: string): readonly FieldError[] {
+function validateValue(value: unknown, schema: StructuralSchema, path: string): readonly FieldError[] {
   const validation = new Validation();
   validation.value(value, undefined, schema, path);
   return validation.errors;

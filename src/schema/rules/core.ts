@@ -72,17 +72,17 @@ export const configMapRules: KindRules = {
 
 function secretTypeErrors(object: ApiObject): FieldError[] {
   const data = isFields(object["data"]) ? object["data"] : {};
-  const demand = (key: string): FieldError[] => (Object.hasOwn(data, key) ? [] : [fieldRequired(`data[${key}]`)]);
+  const requireKey = (key: string): FieldError[] => (Object.hasOwn(data, key) ? [] : [fieldRequired(`data[${key}]`)]);
   switch (object["type"]) {
     case "kubernetes.io/tls":
-      return [...demand("tls.crt"), ...demand("tls.key")];
+      return [...requireKey("tls.crt"), ...requireKey("tls.key")];
     case "kubernetes.io/basic-auth":
       if (Object.hasOwn(data, "username") || Object.hasOwn(data, "password")) return [];
       return [fieldRequired("data[username]"), fieldRequired("data[password]")];
     case "kubernetes.io/ssh-auth":
-      return demand("ssh-privatekey");
+      return requireKey("ssh-privatekey");
     case "kubernetes.io/dockerconfigjson":
-      return demand(".dockerconfigjson");
+      return requireKey(".dockerconfigjson");
     default:
       return [];
   }

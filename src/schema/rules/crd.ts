@@ -8,7 +8,7 @@ import type { DefinitionVersion } from "../custom/crd-names.ts";
 import type { KindRules, RuleContext } from "./types.ts";
 import { knownFormat } from "../custom/formats.ts";
 import type { StructuralSchema } from "../custom/structural.ts";
-import { schemaFaults } from "../custom/structural-faults.ts";
+import { structuralErrors } from "../custom/structural-errors.ts";
 
 function defaults(object: ApiObject): void {
   const spec = isFields(object["spec"]) ? object["spec"] : {};
@@ -37,7 +37,7 @@ function versionErrors(version: DefinitionVersion, path: string, schemaPath: str
   const columns = single ? "spec" : path;
   const schema = version.schema?.openAPIV3Schema;
   if (schema === undefined) errors.push(fieldRequired(`${path}.schema.openAPIV3Schema`, "schemas are required"));
-  else errors.push(...schemaFaults(schema, schemaPath));
+  else errors.push(...structuralErrors(schema, schemaPath));
   for (const [i, column] of (version.additionalPrinterColumns ?? []).entries()) {
     const at = `${columns}.additionalPrinterColumns[${i}]`;
     const types = ["boolean", "date", "integer", "number", "string"];
@@ -57,7 +57,7 @@ function warnOfFormats(schema: StructuralSchema | undefined, context: RuleContex
   if (schema.format !== undefined && !knownFormat(schema.format)) {
     context.warn(`unrecognized format ${JSON.stringify(schema.format)}`);
   }
-  for (const below of Object.values(schema.properties ?? {})) warnOfFormats(below, context);
+  for (const child of Object.values(schema.properties ?? {})) warnOfFormats(child, context);
   warnOfFormats(schema.items, context);
   if (isFields(schema.additionalProperties)) warnOfFormats(schema.additionalProperties, context);
 }

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
-import { labelFault, subdomainFault } from "../names.ts";
+import { validateLabel, validateSubdomain } from "../names.ts";
 import { fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import type { KindRules, RuleContext } from "./types.ts";
@@ -62,8 +62,8 @@ function hostErrors(host: string, path: string): FieldError[] {
   if (host === "") return [];
   if (isIP(host) !== 0) return [fieldInvalid(path, host, "must be a DNS name, not an IP address")];
   if (host.includes("*")) return WILDCARD.test(host) ? [] : [fieldInvalid(path, host, WILDCARD_TEXT)];
-  const fault = subdomainFault(host);
-  return fault === undefined ? [] : [fieldInvalid(path, host, fault)];
+  const problem = validateSubdomain(host);
+  return problem === undefined ? [] : [fieldInvalid(path, host, problem)];
 }
 
 function validateIngress(object: ApiObject, old: ApiObject | undefined): FieldError[] {
@@ -100,8 +100,8 @@ function validateIngress(object: ApiObject, old: ApiObject | undefined): FieldEr
       errors.push(...hostErrors(String(host), `spec.tls[${i}].hosts[${n}]`));
   }
   if (typeof className === "string") {
-    const fault = subdomainFault(className);
-    if (fault !== undefined) errors.push(fieldInvalid("spec.ingressClassName", className, fault));
+    const problem = validateSubdomain(className);
+    if (problem !== undefined) errors.push(fieldInvalid("spec.ingressClassName", className, problem));
   }
   return errors;
 }
@@ -164,8 +164,8 @@ function addressErrors(type: unknown, endpoint: unknown, path: string): FieldErr
       errors.push(fieldInvalid(`${path}.addresses`, address, "must be an IPv4 address"));
     if (type === "IPv6" && isIP(address) !== 6)
       errors.push(fieldInvalid(`${path}.addresses`, address, "must be an IPv6 address"));
-    const fault = type === "FQDN" ? subdomainFault(address) : undefined;
-    if (fault !== undefined) errors.push(fieldInvalid(at, address, fault));
+    const problem = type === "FQDN" ? validateSubdomain(address) : undefined;
+    if (problem !== undefined) errors.push(fieldInvalid(at, address, problem));
   }
   return errors;
 }
@@ -198,8 +198,8 @@ export const endpointSliceRules: KindRules = {
           message: `Duplicate value: ${JSON.stringify(name)}`,
         });
       names.add(name);
-      const fault = name === "" ? undefined : labelFault(name);
-      if (fault !== undefined) errors.push(fieldInvalid(`ports[${i}].name`, name, fault));
+      const problem = name === "" ? undefined : validateLabel(name);
+      if (problem !== undefined) errors.push(fieldInvalid(`ports[${i}].name`, name, problem));
     }
     return errors;
   },

@@ -1,7 +1,7 @@
 /** Defaulting and validation of Services. */
 import { asText, at, isFields, listAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
-import { isLabel1035, labelFault } from "../names.ts";
+import { isLabel1035, validateLabel } from "../names.ts";
 import { fieldDuplicate, fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import type { KindRules, RuleContext } from "./types.ts";
@@ -105,8 +105,8 @@ function portErrors(spec: Fields): FieldError[] {
     const number = at(port, "port");
     if (ports.length > 1 && (name === undefined || name === "")) errors.push(fieldRequired(`${path}.name`));
     else if (typeof name === "string" && name !== "") {
-      const fault = labelFault(name);
-      if (fault !== undefined) errors.push(fieldInvalid(`${path}.name`, name, fault));
+      const problem = validateLabel(name);
+      if (problem !== undefined) errors.push(fieldInvalid(`${path}.name`, name, problem));
       else if (names.has(name)) errors.push(fieldDuplicate(`${path}.name`, name));
       names.add(name);
     }
@@ -137,7 +137,7 @@ const NAME_TEXT =
 function validate(object: ApiObject, old: ApiObject | undefined): FieldError[] {
   const spec = specOf(object);
   const errors: FieldError[] = [];
-  if (old === undefined && !isLabel1035(object.metadata.name) && labelFault(object.metadata.name) !== undefined) {
+  if (old === undefined && !isLabel1035(object.metadata.name) && validateLabel(object.metadata.name) !== undefined) {
     const text = object.metadata.name.includes(".") ? "must not contain dots" : NAME_TEXT;
     errors.push(fieldInvalid("metadata.name", object.metadata.name, text));
   }

@@ -99,7 +99,7 @@ type WithoutId<T> = T extends unknown ? Omit<T, "id"> : never;
 export class Rig {
   readonly #haproxy: string;
   readonly #folder = mkdtempSync(existsSync("/dev/shm") ? "/dev/shm/haptic-bench-" : join(tmpdir(), "haptic-bench-"));
-  readonly #keeper = new ProcessSupervisor(this.#folder);
+  readonly #supervisor = new ProcessSupervisor(this.#folder);
   readonly #children: ChildProcess[] = [];
   readonly #pending = new Map<number, (report: Extract<ApiReport, { kind: "done" }>) => void>();
   /** Last lines of everything that runs. */
@@ -145,7 +145,7 @@ export class Rig {
 
   #start(name: string, command: readonly string[], environment: object = {}, channel = false): RunningProcess {
     const [program = "", ...args] = command;
-    return this.#keeper.start({
+    return this.#supervisor.start({
       command: program,
       args,
       channel,
@@ -440,7 +440,7 @@ export class Rig {
     this.poller.close();
     this.floorPoller.close();
     await this.#controller?.end(GRACE_MS);
-    await this.#keeper.clear(GRACE_MS);
+    await this.#supervisor.clear(GRACE_MS);
     for (const child of this.#children) {
       if (child.exitCode !== null || child.signalCode !== null) continue;
       const gone = new Promise((done) => child.once("exit", done));

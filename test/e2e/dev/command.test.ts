@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
-import type { Proof } from "../../../src/devcluster/smoke/smoke-test.ts";
+import type { SmokeTestResult } from "../../../src/devcluster/smoke/smoke-test.ts";
 import { needing } from "../../support/skip.ts";
 import { testHaproxy } from "../../support/parts.ts";
 
@@ -46,7 +46,7 @@ function dev(...flags: string[]): Running {
       done(code);
     });
   });
-  const said = async (pattern: RegExp): Promise<string> => {
+  const trafficSummary = async (pattern: RegExp): Promise<string> => {
     const end = performance.now() + 45_000;
     for (;;) {
       const found = pattern.exec(output);
@@ -55,7 +55,7 @@ function dev(...flags: string[]): Running {
       await new Promise((wake) => setTimeout(wake, 10));
     }
   };
-  return { child, output: () => output, errors: () => errors, exit, said };
+  return { child, output: () => output, errors: () => errors, exit, said: trafficSummary };
 }
 
 /** Command lines of processes that name a folder. */
@@ -84,14 +84,14 @@ test("--once proves itself and ends with one line of JSON", async () => {
   const once = dev("--once");
   const code = await once.exit;
   const lastLine = once.output().trimEnd().split("\n").at(-1)!;
-  const proof = JSON.parse(lastLine) as Proof;
-  assert.equal([code, proof.ok], [0, true], `${once.output()}${once.errors()}`);
-  assert.match(proof.haproxy, /^3\.4\./);
-  assert.ok(proof.requests >= 1_000);
-  assert.equal([proof.failed, proof.reloads], [0, 0]);
-  assert.ok(proof.inForceMs.endpoint > 0);
-  assert.ok(proof.inForceMs.host > 0);
-  assert.ok(proof.startMs > 0);
+  const smokeResult = JSON.parse(lastLine) as SmokeTestResult;
+  assert.equal([code, smokeResult.ok], [0, true], `${once.output()}${once.errors()}`);
+  assert.match(smokeResult.haproxy, /^3\.4\./);
+  assert.ok(smokeResult.requests >= 1_000);
+  assert.equal([smokeResult.failed, smokeResult.reloads], [0, 0]);
+  assert.ok(smokeResult.inForceMs.endpoint > 0);
+  assert.ok(smokeResult.inForceMs.host > 0);
+  assert.ok(smokeResult.startMs > 0);
 });
 
 test("a folder of one's own is served and followed, changes are told, and Ctrl-C leaves nothing behind", async () => {

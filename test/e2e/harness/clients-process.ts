@@ -30,7 +30,7 @@ const [plan] = (await once(process, "message")) as [ClientsPlan];
 const toldToEnd = once(process, "message");
 const began = Date.now();
 let answers = 0;
-const lanes = plan.lanes.map((lane) => startLane({ ...lane, onAnswer: () => (answers += 1) }));
+const lanes = plan.lanes.map((lane) => startLane({ ...lane, onResponse: () => (answers += 1) }));
 setInterval(() => tell("answers", answers), COUNT_EVERY_MS);
 while (lanes.some((lane) => lane.report().requests === 0)) await sleep(COUNT_EVERY_MS);
 tell("began", began);

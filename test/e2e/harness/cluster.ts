@@ -114,7 +114,7 @@ export async function until<T>(
 export class Cluster {
   readonly options: ClusterOptions;
   readonly folder: string;
-  readonly keeper: ProcessSupervisor;
+  readonly supervisor: ProcessSupervisor;
   readonly backends = new Backends();
   readonly pods: PodKeeper[] = [];
   /** What each part printed, in order: `MILLISECONDS SOURCE LINE`. */
@@ -135,7 +135,7 @@ export class Cluster {
   constructor(options: ClusterOptions) {
     this.options = options;
     this.folder = mkdtempSync(existsSync("/dev/shm") ? "/dev/shm/haptic-e2e-" : "/tmp/haptic-e2e-");
-    this.keeper = new ProcessSupervisor(this.folder);
+    this.supervisor = new ProcessSupervisor(this.folder);
   }
 
   get api(): ApiServer {
@@ -286,7 +286,7 @@ export class Cluster {
           agentFlags: this.options.agentFlags ?? [],
         },
         {
-          keeper: this.keeper,
+          supervisor: this.supervisor,
           client: this.client,
           node: "e2e",
           now: () => new Date(),
@@ -319,7 +319,7 @@ export class Cluster {
       `--haproxy=${testHaproxy(this.options.version)}`,
       ...flags,
     ]);
-    const running = this.keeper.start({
+    const running = this.supervisor.start({
       command,
       args,
       channel: true,
@@ -461,6 +461,6 @@ export class Cluster {
     await this.backends.close();
     await this.#client?.close();
     await this.#api?.close();
-    await this.keeper.clear(GRACE_MS);
+    await this.supervisor.clear(GRACE_MS);
   }
 }

@@ -75,7 +75,7 @@ export class InstalledRelease {
         environment: {},
       },
       {
-        keeper: this.supervisor,
+        supervisor: this.supervisor,
         client,
         node: "test",
         now: () => new Date(),

@@ -3,7 +3,7 @@ import * as assert from "uvu/assert";
 import { validateCustomResource } from "../../../src/schema/custom/custom-resource.ts";
 import { applyDefaults, prune } from "../../../src/schema/custom/structural.ts";
 import type { StructuralSchema } from "../../../src/schema/custom/structural.ts";
-import { schemaFaults } from "../../../src/schema/custom/structural-faults.ts";
+import { structuralErrors } from "../../../src/schema/custom/structural-errors.ts";
 
 const test = suite("custom resource schemas");
 
@@ -104,7 +104,7 @@ test("an old value that a tightened schema refuses stays allowed while it is unc
 
 test("a schema that is not structural is refused with the place", () => {
   const faults = (schema: object): readonly string[] =>
-    schemaFaults({ type: "object", properties: { x: schema } }, "s").map((e) => `${e.field}: ${e.message}`);
+    structuralErrors({ type: "object", properties: { x: schema } }, "s").map((e) => `${e.field}: ${e.message}`);
   assert.equal(faults({}), ["s.properties[x].type: Required value: must not be empty for specified object fields"]);
   assert.equal(faults({ type: "array" }), ["s.properties[x].items: Required value: must be specified"]);
   assert.match(faults({ type: "string", pattern: "(?=a)" })[0] ?? "", /must be a valid regular expression/);

@@ -65,7 +65,7 @@ function causeOf(error: NodeFailure, endpoint: Endpoint): string {
 }
 
 /** client-go's message for an HTTP error status. */
-function refusedText(status: number, body: string): string {
+function errorResponseText(status: number, body: string): string {
   switch (status) {
     case 400:
       return `the server rejected our request for an unknown reason`;
@@ -148,6 +148,6 @@ export async function callWebhook(endpoint: Endpoint, review: Fields, seconds: n
     call.on("error", (error) => reject(failed(causeOf(error, endpoint))));
     call.end(body);
   });
-  if (status < 200 || status > 206) throw new CallFailure(refusedText(status, text.trim()));
+  if (status < 200 || status > 206) throw new CallFailure(errorResponseText(status, text.trim()));
   return parseReview(text);
 }

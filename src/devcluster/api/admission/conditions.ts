@@ -25,7 +25,7 @@ function programOf(expression: string): ParseResult | Error {
   return program;
 }
 
-function judge(expression: string, scope: Record<string, unknown>): boolean | Error {
+function evaluateCondition(expression: string, scope: Record<string, unknown>): boolean | Error {
   const program = programOf(expression);
   const failed = (why: string): Error => new Error(`expression '${expression}' resulted in error: ${why}`);
   if (program instanceof Error) return failed(celFailure(program));
@@ -37,14 +37,14 @@ function judge(expression: string, scope: Record<string, unknown>): boolean | Er
 }
 
 /** Whether all conditions are true for the request. A false condition takes precedence over another one's error. */
-export function conditionsHold(conditions: readonly unknown[], request: Fields): boolean | Error {
+export function conditionsMatch(conditions: readonly unknown[], request: Fields): boolean | Error {
   const { object, oldObject, ...rest } = request;
   const scope = {
     object: celValue(object ?? null, {}),
     oldObject: celValue(oldObject ?? null, {}),
     request: celValue(rest, {}),
   };
-  const results = conditions.map((condition) => judge(stringAt(condition, "expression"), scope));
+  const results = conditions.map((condition) => evaluateCondition(stringAt(condition, "expression"), scope));
   if (results.includes(false)) return false;
   return results.find((result) => result instanceof Error) ?? true;
 }

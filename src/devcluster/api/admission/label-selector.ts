@@ -1,7 +1,7 @@
 /** Matches a LabelSelector object (matchLabels and matchExpressions). */
 import { type Fields, isFields, listAt, own, stringAt } from "../../../schema/index.ts";
 
-function requirementHolds(requirement: unknown, labels: Fields): boolean {
+function requirementMatches(requirement: unknown, labels: Fields): boolean {
   const value = own(labels, stringAt(requirement, "key"));
   const values = listAt(requirement, "values");
   switch (stringAt(requirement, "operator")) {
@@ -24,6 +24,6 @@ export function selectorMatches(selector: unknown, labels: Fields): boolean {
   const wanted = isFields(selector["matchLabels"]) ? selector["matchLabels"] : {};
   return (
     Object.keys(wanted).every((key) => own(labels, key) === wanted[key]) &&
-    listAt(selector, "matchExpressions").every((requirement) => requirementHolds(requirement, labels))
+    listAt(selector, "matchExpressions").every((requirement) => requirementMatches(requirement, labels))
   );
 }

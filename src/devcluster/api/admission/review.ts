@@ -1,14 +1,14 @@
 /** Builds AdmissionReview requests and validates the responses. */
 import { type ApiObject, asText, type Fields, isFields } from "../../../schema/index.ts";
 import { administrator } from "../operations/administrator.ts";
-import type { Question } from "../operations/asking.ts";
+import type { AdmissionRequest } from "../operations/admission-steps.ts";
 import { convertedObject } from "../operations/encode.ts";
 import type { View } from "../resources/definition.ts";
 
-const kindOf = (question: Question, view: View): Fields =>
-  question.disguise === undefined
+const kindOf = (admission: AdmissionRequest, view: View): Fields =>
+  admission.subresourceCodec === undefined
     ? { group: view.group, version: view.version, kind: view.definition.kind }
-    : { ...question.disguise.kind };
+    : { ...admission.subresourceCodec.kind };
 
 const resourceOf = (view: View): Fields => ({
   group: view.group,
@@ -19,38 +19,38 @@ const resourceOf = (view: View): Fields => ({
 const optionKinds = { CREATE: "CreateOptions", UPDATE: "UpdateOptions", DELETE: "DeleteOptions" } as const;
 
 /** Converts an object to the API version or subresource that the webhook expects. */
-function shownTo(question: Question, view: View, object: ApiObject | undefined): unknown {
+function convertForWebhook(admission: AdmissionRequest, view: View, object: ApiObject | undefined): unknown {
   if (object === undefined) return null;
-  if (question.disguise !== undefined) return question.disguise.show(object);
-  return view === question.view ? object : convertedObject(question.view, view, object);
+  if (admission.subresourceCodec !== undefined) return admission.subresourceCodec.show(object);
+  return view === admission.view ? object : convertedObject(admission.view, view, object);
 }
 
 /** Builds the `request` field of an AdmissionReview. */
-export function reviewRequest(question: Question, view: View, uid: string): Fields {
-  const isNamespace = question.view.definition.group === "" && question.view.definition.plural === "namespaces";
-  const namespace = isNamespace ? question.name : question.namespace;
-  const sub = question.subresource;
+export function reviewRequest(admission: AdmissionRequest, view: View, uid: string): Fields {
+  const isNamespace = admission.view.definition.group === "" && admission.view.definition.plural === "namespaces";
+  const namespace = isNamespace ? admission.name : admission.namespace;
+  const sub = admission.subresource;
   return {
     uid,
-    kind: kindOf(question, view),
+    kind: kindOf(admission, view),
     resource: resourceOf(view),
     ...(sub === "" ? {} : { subResource: sub }),
-    requestKind: kindOf(question, question.view),
-    requestResource: resourceOf(question.view),
+    requestKind: kindOf(admission, admission.view),
+    requestResource: resourceOf(admission.view),
     ...(sub === "" ? {} : { requestSubResource: sub }),
-    ...(question.name === "" ? {} : { name: question.name }),
+    ...(admission.name === "" ? {} : { name: admission.name }),
     ...(namespace === "" ? {} : { namespace }),
-    operation: question.operation,
+    operation: admission.operation,
     userInfo: administrator,
-    object: shownTo(question, view, question.object),
-    oldObject: shownTo(question, view, question.old),
-    dryRun: question.dryRun,
-    options: { kind: optionKinds[question.operation], apiVersion: "meta.k8s.io/v1", ...question.options },
+    object: convertForWebhook(admission, view, admission.object),
+    oldObject: convertForWebhook(admission, view, admission.old),
+    dryRun: admission.dryRun,
+    options: { kind: optionKinds[admission.operation], apiVersion: "meta.k8s.io/v1", ...admission.options },
   };
 }
 
 /** A webhook's validated response. */
-export interface Verdict {
+export interface AdmissionResponse {
   readonly allowed: boolean;
   /** The `status` of a denial. */
   readonly status: Fields;
@@ -79,7 +79,7 @@ function checkPatch(patch: string, type: string, mutating: boolean): void {
 }
 
 /** Parses the response to the review that was sent with this uid and version. Throws InvalidResponse. */
-export function readReview(review: Fields, uid: string, version: string, mutating: boolean): Verdict {
+export function readReview(review: Fields, uid: string, version: string, mutating: boolean): AdmissionResponse {
   const response = review["response"];
   if (!isFields(response)) throw new InvalidResponse("webhook response was absent");
   const text = (name: string): string => (typeof response[name] === "string" ? response[name] : "");

@@ -31,8 +31,8 @@ function collect(value: unknown, node: TypeNode, path: readonly string[], into: 
   }
   if (!isFields(value)) return;
   for (const key of Object.keys(value)) {
-    const below = fieldType(type, key);
-    if (below !== undefined) collect(value[key], below, [...path, fieldElement(key)], into);
+    const child = fieldType(type, key);
+    if (child !== undefined) collect(value[key], child, [...path, fieldElement(key)], into);
   }
 }
 
@@ -41,8 +41,8 @@ export function fieldsOf(value: unknown, node: TypeNode): FieldSet {
   const builder = new FieldSetBuilder();
   if (isFields(value)) {
     for (const key of Object.keys(value)) {
-      const below = fieldType(node, key);
-      if (below !== undefined) collect(value[key], below, [fieldElement(key)], builder);
+      const child = fieldType(node, key);
+      if (child !== undefined) collect(value[key], child, [fieldElement(key)], builder);
     }
   }
   return builder.build();
@@ -87,8 +87,8 @@ class Comparer {
     const left = isFields(before) ? before : {};
     const right = isFields(after) ? after : {};
     for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
-      const below = fieldType(node, key);
-      if (below !== undefined) this.compare(own(left, key), own(right, key), below, [...path, fieldElement(key)]);
+      const child = fieldType(node, key);
+      if (child !== undefined) this.compare(own(left, key), own(right, key), child, [...path, fieldElement(key)]);
     }
   }
 
@@ -96,10 +96,10 @@ class Comparer {
     const left = itemsByElement(before, node);
     const right = itemsByElement(after, node);
     for (const element of new Set([...left.keys(), ...right.keys()])) {
-      const here = [...path, element];
-      if (node.list === "map") this.compare(left.get(element), right.get(element), node.items, here);
-      else if (!left.has(element)) this.added.add(here);
-      else if (!right.has(element)) this.removed.add(here);
+      const childPath = [...path, element];
+      if (node.list === "map") this.compare(left.get(element), right.get(element), node.items, childPath);
+      else if (!left.has(element)) this.added.add(childPath);
+      else if (!right.has(element)) this.removed.add(childPath);
     }
   }
 }

@@ -56,12 +56,12 @@ export const intersectionOf = (a: FieldSet, b: FieldSet): FieldSet => combine(a,
 export const differenceOf = (a: FieldSet, b: FieldSet): FieldSet => combine(a, b, (x, y) => x && !y);
 
 /** Removes the paths in `removed` and everything below them. */
-export function withoutBelow(set: FieldSet, removed: FieldSet): FieldSet {
+export function withoutSubtrees(set: FieldSet, removed: FieldSet): FieldSet {
   if (removed.self) return emptySet;
   const children = new Map<string, FieldSet>();
   for (const [element, child] of set.children) {
     const below = removed.children.get(element);
-    const kept = below === undefined ? child : withoutBelow(child, below);
+    const kept = below === undefined ? child : withoutSubtrees(child, below);
     if (!isEmptySet(kept)) children.set(element, kept);
   }
   return { self: set.self, children };

@@ -22,8 +22,8 @@ export function mergeConfiguration(live: unknown, config: unknown, node: TypeNod
   if (isFields(config) && (type.kind === "map" || type.kind === "struct") && !type.atomic && isFields(live)) {
     const result: Fields = { ...live };
     for (const key of Object.keys(config)) {
-      const below = fieldType(type, key);
-      if (below !== undefined) setOwn(result, key, mergeConfiguration(own(live, key), config[key], below));
+      const child = fieldType(type, key);
+      if (child !== undefined) setOwn(result, key, mergeConfiguration(own(live, key), config[key], child));
     }
     return result;
   }
@@ -73,7 +73,13 @@ const isMember = (element: string, set: FieldSet | undefined): boolean =>
   set !== undefined && (set.self || (isField(element) && set.children.size > 0));
 
 /** Removes the fields that the manager applied last time (`last`) and that no manager owns now (`owned`). */
-export function removeGivenUp(value: unknown, node: TypeNode, last: FieldSet, owned: FieldSet, root = true): unknown {
+export function removeUnownedFields(
+  value: unknown,
+  node: TypeNode,
+  last: FieldSet,
+  owned: FieldSet,
+  root = true,
+): unknown {
   const type = deduce(node, value);
   if (isFields(value)) return removeFields(value, type, last, owned, root);
   if (!Array.isArray(value) || type.kind !== "list" || type.list === "atomic") return value;
@@ -84,7 +90,7 @@ export function removeGivenUp(value: unknown, node: TypeNode, last: FieldSet, ow
     const kept = owned.children.get(element);
     if (given === undefined) result.push(item);
     else if (isMember(element, given) && !isMember(element, kept)) continue;
-    else result.push(removeGivenUp(item, type.items, given, kept ?? emptySet, false));
+    else result.push(removeUnownedFields(item, type.items, given, kept ?? emptySet, false));
   }
   return result;
 }
@@ -95,11 +101,11 @@ function removeFields(value: Fields, node: TypeNode, last: FieldSet, owned: Fiel
     const element = fieldElement(key);
     const given = last.children.get(element);
     const kept = owned.children.get(element);
-    const below = fieldType(node, key);
+    const child = fieldType(node, key);
     const whole = isMember(element, given) && !isMember(element, kept) && !(root && key === "metadata");
     if (whole) continue;
-    const inner = given === undefined || below === undefined;
-    setOwn(result, key, inner ? value[key] : removeGivenUp(value[key], below, given, kept ?? emptySet, false));
+    const inner = given === undefined || child === undefined;
+    setOwn(result, key, inner ? value[key] : removeUnownedFields(value[key], child, given, kept ?? emptySet, false));
   }
   return result;
 }

@@ -75,10 +75,10 @@ function check(value: unknown, node: TypeNode, path: readonly string[], errors: 
   }
   for (const key of Object.keys(value).toSorted()) {
     if (path.length === 0 && (key === "apiVersion" || key === "kind")) continue;
-    const below = fieldType(type, key);
-    const here = [...path, fieldElement(key)];
-    if (below === undefined) errors.push(`${pathText(here)}: field not declared in schema`);
-    else check(value[key], below, here, errors);
+    const child = fieldType(type, key);
+    const childPath = [...path, fieldElement(key)];
+    if (child === undefined) errors.push(`${pathText(childPath)}: field not declared in schema`);
+    else check(value[key], child, childPath, errors);
   }
 }
 

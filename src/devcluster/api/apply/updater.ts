@@ -13,12 +13,12 @@ import {
   pathsOf,
   sameSet,
   unionOf,
-  withoutBelow,
+  withoutSubtrees,
 } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { managerKey } from "./managers.ts";
 import type { ManagedSet, ManagerId, Managers } from "./managers.ts";
-import { mergeConfiguration, removeGivenUp } from "./merge.ts";
+import { mergeConfiguration, removeUnownedFields } from "./merge.ts";
 
 /** Fields that the server sets and no manager owns. */
 const serverFields: FieldSet = (() => {
@@ -43,7 +43,7 @@ const serverContainers: FieldSet = (() => {
 })();
 
 const owned = (set: FieldSet, reset: FieldSet): FieldSet =>
-  differenceOf(withoutBelow(withoutBelow(set, serverFields), reset), serverContainers);
+  differenceOf(withoutSubtrees(withoutSubtrees(set, serverFields), reset), serverContainers);
 
 export interface FieldConflict {
   readonly manager: string;
@@ -131,7 +131,7 @@ export function applyConfiguration(
   if (!isEmptySet(last)) {
     let union = set;
     for (const [other, managed] of write.managers) if (other !== key) union = unionOf(union, managed.set);
-    object = removeGivenUp(object, write.type, last, union);
+    object = removeUnownedFields(object, write.type, last, union);
   }
   const [managers] = takeFromOthers(live, object, write, force);
   // An apply that does not change the object keeps its entry's timestamp, if it has one.

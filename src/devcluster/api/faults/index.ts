@@ -1,10 +1,10 @@
 /**
  * Fault injection for the embedded API. Rules (rules.ts) affect new requests; the other methods act at once on open
- * watches or stored history. Tests in the same process use this class, others the HTTP API in http/switchboard.ts.
+ * watches or stored history. Tests in the same process use this class, others the HTTP API in http/fault-api.ts.
  */
 import type { Database } from "../storage/database.ts";
 import type { StatusError } from "../../../schema/index.ts";
-import { concerns, statusError } from "./rules.ts";
+import { ruleApplies, statusError } from "./rules.ts";
 import type { ActiveRule, Fault, FaultRule, Subject } from "./rules.ts";
 
 /** The controls that fault injection has over open watches. */
@@ -31,7 +31,7 @@ export interface FailureRule {
 }
 
 /** The faults to inject into one request. */
-export interface Mishaps {
+export interface RequestFaults {
   readonly delayMs: number;
   /** Return this error, or close the connection, without executing the request. */
   readonly failure: StatusError | "cut" | undefined;
@@ -45,7 +45,7 @@ export interface Mishaps {
 }
 
 /** No faults. */
-export const noMishaps: Mishaps = {
+export const noFaults: RequestFaults = {
   delayMs: 0,
   failure: undefined,
   lost: false,
@@ -139,12 +139,12 @@ export class Faults {
   }
 
   /** Selects the faults for a request and counts the hits. The oldest rule's failure wins; delays add up. */
-  due(describe: () => Subject): Mishaps {
-    if (this.#rules.length === 0) return noMishaps;
+  due(describe: () => Subject): RequestFaults {
+    if (this.#rules.length === 0) return noFaults;
     const subject = describe();
-    const hits = this.#rules.filter(({ rule }) => concerns(rule, subject) && this.#chance(rule.probability));
+    const hits = this.#rules.filter(({ rule }) => ruleApplies(rule, subject) && this.#chance(rule.probability));
     let delayMs = 0;
-    let failure: Mishaps["failure"];
+    let failure: RequestFaults["failure"];
     let lost = false;
     let behind = 0;
     let stalledBy: number | undefined;

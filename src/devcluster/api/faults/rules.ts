@@ -58,7 +58,7 @@ export interface ActiveRule {
   hits: number;
 }
 
-const among = (values: readonly string[] | undefined, value: string): boolean =>
+const matchesFilter = (values: readonly string[] | undefined, value: string): boolean =>
   values === undefined || values.includes(value);
 
 const inLine = (match: RegExp | string | undefined, line: string): boolean =>
@@ -79,22 +79,22 @@ function fits(fault: Fault, verb: string): boolean {
   }
 }
 
-export const concerns = (rule: FaultRule, subject: Subject): boolean =>
+export const ruleApplies = (rule: FaultRule, subject: Subject): boolean =>
   fits(rule.fault, subject.verb) &&
-  among(rule.verbs, subject.verb) &&
-  among(rule.resources, subject.resource) &&
-  among(rule.namespaces, subject.namespace) &&
-  among(rule.names, subject.name) &&
+  matchesFilter(rule.verbs, subject.verb) &&
+  matchesFilter(rule.resources, subject.resource) &&
+  matchesFilter(rule.namespaces, subject.namespace) &&
+  matchesFilter(rule.names, subject.name) &&
   inLine(rule.match, subject.line);
 
-interface Wording {
+interface StatusText {
   readonly reason: string;
   readonly message: string;
   readonly details?: StatusDetails;
 }
 
 /** kube-apiserver's typical reason and message for a status code. */
-function wording(code: number, { resource, name }: Subject): Wording {
+function defaultStatusText(code: number, { resource, name }: Subject): StatusText {
   switch (code) {
     case 409: {
       const [kind, group] = splitOnce(resource, ".");
@@ -123,7 +123,7 @@ function splitOnce(text: string, by: string): readonly [string, string] {
 
 /** The error of a `status` fault. */
 export function statusError(fault: Extract<Fault, { type: "status" }>, subject: Subject): StatusError {
-  const usual = wording(fault.code, subject);
+  const usual = defaultStatusText(fault.code, subject);
   const details =
     fault.retryAfter === undefined ? usual.details : { ...usual.details, retryAfterSeconds: fault.retryAfter };
   return new StatusError(fault.code, fault.reason ?? usual.reason, fault.message ?? usual.message, details);

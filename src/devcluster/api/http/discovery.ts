@@ -48,7 +48,7 @@ function subresources(view: View): Fields[] {
 
 function aggregatedResource(view: View): Fields {
   const { definition } = view;
-  const below = subresources(view);
+  const child = subresources(view);
   return {
     resource: definition.plural,
     responseKind: responseKind(view),
@@ -57,7 +57,7 @@ function aggregatedResource(view: View): Fields {
     verbs: view.verbs,
     ...(definition.shortNames.length === 0 ? {} : { shortNames: definition.shortNames }),
     ...(definition.categories.length === 0 ? {} : { categories: definition.categories }),
-    ...(below.length === 0 ? {} : { subresources: below }),
+    ...(child.length === 0 ? {} : { subresources: child }),
   };
 }
 
@@ -107,8 +107,8 @@ function resourceList(version: Version): Fields {
         .digest("base64")
         .slice(0, 12),
     };
-    const below = subresources(view).map((sub) => plainSubresource(view, sub));
-    return [own, ...below];
+    const child = subresources(view).map((sub) => plainSubresource(view, sub));
+    return [own, ...child];
   });
   return { kind: "APIResourceList", apiVersion: "v1", groupVersion: groupVersion(version), resources };
 }

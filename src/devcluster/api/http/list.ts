@@ -1,6 +1,6 @@
 /** Serves paginated lists from a snapshot at one revision. */
 import { badRequest, fieldForbidden, type Fields, optionsInvalid, StatusError } from "../../../schema/index.ts";
-import { shownBytes, shownObject } from "../operations/encode.ts";
+import { encodedBytes, encodedObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import type { View } from "../resources/definition.ts";
 import type { StoredVersion } from "../storage/record.ts";
@@ -54,22 +54,22 @@ export const tooLarge = (wanted: number, current: number): StatusError =>
 const expired = (message: string, metadata: Fields = {}): StatusError =>
   new StatusError(410, "Expired", message, undefined, { metadata });
 
-const refusedOption = (field: string, why: string): StatusError =>
+const invalidOption = (field: string, why: string): StatusError =>
   optionsInvalid("ListOptions", fieldForbidden(field, why));
 
 /** The revision that the list options request, or undefined for the latest. */
-function wantedRevision(store: ResourceStore, query: URLSearchParams): number | undefined {
+function requestedRevision(store: ResourceStore, query: URLSearchParams): number | undefined {
   const text = query.get("resourceVersion") ?? "";
   const match = query.get("resourceVersionMatch");
   if (query.get("sendInitialEvents") !== null) {
-    throw refusedOption("sendInitialEvents", "sendInitialEvents is forbidden for list");
+    throw invalidOption("sendInitialEvents", "sendInitialEvents is forbidden for list");
   }
   if (match !== null && text === "") {
-    throw refusedOption("resourceVersionMatch", "resourceVersionMatch is forbidden unless resourceVersion is provided");
+    throw invalidOption("resourceVersionMatch", "resourceVersionMatch is forbidden unless resourceVersion is provided");
   }
   if (text === "" || text === "0") {
     if (match === "Exact" && text === "0") {
-      throw refusedOption("resourceVersionMatch", 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"');
+      throw invalidOption("resourceVersionMatch", 'resourceVersionMatch "exact" is forbidden for resourceVersion "0"');
     }
     return undefined;
   }
@@ -97,7 +97,7 @@ export function listPage(state: ApiState, view: View, selection: Selection, quer
   let records: readonly StoredVersion[];
   let start = "";
   if (continueText === "") {
-    revision = wantedRevision(store, query);
+    revision = requestedRevision(store, query);
     records = recordsAt(store, revision, "The resourceVersion for the provided list is too old.");
   } else {
     if ((query.get("resourceVersion") ?? "") !== "") {
@@ -138,7 +138,7 @@ function cut(
   let next = from;
   for (; next < to && (limit === 0 || found.length < limit); next++) {
     const record = records[next] as StoredVersion;
-    if (selection.everything || selects(selection, shownObject(view, record))) found.push(record);
+    if (selection.everything || selects(selection, encodedObject(view, record))) found.push(record);
   }
   const metadata: Fields = view.definition.builtIn ? {} : { continue: "" };
   metadata["resourceVersion"] = String(revision);
@@ -160,7 +160,7 @@ export function listBytes(view: View, page: Page): Buffer {
     : "";
   for (const [i, record] of page.records.entries()) {
     if (i > 0) parts.push(COMMA);
-    const bytes = shownBytes(view, record);
+    const bytes = encodedBytes(view, record);
     if (strip !== "" && bytes.subarray(0, strip.length).equals(Buffer.from(strip))) {
       parts.push(BRACE, bytes.subarray(strip.length + 1));
     } else parts.push(bytes);

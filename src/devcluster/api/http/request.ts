@@ -1,6 +1,6 @@
 /** The request context that handlers receive. */
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { Mishaps } from "../faults/index.ts";
+import type { RequestFaults } from "../faults/index.ts";
 import { StatusError } from "../../../schema/index.ts";
 
 export interface ApiRequest {
@@ -12,7 +12,7 @@ export interface ApiRequest {
   /** The `Warning:` headers to send with the response. */
   readonly warnings: string[];
   /** The faults to inject into this request. */
-  readonly mishaps: Mishaps;
+  readonly injectedFaults: RequestFaults;
 }
 
 const LIMIT = 3 * 1024 * 1024;

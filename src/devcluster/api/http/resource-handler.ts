@@ -1,9 +1,9 @@
 /** Handles the HTTP verbs on a resource. */
 import { type ApiObject, badRequest, notFound, StatusError } from "../../../schema/index.ts";
-import { asked } from "../admission/index.ts";
+import { runWithAdmission } from "../admission/index.ts";
 import { remove, deleteOptions } from "../operations/delete.ts";
 import type { DeleteOptions } from "../operations/delete.ts";
-import { shownBytes, shownObject } from "../operations/encode.ts";
+import { encodedBytes, encodedObject } from "../operations/encode.ts";
 import type { ApiState, WriteOptions } from "../operations/context.ts";
 import { apply, create, patch, read, update } from "../operations/write.ts";
 import type { Written } from "../operations/write.ts";
@@ -15,7 +15,7 @@ import type { StoredVersion } from "../storage/record.ts";
 import { partialMetadata, tableOf, tableRow } from "../tables/table.ts";
 import type { IncludeObject } from "../tables/table.ts";
 import { mediaType, readPatch, readValue, unsupportedPatch } from "./body.ts";
-import { lagging, readLagging } from "./lagging.ts";
+import { staleQuery, readStale } from "./stale-reads.ts";
 import { listBytes, listPage, readRevision, tooLarge } from "./list.ts";
 import { acceptedForm } from "./negotiate.ts";
 import type { Form } from "./negotiate.ts";
@@ -45,12 +45,12 @@ function sendObject(
   form: Form,
   code = 200,
 ): void {
-  const object = shownObject(view, stored);
+  const object = encodedObject(view, stored);
   if (form === "table") {
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? "" };
     sendJson(request, code, tableOf(view, metadata, [tableRow(view, object, state.now(), includeOf(request.query))]));
   } else if (form === "partial") sendJson(request, code, partialMetadata(object));
-  else sendBytes(request, code, Buffer.concat([shownBytes(view, stored), NEWLINE]));
+  else sendBytes(request, code, Buffer.concat([encodedBytes(view, stored), NEWLINE]));
 }
 const NEWLINE = Buffer.from("\n");
 
@@ -64,12 +64,12 @@ function list(state: ApiState, request: ApiRequest, view: View, target: Target, 
     serveWatch(state, request, { view, selection, form, include: includeOf(request.query) }, watches);
     return;
   }
-  const page = listPage(state, view, selection, lagging(state, view, request));
+  const page = listPage(state, view, selection, staleQuery(state, view, request));
   if (form === "object") {
     sendBytes(request, 200, listBytes(view, page));
     return;
   }
-  const objects = page.records.map((record) => shownObject(view, record));
+  const objects = page.records.map((record) => encodedObject(view, record));
   if (form === "table") {
     const now = state.now();
     const rows = objects.map((object) => tableRow(view, object, now, includeOf(request.query)));
@@ -91,9 +91,9 @@ function get(state: ApiState, request: ApiRequest, view: View, target: Target, n
   if (wanted !== "" && readRevision(wanted) > state.database.revision) {
     throw tooLarge(Number(wanted), state.database.revision);
   }
-  const { behind } = request.mishaps;
+  const { behind } = request.injectedFaults;
   const namespace = target.namespace ?? "";
-  const stored = behind === 0 ? read(state, view, namespace, name) : readLagging(state, view, namespace, name, behind);
+  const stored = behind === 0 ? read(state, view, namespace, name) : readStale(state, view, namespace, name, behind);
   sendObject(state, request, view, stored, form);
 }
 
@@ -127,7 +127,7 @@ async function servePatch(
   const steps = isApply
     ? apply(state, view, namespace, name, body, options)
     : patch(state, view, namespace, name, patchFunction(type, view, body), options);
-  return asked(state, steps);
+  return runWithAdmission(state, steps);
 }
 
 async function readDeleteOptions(request: ApiRequest, view: View, collection: boolean): Promise<DeleteOptions> {
@@ -146,9 +146,9 @@ async function serveDelete(
   name: string,
 ): Promise<void> {
   const options = await readDeleteOptions(request, view, false);
-  const { stored, gone } = await asked(state, remove(state, view, target.namespace ?? "", name, options));
+  const { stored, gone } = await runWithAdmission(state, remove(state, view, target.namespace ?? "", name, options));
   const { definition } = view;
-  if (!gone || definition.deleteAnswersObject) {
+  if (!gone || definition.deleteReturnsObject) {
     sendObject(state, request, view, stored, "object");
     return;
   }
@@ -170,10 +170,12 @@ async function deleteCollection(state: ApiState, request: ApiRequest, view: View
   const options = await readDeleteOptions(request, view, true);
   const page = listPage(state, view, selectionOf(view, target, request.query), request.query);
   for (const { namespace, object } of page.records) {
-    await asked(state, remove(state, view, namespace, object.metadata.name, options)).catch((error: unknown) => {
-      // Ignore an object that was deleted in the meantime.
-      if (!(error instanceof StatusError) || error.code !== 404) throw error;
-    });
+    await runWithAdmission(state, remove(state, view, namespace, object.metadata.name, options)).catch(
+      (error: unknown) => {
+        // Ignore an object that was deleted in the meantime.
+        if (!(error instanceof StatusError) || error.code !== 404) throw error;
+      },
+    );
   }
   sendBytes(request, 200, listBytes(view, page));
 }
@@ -194,7 +196,7 @@ async function serveCollection(
       if (view.definition.namespaced && target.namespace === undefined) throw notAllowed();
       const options = writeOptions(request, "CreateOptions", "");
       const body = await readValue(request);
-      const written = await asked(state, create(state, view, target.namespace ?? "", body, options));
+      const written = await runWithAdmission(state, create(state, view, target.namespace ?? "", body, options));
       sendObject(state, request, view, written.stored, acceptedForm(request), 201);
       return;
     }
@@ -225,7 +227,7 @@ async function serveObject(
     case "PUT": {
       const body: unknown = await readValue(request);
       const options = writeOptions(request, "UpdateOptions", subresource);
-      const written = await asked(state, update(state, view, target.namespace ?? "", name, body, options));
+      const written = await runWithAdmission(state, update(state, view, target.namespace ?? "", name, body, options));
       sendObject(state, request, view, written.stored, acceptedForm(request), written.created ? 201 : 200);
       return;
     }

@@ -29,7 +29,7 @@ export function sendBytes(
   type = "application/json",
   extra: Readonly<Record<string, string>> = {},
 ): void {
-  if (request.mishaps.lost) {
+  if (request.injectedFaults.lost) {
     request.raw.socket.destroy();
     return;
   }

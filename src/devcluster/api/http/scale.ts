@@ -1,9 +1,9 @@
 /** The scale subresource, which exposes an object's replica count as an autoscaling/v1 Scale. */
 import { type ApiObject, at, type Fields, isFields, modified, setOwn } from "../../../schema/index.ts";
-import { shownObject } from "../operations/encode.ts";
+import { encodedObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
-import { asked } from "../admission/index.ts";
-import type { Disguise } from "../operations/asking.ts";
+import { runWithAdmission } from "../admission/index.ts";
+import type { SubresourceCodec } from "../operations/admission-steps.ts";
 import { patch, read } from "../operations/write.ts";
 import { jsonPatch } from "../patch/json-patch.ts";
 import { mergePatch } from "../patch/merge-patch.ts";
@@ -53,7 +53,7 @@ function replicasOf(scale: unknown): number {
   return typeof replicas === "number" ? replicas : 0;
 }
 
-async function wantedScale(request: ApiRequest, current: Fields): Promise<unknown> {
+async function requestedScale(request: ApiRequest, current: Fields): Promise<unknown> {
   if (request.method === "PUT") return readValue(request);
   const type = mediaType(request);
   const body = await readPatch(request);
@@ -71,14 +71,14 @@ export async function serveScale(
   namespace: string,
   name: string,
 ): Promise<void> {
-  const current = scaleOf(shownObject(view, read(state, view, namespace, name)), paths, view);
+  const current = scaleOf(encodedObject(view, read(state, view, namespace, name)), paths, view);
   if (request.method === "GET") {
     sendJson(request, 200, current);
     return;
   }
-  const wanted = await wantedScale(request, current);
+  const wanted = await requestedScale(request, current);
   const version = at(wanted, "metadata", "resourceVersion");
-  const disguise: Disguise = {
+  const subresourceCodec: SubresourceCodec = {
     subresource: "scale",
     kind: { group: "autoscaling", version: "v1", kind: "Scale" },
     show: (object) => scaleOf(object, paths, view),
@@ -97,8 +97,8 @@ export async function serveScale(
       }
       return withNumber(object, paths.spec, replicas);
     },
-    { ...plain, disguise },
+    { ...plain, subresourceCodec },
   );
-  const written = await asked(state, steps);
-  sendJson(request, 200, scaleOf(shownObject(view, written.stored), paths, view));
+  const written = await runWithAdmission(state, steps);
+  sendJson(request, 200, scaleOf(encodedObject(view, written.stored), paths, view));
 }

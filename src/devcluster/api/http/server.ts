@@ -3,7 +3,7 @@ import { createServer } from "node:http";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Counters } from "../counters.ts";
-import { noMishaps } from "../faults/index.ts";
+import { noFaults } from "../faults/index.ts";
 import type { Faults } from "../faults/index.ts";
 import type { Subject } from "../faults/rules.ts";
 import type { ApiState } from "../operations/context.ts";
@@ -14,7 +14,7 @@ import type { ApiRequest } from "./request.ts";
 import { serveResource } from "./resource-handler.ts";
 import { pageNotFound, sendError, sendJson, sendText } from "./respond.ts";
 import { serveReview } from "./reviews.ts";
-import { serveSwitchboard } from "./switchboard.ts";
+import { serveFaultApi } from "./fault-api.ts";
 import { parseTarget } from "./target.ts";
 import type { Target } from "./target.ts";
 import { Tokens } from "./tokens.ts";
@@ -39,7 +39,7 @@ export interface ServerParts {
   readonly counters: Counters;
   readonly log: (text: string) => void;
   /** Whether to serve the fault injection API at /faults. */
-  readonly switchboard: boolean;
+  readonly faultApi: boolean;
 }
 
 const verbs: Readonly<Record<string, readonly [string, string]>> = {
@@ -113,24 +113,24 @@ export function createApiServer(parts: ServerParts): Server {
     const url = raw.url ?? "/";
     const mark = url.indexOf("?");
     const path = mark === -1 ? url : url.slice(0, mark);
-    const asked = {
+    const parsed = {
       method: raw.method ?? "GET",
       path: path.length > 1 && path.endsWith("/") ? path.slice(0, -1) : path,
       query: new URLSearchParams(mark === -1 ? "" : url.slice(mark + 1)),
     };
-    const line = `${asked.method} ${url}`;
-    const board = parts.switchboard && /^\/faults(\/|$)/.test(asked.path);
-    const mishaps = board ? noMishaps : parts.faults.due(() => subjectOf(asked, line));
-    const request: ApiRequest = { ...asked, raw, response, warnings: [], mishaps };
-    if (mishaps.delayMs > 0) await sleep(mishaps.delayMs);
-    const { failure } = mishaps;
+    const line = `${parsed.method} ${url}`;
+    const isFaultApi = parts.faultApi && /^\/faults(\/|$)/.test(parsed.path);
+    const injectedFaults = isFaultApi ? noFaults : parts.faults.due(() => subjectOf(parsed, line));
+    const request: ApiRequest = { ...parsed, raw, response, warnings: [], injectedFaults };
+    if (injectedFaults.delayMs > 0) await sleep(injectedFaults.delayMs);
+    const { failure } = injectedFaults;
     if (failure === "cut") {
       raw.socket.destroy();
       return;
     }
     try {
       if (failure !== undefined) throw failure;
-      if (board && (await serveSwitchboard(parts.faults, request))) return;
+      if (isFaultApi && (await serveFaultApi(parts.faults, request))) return;
       await handle(request);
     } catch (error) {
       if (!(error instanceof Error && "code" in error && "reason" in error)) {

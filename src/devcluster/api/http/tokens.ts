@@ -21,7 +21,7 @@ import type { ApiRequest } from "./request.ts";
 import { sendJson } from "./respond.ts";
 
 const AUDIENCE = "https://kubernetes.default.svc";
-const LEAST_SECONDS = 600;
+const MIN_SECONDS = 600;
 
 const encode = (value: unknown): string => Buffer.from(JSON.stringify(value)).toString("base64url");
 
@@ -98,7 +98,7 @@ export async function serveTokenRequest(state: ApiState, tokens: Tokens, request
   if (account === undefined) throw notFound(resource, name);
   const wanted = at(body, "spec", "expirationSeconds");
   const seconds = typeof wanted === "number" && wanted !== 0 ? wanted : 3600;
-  if (seconds < LEAST_SECONDS) {
+  if (seconds < MIN_SECONDS) {
     throw invalid({ group: "authentication.k8s.io", kind: "TokenRequest" }, "", [
       fieldInvalid("spec.expirationSeconds", seconds, "may not specify a duration less than 10 minutes"),
     ]);

@@ -1,6 +1,6 @@
 /** Serializes watch events. Each line is encoded once per change and API version, and shared by all watches. */
 import type { ApiObject } from "../../../schema/index.ts";
-import { shownBytes, shownObject } from "../operations/encode.ts";
+import { encodedBytes, encodedObject } from "../operations/encode.ts";
 import type { View } from "../resources/definition.ts";
 import type { Change, StoredVersion } from "../storage/record.ts";
 import { storedVersion } from "../storage/record.ts";
@@ -37,19 +37,19 @@ export function eventLine(view: View, event: WatchEvent): Buffer {
   const cache = ((event.stored as WithLines)[LINES] ??= new Map());
   let lines = cache.get(view);
   if (lines === undefined) cache.set(view, (lines = {}));
-  return (lines[event.type] ??= Buffer.concat([heads[event.type], shownBytes(view, event.stored), NEWLINE]));
+  return (lines[event.type] ??= Buffer.concat([heads[event.type], encodedBytes(view, event.stored), NEWLINE]));
 }
 
 /** The old object with the new revision: the payload of the DELETED event when an object stops matching a selector. */
-function leaving(change: Change, before: StoredVersion): StoredVersion {
-  let made = change.encodings.get(leaving) as StoredVersion | undefined;
+function deletedVersion(change: Change, before: StoredVersion): StoredVersion {
+  let made = change.encodings.get(deletedVersion) as StoredVersion | undefined;
   if (made === undefined) {
     const object: ApiObject = {
       ...before.object,
       metadata: { ...before.object.metadata, resourceVersion: String(change.revision) },
     };
     made = storedVersion(before.key, object, change.revision);
-    change.encodings.set(leaving, made);
+    change.encodings.set(deletedVersion, made);
   }
   return made;
 }
@@ -62,10 +62,10 @@ export function eventOf(view: View, change: Change, selection: Selection): Watch
   if (selection.everything) {
     return { type: deleted ? "DELETED" : before === undefined ? "ADDED" : "MODIFIED", stored: after };
   }
-  const was = before !== undefined && selects(selection, shownObject(view, before));
-  const is = !deleted && selects(selection, shownObject(view, after));
+  const was = before !== undefined && selects(selection, encodedObject(view, before));
+  const is = !deleted && selects(selection, encodedObject(view, after));
   if (deleted) return was ? { type: "DELETED", stored: after } : undefined;
   if (was && is) return { type: "MODIFIED", stored: after };
   if (is) return { type: "ADDED", stored: after };
-  return was && before !== undefined ? { type: "DELETED", stored: leaving(change, before) } : undefined;
+  return was && before !== undefined ? { type: "DELETED", stored: deletedVersion(change, before) } : undefined;
 }

@@ -3,7 +3,7 @@
  */
 import type { ServerResponse } from "node:http";
 import { fieldForbidden, type Fields, optionsInvalid, StatusError } from "../../../schema/index.ts";
-import { shownObject } from "../operations/encode.ts";
+import { encodedObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import type { View } from "../resources/definition.ts";
 import type { Change } from "../storage/record.ts";
@@ -75,7 +75,7 @@ interface Plan {
   readonly bookmarks: boolean;
 }
 
-const refusedMatch = (why: string): StatusError =>
+const invalidMatch = (why: string): StatusError =>
   optionsInvalid("ListOptions", fieldForbidden("resourceVersionMatch", why));
 
 /** Computes a watch's initial events. Returns "expired" if its resourceVersion is too old. */
@@ -91,10 +91,10 @@ function planOf(
   const send = query.get("sendInitialEvents");
   const bookmarks = query.get("allowWatchBookmarks") === "true" || query.get("allowWatchBookmarks") === "1";
   if (send !== null && match !== "NotOlderThan") {
-    throw refusedMatch("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
+    throw invalidMatch("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
   }
   if (send === null && match !== null) {
-    throw refusedMatch("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided");
+    throw invalidMatch("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided");
   }
   const revision = text === "" ? 0 : readRevision(text, 500);
   const wantsInitial = send === "true" || (send === null && revision === 0);
@@ -127,8 +127,8 @@ export class Watch {
     this.#store = state.database.store(options.view.definition);
   }
 
-  start({ query, mishaps }: ApiRequest, watches: Watches): void {
-    this.stalledBy = mishaps.stalledBy;
+  start({ query, injectedFaults }: ApiRequest, watches: Watches): void {
+    this.stalledBy = injectedFaults.stalledBy;
     const plan = planOf(this.#state, this.#options, this.#store, query);
     const future = Number(query.get("resourceVersion") ?? "0");
     this.#response.writeHead(200, { "Content-Type": "application/json", "Cache-Control": "no-cache, private" });
@@ -149,7 +149,7 @@ export class Watch {
     const seconds = Number(query.get("timeoutSeconds") ?? "0");
     if (seconds > 0) this.#later(seconds * 1000, () => this.#end());
     if (seconds > 2 && plan.bookmarks) this.#later(seconds * 1000 - 1500, () => this.#bookmark(false));
-    if (mishaps.dropAfterMs !== undefined) this.#later(mishaps.dropAfterMs, () => this.cut());
+    if (injectedFaults.dropAfterMs !== undefined) this.#later(injectedFaults.dropAfterMs, () => this.cut());
     if (plan.bookmarks) this.#every(BOOKMARK_MS, () => this.#bookmark(false));
     this.#stop = () => {
       unlisten();
@@ -195,7 +195,7 @@ export class Watch {
       this.#write(eventLine(view, event));
       return;
     }
-    const object = shownObject(view, event.stored);
+    const object = encodedObject(view, event.stored);
     const metadata = { resourceVersion: object.metadata.resourceVersion ?? "" };
     const shown =
       form === "table"

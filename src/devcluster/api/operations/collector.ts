@@ -6,8 +6,8 @@
 import { type ApiObject, listAt, type ResourceName } from "../../../schema/index.ts";
 import type { StoredVersion } from "../storage/record.ts";
 import { rangeOf } from "../storage/sorted-records.ts";
-import type { Aftermath, ApiState } from "./context.ts";
-import { unasked } from "./asking.ts";
+import type { DeletionHooks, ApiState } from "./context.ts";
+import { runWithoutAdmission } from "./admission-steps.ts";
 import { defaultDeleteOptions, remove } from "./delete.ts";
 
 const isNamespace = (resource: ResourceName): boolean => resource.group === "" && resource.plural === "namespaces";
@@ -20,7 +20,7 @@ const CLEANUP = "customresourcecleanup.apiextensions.k8s.io";
 function deleteStored(state: ApiState, resource: ResourceName, stored: StoredVersion): void {
   const view = state.registry.storageView(resource.group, resource.plural);
   if (view === undefined) return;
-  unasked(remove(state, view, stored.namespace, stored.object.metadata.name, defaultDeleteOptions));
+  runWithoutAdmission(remove(state, view, stored.namespace, stored.object.metadata.name, defaultDeleteOptions));
 }
 
 /** Deletes the dependents of a deleted owner, unless they have another owner. */
@@ -59,13 +59,13 @@ function retryOwner(state: ApiState, uid: string): void {
 }
 
 /** The garbage collector's hooks for the delete operation. */
-export const aftermathOf = (state: () => ApiState): Aftermath => ({
+export const createDeletionHooks = (state: () => ApiState): DeletionHooks => ({
   gone: (owner) => collectDependents(state(), owner),
   marked: (resource, key) => continueDeletion(state(), resource, key),
 });
 
 /** Deletes objects whose owners are all missing, shortly after they are written. */
-export function followOwners(state: ApiState): void {
+export function watchOwners(state: ApiState): void {
   state.database.listen((resource, change) => {
     const references = change.deleted ? undefined : change.after.object.metadata.ownerReferences;
     if (references === undefined || references.length === 0) return;

@@ -3,10 +3,10 @@ import type { ApiObject, Fields, ResourceName, RuleContext } from "../../../sche
 import type { Database } from "../storage/database.ts";
 import type { Registry } from "../resources/registry.ts";
 import type { Allocator } from "./allocator.ts";
-import type { Disguise } from "./asking.ts";
+import type { SubresourceCodec } from "./admission-steps.ts";
 
 /** Hooks that start garbage collection after a delete request (see collector.ts). */
-export interface Aftermath {
+export interface DeletionHooks {
   /** The object was removed. */
   gone(owner: ApiObject): void;
   /** The object under `key` got a deletionTimestamp. */
@@ -17,7 +17,7 @@ export interface ApiState {
   readonly database: Database;
   readonly registry: Registry;
   readonly allocator: Allocator;
-  readonly aftermath: Aftermath;
+  readonly deletionHooks: DeletionHooks;
   readonly now: () => number;
   readonly random: () => number;
   readonly uid: () => string;
@@ -31,7 +31,7 @@ export interface WriteOptions {
   readonly force: boolean;
   readonly subresource: "" | "status";
   /** Set for a subresource with its own document type, such as scale. */
-  readonly disguise?: Disguise;
+  readonly subresourceCodec?: SubresourceCodec;
   /** The request's original options, for webhooks. */
   readonly sent: Fields;
   /** Collects `Warning:` headers. */

@@ -14,9 +14,9 @@ import type { View } from "../resources/definition.ts";
 import { storageKey } from "../resources/definition.ts";
 import { storedVersion } from "../storage/record.ts";
 import type { StoredVersion } from "../storage/record.ts";
-import type { Asking } from "./asking.ts";
+import type { AdmissionSteps } from "./admission-steps.ts";
 import type { ApiState } from "./context.ts";
-import { shownObject } from "./encode.ts";
+import { encodedObject } from "./encode.ts";
 
 export interface DeleteOptions {
   readonly propagationPolicy: "Background" | "Foreground" | "Orphan";
@@ -79,16 +79,16 @@ const PROTECTED = new Set(["default", "kube-system", "kube-public", "kube-node-l
 
 function checkPreconditions(view: View, stored: StoredVersion, options: DeleteOptions): void {
   const { uid = "", resourceVersion = "", name } = stored.object.metadata;
-  const refuse = (what: string, wanted: string, is: string): StatusError =>
+  const preconditionFailed = (what: string, wanted: string, is: string): StatusError =>
     new StatusError(
       409,
       "Conflict",
       `Operation cannot be fulfilled on ${view.definition.kind}${view.definition.group === "" ? "" : `.${view.definition.group}`} "${name}": the ${what} in the precondition (${wanted}) does not match the ${what} in record (${is}). The object might have been ${what === "UID" ? "deleted and then recreated" : "modified"}`,
       { name, ...(view.definition.group === "" ? {} : { group: view.definition.group }), kind: view.definition.kind },
     );
-  if (options.uid !== undefined && options.uid !== uid) throw refuse("UID", options.uid, uid);
+  if (options.uid !== undefined && options.uid !== uid) throw preconditionFailed("UID", options.uid, uid);
   if (options.resourceVersion !== undefined && options.resourceVersion !== resourceVersion) {
-    throw refuse("ResourceVersion", options.resourceVersion, resourceVersion);
+    throw preconditionFailed("ResourceVersion", options.resourceVersion, resourceVersion);
   }
 }
 
@@ -104,13 +104,13 @@ function pendingFinalizers(view: View, object: ApiObject, options: DeleteOptions
 }
 
 /** Yields the admission requests for a deletion. Webhooks can deny it, but cannot mutate the object. */
-function* askAbout(view: View, stored: StoredVersion, options: DeleteOptions): Asking<void> {
-  const old = shownObject(view, stored);
-  const question = {
+function* admitDeletion(view: View, stored: StoredVersion, options: DeleteOptions): AdmissionSteps<void> {
+  const old = encodedObject(view, stored);
+  const admission = {
     operation: "DELETE",
     view,
     subresource: "",
-    disguise: undefined,
+    subresourceCodec: undefined,
     namespace: stored.namespace,
     name: options.collection ? "" : old.metadata.name,
     object: undefined,
@@ -119,8 +119,8 @@ function* askAbout(view: View, stored: StoredVersion, options: DeleteOptions): A
     options: options.sent,
     warn: options.warn,
   } as const;
-  yield { ...question, phase: "mutating" };
-  yield { ...question, phase: "validating" };
+  yield { ...admission, phase: "mutating" };
+  yield { ...admission, phase: "validating" };
 }
 
 /** Deletes an object, or sets its deletionTimestamp if it must be finalized first. */
@@ -130,7 +130,7 @@ export function* remove(
   namespace: string,
   name: string,
   options: DeleteOptions,
-): Asking<Deleted> {
+): AdmissionSteps<Deleted> {
   const { definition } = view;
   const store = state.database.store(definition);
   const key = storageKey(definition, namespace, name);
@@ -139,21 +139,21 @@ export function* remove(
   checkPreconditions(view, stored, options);
   const isNamespace = definition.group === "" && definition.plural === "namespaces";
   if (isNamespace && PROTECTED.has(name)) throw forbidden(definition, name, "this namespace may not be deleted");
-  yield* askAbout(view, stored, options);
+  yield* admitDeletion(view, stored, options);
   stored = store.get(key);
   if (stored === undefined) throw notFound(definition, name);
   const finalizers = pendingFinalizers(view, stored.object, options);
   if (finalizers.length === 0 && !isNamespace) {
     if (options.dryRun) return { stored, gone: true };
     const last = store.remove(stored.key);
-    state.aftermath.gone(stored.object);
+    state.deletionHooks.gone(stored.object);
     return { stored: last ?? stored, gone: true };
   }
   if (stored.object.metadata.deletionTimestamp !== undefined) return { stored, gone: false };
   const object = markDeleted(view, stored.object, finalizers, isNamespace, state);
   if (options.dryRun) return { stored: storedVersion(stored.key, object, stored.revision), gone: false };
   const marked = store.put(stored.key, object);
-  state.aftermath.marked(definition, marked.key);
+  state.deletionHooks.marked(definition, marked.key);
   return { stored: marked, gone: false };
 }
 
@@ -180,6 +180,6 @@ function markDeleted(
 export function completeDeletion(state: ApiState, view: View, stored: StoredVersion, last: ApiObject): boolean {
   if (view.definition.group === "" && view.definition.plural === "namespaces") return false;
   state.database.store(view.definition).remove(stored.key, last);
-  state.aftermath.gone(last);
+  state.deletionHooks.gone(last);
   return true;
 }

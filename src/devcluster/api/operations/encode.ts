@@ -32,10 +32,10 @@ function encodingOf(view: View, stored: StoredVersion): Encoding {
 }
 
 /** The object in the API version that `view` describes. Do not modify it. */
-export const shownObject = (view: View, stored: StoredVersion): ApiObject => encodingOf(view, stored).object;
+export const encodedObject = (view: View, stored: StoredVersion): ApiObject => encodingOf(view, stored).object;
 
-/** The JSON of `shownObject`. */
-export function shownBytes(view: View, stored: StoredVersion): Buffer {
+/** The JSON of `encodedObject`. */
+export function encodedBytes(view: View, stored: StoredVersion): Buffer {
   const encoding = encodingOf(view, stored);
   return (encoding.bytes ??= Buffer.from(JSON.stringify(encoding.object)));
 }
@@ -49,4 +49,4 @@ export function toStored(view: View, object: ApiObject): ApiObject {
 
 /** Converts an object between two API versions of the same resource. */
 export const convertedObject = (from: View, to: View, object: ApiObject): ApiObject =>
-  shownObject(to, storedVersion("", toStored(from, object), 0));
+  encodedObject(to, storedVersion("", toStored(from, object), 0));

@@ -6,12 +6,12 @@ import {
   fieldInvalid,
   fieldRequired,
   isFields,
-  labelFault,
-  labelValueFault,
+  validateLabel,
+  validateLabelValue,
   type Metadata,
-  qualifiedNameFault,
+  validateQualifiedName,
   secondsTime,
-  subdomainFault,
+  validateSubdomain,
 } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 import type { ApiState } from "./context.ts";
@@ -21,14 +21,14 @@ const ALPHABET = "bcdfghjklmnpqrstvwxz2456789";
 /** Removes the server-managed fields from a new object's metadata, and sets the namespace from the URL. */
 export function draftMetadata(view: View, given: Metadata, namespace: string): Metadata {
   const metadata: Metadata = { ...given };
-  const ours = [
+  const serverFields = [
     "resourceVersion",
     "deletionTimestamp",
     "deletionGracePeriodSeconds",
     "uid",
     "creationTimestamp",
   ] as const;
-  for (const key of ours) delete metadata[key];
+  for (const key of serverFields) delete metadata[key];
   if (view.definition.namespaced) metadata.namespace = namespace;
   else delete metadata.namespace;
   return metadata;
@@ -71,15 +71,15 @@ export function keptMetadata(given: Metadata, old: Metadata): Metadata {
 function labelErrors(metadata: Metadata): FieldError[] {
   const errors: FieldError[] = [];
   for (const [key, value] of Object.entries(metadata.labels ?? {})) {
-    const fault = qualifiedNameFault(key);
+    const fault = validateQualifiedName(key);
     if (fault !== undefined) errors.push(fieldInvalid("metadata.labels", key, fault));
-    const valueFault = labelValueFault(value);
+    const valueFault = validateLabelValue(value);
     if (valueFault !== undefined) errors.push(fieldInvalid("metadata.labels", value, valueFault));
   }
   let size = 0;
   for (const [key, value] of Object.entries(metadata.annotations ?? {})) {
     size += key.length + Buffer.byteLength(value);
-    const fault = qualifiedNameFault(key.toLowerCase());
+    const fault = validateQualifiedName(key.toLowerCase());
     if (fault !== undefined) errors.push(fieldInvalid("metadata.annotations", key, fault));
   }
   if (size > 262_144) {
@@ -122,7 +122,7 @@ function finalizerErrors(metadata: Metadata, old: Metadata | undefined): FieldEr
   for (const [i, finalizer] of (metadata.finalizers ?? []).entries()) {
     const at = `metadata.finalizers[${i}]`;
     if (STANDARD_FINALIZERS.has(finalizer)) continue;
-    const fault = qualifiedNameFault(finalizer);
+    const fault = validateQualifiedName(finalizer);
     if (fault !== undefined) errors.push(fieldInvalid(at, finalizer, fault));
     else if (!finalizer.includes("/")) {
       errors.push(fieldInvalid(at, finalizer, "name is neither a standard finalizer name nor is it fully qualified"));
@@ -157,7 +157,7 @@ function nameErrors(view: View, object: ApiObject): FieldError[] {
   const rule = view.definition.rules.nameRule ?? "subdomain";
   if (rule === "none") return [];
   if (rule === "path") return pathErrors(name);
-  const fault = rule === "subdomain" ? subdomainFault(name) : labelFault(name);
+  const fault = rule === "subdomain" ? validateSubdomain(name) : validateLabel(name);
   return fault === undefined ? [] : [fieldInvalid("metadata.name", name, fault)];
 }
 

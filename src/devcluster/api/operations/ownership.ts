@@ -15,7 +15,7 @@ const pathSet = (...paths: readonly (readonly string[])[]): FieldSet => {
   for (const path of paths) builder.add(path);
   return builder.build();
 };
-const nothing = pathSet();
+const noFields = pathSet();
 const statusFields = pathSet(["f:status"]);
 
 /** The fields that a write to this endpoint ignores, and so cannot own. */
@@ -25,7 +25,7 @@ function resetFields(view: View, subresource: string): FieldSet {
     if (!view.definition.statusTakesMetadata) return pathSet(...paths);
     return pathSet(...paths.filter(([field]) => field !== "f:metadata"));
   }
-  return view.definition.status ? statusFields : nothing;
+  return view.definition.status ? statusFields : noFields;
 }
 
 /** The zero value of the kind, against which a create is compared. */
@@ -100,8 +100,8 @@ function conflictStatus(error: ApplyConflict): StatusError {
       : [...groups]
           .toSorted(([a], [b]) => (a < b ? -1 : 1))
           .map(
-            ([who, fields]) =>
-              `${who.replace("conflict with", "conflicts with")}:\n${fields.map((f) => `- ${f}`).join("\n")}`,
+            ([managerName, fields]) =>
+              `${managerName.replace("conflict with", "conflicts with")}:\n${fields.map((f) => `- ${f}`).join("\n")}`,
           )
           .join("\n");
   return new StatusError(409, "Conflict", `Apply failed with ${count} conflict${count === 1 ? "" : "s"}: ${text}`, {

@@ -2,12 +2,12 @@
  * Create, update and patch. Each decodes, applies defaults, tracks field ownership, runs admission, validates and
  * stores.
  */
-import type { Asking, Question } from "./asking.ts";
+import type { AdmissionSteps, AdmissionRequest } from "./admission-steps.ts";
 import { applyOnto, ownUpdate } from "./ownership.ts";
 import type { ApiState, WriteOptions } from "./context.ts";
 import { ruleContext } from "./context.ts";
 import { checkIdentity, decode } from "./decode.ts";
-import { shownObject, toStored } from "./encode.ts";
+import { encodedObject, toStored } from "./encode.ts";
 import { draftMetadata, initialMetadata, keptMetadata } from "./metadata.ts";
 import { checkNamespace } from "./namespaces.ts";
 import { completeDeletion } from "./delete.ts";
@@ -51,14 +51,14 @@ export function read(state: ApiState, view: View, namespace: string, name: strin
 }
 
 /** Builds the admission request for a write. */
-function questionOf(
+function admissionRequestOf(
   view: View,
   options: WriteOptions,
-  about: Pick<Question, "phase" | "operation" | "namespace" | "name" | "object" | "old">,
-): Question {
-  const { disguise, dryRun, sent, warn } = options;
-  const subresource = disguise?.subresource ?? options.subresource;
-  return { view, subresource, disguise, dryRun, options: sent, warn, ...about };
+  about: Pick<AdmissionRequest, "phase" | "operation" | "namespace" | "name" | "object" | "old">,
+): AdmissionRequest {
+  const { subresourceCodec, dryRun, sent, warn } = options;
+  const subresource = subresourceCodec?.subresource ?? options.subresource;
+  return { view, subresource, subresourceCodec, dryRun, options: sent, warn, ...about };
 }
 
 /** Decodes the object that a mutating webhook returned. */
@@ -72,15 +72,20 @@ export function* create(
   namespace: string,
   body: unknown,
   options: WriteOptions,
-): Asking<Written> {
+): AdmissionSteps<Written> {
   checkIdentity(view, body, namespace, undefined);
   const object = decode(view, body, options);
   return yield* finishCreate(state, view, namespace, object, options);
 }
 
 /** Runs mutating admission on a new object, before the server sets its uid and other fields. */
-function* mutatedDraft(view: View, namespace: string, draft: ApiObject, options: WriteOptions): Asking<ApiObject> {
-  const mutated = yield questionOf(view, options, {
+function* mutatedDraft(
+  view: View,
+  namespace: string,
+  draft: ApiObject,
+  options: WriteOptions,
+): AdmissionSteps<ApiObject> {
+  const mutated = yield admissionRequestOf(view, options, {
     phase: "mutating",
     operation: "CREATE",
     namespace,
@@ -98,7 +103,7 @@ function* finishCreate(
   decoded: ApiObject,
   options: WriteOptions,
   applied = false,
-): Asking<Written> {
+): AdmissionSteps<Written> {
   if (decoded.metadata.resourceVersion && !applied) {
     throw internalError("resourceVersion should not be set on objects to be created");
   }
@@ -119,7 +124,7 @@ function* finishCreate(
   definition.rules.prepareCreate?.(object, context);
   validateObject(view, object, undefined, context);
   const { name } = object.metadata;
-  yield questionOf(view, options, {
+  yield admissionRequestOf(view, options, {
     phase: "validating",
     operation: "CREATE",
     namespace,
@@ -137,7 +142,11 @@ function* finishCreate(
 const ATTEMPTS = 5;
 
 /** Retries a write if the object changed while the webhooks were called. */
-function* settled(view: View, name: string, attempt: () => Asking<Written | undefined>): Asking<Written> {
+function* settled(
+  view: View,
+  name: string,
+  attempt: () => AdmissionSteps<Written | undefined>,
+): AdmissionSteps<Written> {
   for (let i = 0; i < ATTEMPTS; i++) {
     const written = yield* attempt();
     if (written !== undefined) return written;
@@ -153,7 +162,7 @@ export function* update(
   name: string,
   body: unknown,
   options: WriteOptions,
-): Asking<Written> {
+): AdmissionSteps<Written> {
   checkIdentity(view, body, namespace, name);
   return yield* settled(view, name, () => replace(state, view, namespace, name, body, options));
 }
@@ -165,7 +174,7 @@ function* replace(
   name: string,
   body: unknown,
   options: WriteOptions,
-): Asking<Written | undefined> {
+): AdmissionSteps<Written | undefined> {
   const key = storageKey(view.definition, namespace, name);
   const stored = store(state, view).get(key);
   if (stored === undefined) {
@@ -175,7 +184,7 @@ function* replace(
     delete object.metadata.resourceVersion;
     return yield* finishCreate(state, view, namespace, object, options);
   }
-  const old = shownObject(view, stored);
+  const old = encodedObject(view, stored);
   const object = decode(view, body, options, old);
   if (view.definition.conditionalUpdate && !object.metadata.resourceVersion) {
     throw invalid({ group: view.definition.group, kind: view.definition.plural }, name, [
@@ -196,10 +205,10 @@ export function* patch(
   name: string,
   change: PatchFunction,
   options: WriteOptions,
-): Asking<Written> {
+): AdmissionSteps<Written> {
   return yield* settled(view, name, function* () {
     const stored = read(state, view, namespace, name);
-    const old = shownObject(view, stored);
+    const old = encodedObject(view, stored);
     const body = change(old);
     checkIdentity(view, body, namespace, name);
     return yield* finishUpdate(state, view, stored, decodePatched(view, body, options, old), options);
@@ -224,7 +233,7 @@ export function* apply(
   name: string,
   config: unknown,
   options: WriteOptions,
-): Asking<Written> {
+): AdmissionSteps<Written> {
   if (!isFields(config)) throw badRequest("error decoding YAML: expected an object");
   const metadata = isFields(config["metadata"]) ? config["metadata"] : {};
   if (metadata["managedFields"] !== undefined) throw badRequest("metadata.managedFields must be nil");
@@ -259,7 +268,7 @@ function* applyOnce(
   namespace: string,
   sent: SentConfiguration,
   options: WriteOptions,
-): Asking<Written | undefined> {
+): AdmissionSteps<Written | undefined> {
   const { named } = sent;
   const { name } = named.metadata;
   const stored = store(state, view).get(storageKey(view.definition, namespace, name));
@@ -271,7 +280,7 @@ function* applyOnce(
     if (managedFields !== undefined) object.metadata.managedFields = managedFields;
     return yield* finishCreate(state, view, namespace, object, options, true);
   }
-  const old = shownObject(view, stored);
+  const old = encodedObject(view, stored);
   const applied = applyOnto(view, old, named, sent.namespace, state, options);
   if (!sent.versioned) delete applied.metadata.resourceVersion;
   const object = decode(view, applied, { ...options, fieldValidation: "Ignore" }, old);
@@ -355,9 +364,9 @@ function* finishUpdate(
   decoded: ApiObject,
   options: WriteOptions,
   managed?: readonly ManagedFieldsEntry[],
-): Asking<Written | undefined> {
+): AdmissionSteps<Written | undefined> {
   const { definition } = view;
-  const old = shownObject(view, stored);
+  const old = encodedObject(view, stored);
   const context = ruleContext(state, options);
   let object = writable(view, decoded, old, options.subresource);
   checkPreconditions(view, object, old);
@@ -365,7 +374,7 @@ function* finishUpdate(
   if (managed === undefined) ownUpdate(view, old, object, state, options);
   else if (managed.length > 0) object.metadata.managedFields = [...managed];
   const about = { operation: "UPDATE", namespace: stored.namespace, name: old.metadata.name, old } as const;
-  const mutated = yield questionOf(view, options, { ...about, phase: "mutating", object });
+  const mutated = yield admissionRequestOf(view, options, { ...about, phase: "mutating", object });
   if (mutated !== undefined) {
     object = writable(view, decodeMutated(view, mutated, options, old), old, options.subresource);
     object = { ...object, metadata: keptMetadata(object.metadata, old.metadata) };
@@ -376,7 +385,7 @@ function* finishUpdate(
     object.metadata.generation = (old.metadata.generation ?? 0) + 1;
   }
   validateObject(view, object, old, context);
-  yield questionOf(view, options, { ...about, phase: "validating", object });
+  yield admissionRequestOf(view, options, { ...about, phase: "validating", object });
   if (store(state, view).get(stored.key) !== stored) return undefined;
   if (unchanged(object, old)) return { stored, created: false };
   if (options.dryRun) return { stored: storedVersion(stored.key, toStored(view, object), 0), created: false };

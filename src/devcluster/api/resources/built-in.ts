@@ -31,7 +31,7 @@ function definitionOf(shape: Shape): ResourceDefinition {
         : undefined,
     conditionalUpdate: shape.conditionalUpdate === true,
     createOnUpdate: shape.createOnUpdate === true,
-    deleteAnswersObject: shape.deleteAnswersObject === true,
+    deleteReturnsObject: shape.deleteReturnsObject === true,
     orphansByDefault: shape.orphansByDefault === true,
     rules,
   };

@@ -48,7 +48,7 @@ function clash(state: ApiState, object: ApiObject): Pick<Condition, "reason" | "
 function acceptedStatus(state: ApiState, object: ApiObject): Fields {
   const spec = specOf(object);
   const lastTransitionTime = secondsTime(state.now());
-  const refused = clash(state, object);
+  const nameConflict = clash(state, object);
   const condition = (type: string, ok: boolean, reason: string, message: string): Condition => ({
     lastTransitionTime,
     message,
@@ -57,23 +57,27 @@ function acceptedStatus(state: ApiState, object: ApiObject): Fields {
     type,
   });
   const conditions =
-    refused === undefined
+    nameConflict === undefined
       ? [
           condition("NamesAccepted", true, "NoConflicts", "no conflicts found"),
           condition("Established", true, "InitialNamesAccepted", "the initial names have been accepted"),
         ]
       : [
-          condition("NamesAccepted", false, refused.reason, refused.message),
+          condition("NamesAccepted", false, nameConflict.reason, nameConflict.message),
           condition("Established", false, "NotAccepted", "not all names are accepted"),
         ];
   const stored = (object["status"] as { storedVersions?: string[] } | undefined)?.storedVersions ?? [];
   const storage = spec.versions.find((version) => version.storage)?.name;
   const storedVersions = storage === undefined || stored.includes(storage) ? stored : [...stored, storage];
-  return { conditions, acceptedNames: refused === undefined ? spec.names : { plural: "", kind: "" }, storedVersions };
+  return {
+    conditions,
+    acceptedNames: nameConflict === undefined ? spec.names : { plural: "", kind: "" },
+    storedVersions,
+  };
 }
 
 /** The status that the CRD should have, or undefined if it is up to date. */
-function wantedStatus(state: ApiState, object: ApiObject): Fields | undefined {
+function desiredStatus(state: ApiState, object: ApiObject): Fields | undefined {
   const status = object["status"] as { conditions?: Condition[] | null; storedVersions?: string[] } | undefined;
   const storage = specOf(object).versions.find((version) => version.storage)?.name ?? "";
   const known = (status?.conditions ?? []).some((condition) => condition.type === "Established");
@@ -104,7 +108,7 @@ const isEstablished = (object: ApiObject): boolean => {
 const writer = { ...defaultWriteOptions, fieldManager: "kube-apiserver", subresource: "status" } as const;
 
 /** Starts the CRD controller, which registers the API versions of every established CRD. */
-export function followDefinitions(state: ApiState): void {
+export function watchDefinitions(state: ApiState): void {
   const store = state.database.store(customResourceDefinitions);
   const served = new Map<string, readonly View[]>();
   const serve = (key: string, views: readonly View[]): void => {
@@ -124,14 +128,14 @@ export function followDefinitions(state: ApiState): void {
       return;
     }
     if (isEstablished(object)) serve(key, viewsOf(object));
-    const status = wantedStatus(state, object);
+    const status = desiredStatus(state, object);
     // Update the status in a separate write, after the current one has notified its listeners.
     if (status !== undefined) setImmediate(() => refresh(key));
   });
   const refresh = (key: string): void => {
     const stored = store.get(key);
     if (stored === undefined) return;
-    const status = wantedStatus(state, stored.object);
+    const status = desiredStatus(state, stored.object);
     if (status === undefined) return;
     const object = { ...stored.object, metadata: { ...stored.object.metadata }, status };
     ownUpdate(definitionView, stored.object, object, state, writer);

@@ -128,7 +128,7 @@ export const definitionView: View = {
     scale: undefined,
     conditionalUpdate: true,
     createOnUpdate: false,
-    deleteAnswersObject: true,
+    deleteReturnsObject: true,
     orphansByDefault: false,
     rules: rulesOf("CustomResourceDefinition"),
   },

@@ -103,7 +103,7 @@ export function viewsOf(object: ApiObject): readonly View[] {
     statusTakesMetadata: false,
     conditionalUpdate: true,
     createOnUpdate: false,
-    deleteAnswersObject: false,
+    deleteReturnsObject: false,
     orphansByDefault: false,
     rules: {},
   };

@@ -47,7 +47,7 @@ export interface ResourceDefinition extends ResourceName, KindName {
   /** PUT to a missing name creates it. */
   readonly createOnUpdate: boolean;
   /** DELETE returns the object instead of a Status. */
-  readonly deleteAnswersObject: boolean;
+  readonly deleteReturnsObject: boolean;
   /** DELETE without a propagationPolicy orphans the dependents. */
   readonly orphansByDefault: boolean;
   readonly rules: KindRules;

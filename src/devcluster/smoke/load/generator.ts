@@ -18,7 +18,7 @@ function percentiles(latencies: Float64Array): LaneReport["latency"] {
 
 /** Starts sending a lane's requests. */
 export function startLane(plan: LanePlan): LoadGenerator {
-  const began = performance.now();
+  const start = performance.now();
   const expected = new Set(plan.expect ?? [200]);
   const latencies: number[] = [];
   const failures: string[] = [];
@@ -27,7 +27,7 @@ export function startLane(plan: LanePlan): LoadGenerator {
 
   const fail = (reason: string): void => {
     failed += 1;
-    if (failures.length < FAILURES_KEPT) failures.push(`+${Math.round(performance.now() - began)} ms: ${reason}`);
+    if (failures.length < FAILURES_KEPT) failures.push(`+${Math.round(performance.now() - start)} ms: ${reason}`);
   };
 
   const one = async (client: Client): Promise<void> => {
@@ -44,7 +44,7 @@ export function startLane(plan: LanePlan): LoadGenerator {
     latencies.push(endedAt - startedAt);
     statuses[attempt.status] = (statuses[attempt.status] ?? 0) + 1;
     if (!expected.has(attempt.status)) fail(`status ${attempt.status}`);
-    plan.onAnswer?.({ status: attempt.status, headers: attempt.headers, body: attempt.body, startedAt, endedAt });
+    plan.onResponse?.({ status: attempt.status, headers: attempt.headers, body: attempt.body, startedAt, endedAt });
   };
 
   const work = async (): Promise<void> => {

@@ -65,9 +65,9 @@ function exchange(socket: Socket, bytes: Buffer, timeoutMs: number): Promise<{ a
     const onClose = (): void => {
       parser.end();
       if (complete()) return;
-      const how = error === undefined ? "closed" : ((error as NodeJS.ErrnoException).code ?? error.message);
+      const cause = error === undefined ? "closed" : ((error as NodeJS.ErrnoException).code ?? error.message);
       finish(
-        { kind: "failure", reason: `connection ${how} ${parser.started ? "during" : "before"} the response` },
+        { kind: "failure", reason: `connection ${cause} ${parser.started ? "during" : "before"} the response` },
         false,
       );
     };

@@ -33,10 +33,10 @@ export interface LanePlan {
   readonly timeoutMs?: number;
   /** The status codes that count as success; default 200. */
   readonly expect?: readonly number[];
-  readonly onAnswer?: (answer: Answer) => void;
+  readonly onResponse?: (response: LoadResponse) => void;
 }
 
-export interface Answer {
+export interface LoadResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;

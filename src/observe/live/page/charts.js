@@ -10,9 +10,9 @@ const loaded = new Map();
 function load(machine) {
   const known = loaded.get(machine);
   if (known !== undefined) return known;
-  const loading = fetch(`charts/${machine}.svg`).then(async (answer) => {
-    if (!answer.ok) return undefined;
-    const parsed = new DOMParser().parseFromString(await answer.text(), "image/svg+xml");
+  const loading = fetch(`charts/${machine}.svg`).then(async (response) => {
+    if (!response.ok) return undefined;
+    const parsed = new DOMParser().parseFromString(await response.text(), "image/svg+xml");
     return parsed.documentElement;
   });
   loaded.set(machine, loading);
@@ -91,10 +91,10 @@ class Chart {
 const SMALLEST = 0.62;
 
 export class Charts {
-  /** @param {HTMLElement} list @param {HTMLElement} place */
-  constructor(list, place) {
+  /** @param {HTMLElement} list @param {HTMLElement} container */
+  constructor(list, container) {
     this.list = list;
-    this.place = place;
+    this.place = container;
     /** @type {Map<string, Actor>} */
     this.actors = new Map();
     /** @type {Map<string, Chart>} */
@@ -115,10 +115,10 @@ export class Charts {
 
   /** @param {readonly Actor[]} changed @param {readonly string[]} gone */
   update(changed, gone) {
-    const news = changed.some((actor) => !this.actors.has(actor.name)) || gone.length > 0;
+    const actorsChanged = changed.some((actor) => !this.actors.has(actor.name)) || gone.length > 0;
     for (const name of gone) this.actors.delete(name);
     for (const actor of changed) this.actors.set(actor.name, actor);
-    if (news) return this.arrange();
+    if (actorsChanged) return this.arrange();
     for (const actor of changed) {
       this.paintButton(actor);
       this.shown.get(actor.name)?.paint(actor);

@@ -10,16 +10,16 @@ export function byId(id) {
 /**
  * @template {keyof HTMLElementTagNameMap} K
  * @param {K} tag
- * @param {{ class?: string, text?: string, title?: string, data?: Record<string, string> }} [how]
+ * @param {{ class?: string, text?: string, title?: string, data?: Record<string, string> }} [options]
  * @param {...(Node | string)} children
  * @returns {HTMLElementTagNameMap[K]}
  */
-export function make(tag, how = {}, ...children) {
+export function make(tag, options = {}, ...children) {
   const element = document.createElement(tag);
-  if (how.class !== undefined) element.className = how.class;
-  if (how.text !== undefined) element.textContent = how.text;
-  if (how.title !== undefined) element.title = how.title;
-  for (const [key, value] of Object.entries(how.data ?? {})) element.dataset[key] = value;
+  if (options.class !== undefined) element.className = options.class;
+  if (options.text !== undefined) element.textContent = options.text;
+  if (options.title !== undefined) element.title = options.title;
+  for (const [key, value] of Object.entries(options.data ?? {})) element.dataset[key] = value;
   element.append(...children);
   return element;
 }

@@ -19,7 +19,7 @@ const output = byId("answer");
 /** @param {(string | undefined)[]} parts */
 const join = (...parts) => parts.filter(Boolean).join(", ");
 
-/** @param {Answer} answer */
+/** @param {Answer} response */
 function result({ outcome, status = 0 }) {
   if (outcome === "forwarded") return chip("The request reaches a pod", "good");
   if (outcome === "passthrough") return chip("The connection is passed to a pod", "good");
@@ -27,30 +27,30 @@ function result({ outcome, status = 0 }) {
   return chip(`HAProxy answers ${status}`, status < 400 ? "" : status < 500 ? "busy" : "bad");
 }
 
-/** @param {Answer} answer @param {boolean} hadQuery */
-function describe(answer, hadQuery) {
-  const { cause, listener, certificate, rule, steps, backend, moreRules } = answer;
+/** @param {Answer} response @param {boolean} hadQuery */
+function describe(response, hadQuery) {
+  const { cause, listener, certificate, rule, steps, backend, moreRules } = response;
   const chain = steps.flatMap(({ name, answered }) => [
     answered === undefined ? chip(name) : chip(`${name}: answers ${answered}`, "busy"),
     " ",
   ]);
   /** @type {Record<string, (Node | string | undefined)[]>} */
   const facts = {
-    Result: [result(answer)],
+    Result: [result(response)],
     Cause: [cause?.message],
     "Next step": [cause?.fix],
-    Note: [...answer.conditions, hadQuery ? "The query was left out. haptic explain sends it." : undefined],
+    Note: [...response.conditions, hadQuery ? "The query was left out. haptic explain sends it." : undefined],
     Listener: [join(listener.owner, `frontend ${listener.frontend}`, `pod port ${listener.podPort}`)],
-    "Also on": answer.alsoServedBy,
+    "Also on": response.alsoServedBy,
     Certificate: [certificate && join(...certificate.names, `valid until ${certificate.notAfter.slice(0, 10)}`)],
     Rule: [rule && join(rule.object, rule.match)],
     "Other rules": [
-      ...answer.otherRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`),
+      ...response.otherRules.map(({ object, match, reason }) => `${join(object, match)}: ${reason}`),
       moreRules === 0 ? undefined : `and ${moreRules} more`,
     ],
     Policies: chain.length === 0 ? [] : [make("div", {}, ...chain)],
     Endpoints: [backend && endpoints(backend)],
-    Warnings: answer.warnings.map(warningLine),
+    Warnings: response.warnings.map(warningLine),
   };
   const items = Object.entries(facts).flatMap(([label, values]) => {
     const lines = values.flatMap((value) => (value === undefined ? [] : [make("dd", {}, value)]));
@@ -74,8 +74,8 @@ export async function explain(url = input.value) {
   show("running", make("p", { class: "empty", text: "Starting a private HAProxy…" }));
   try {
     const body = JSON.stringify({ url, method: method.value });
-    const answer = await call("explain", { method: "POST", headers: { "content-type": "application/json" }, body });
-    show("done", describe(answer, /^[^#]*\?/.test(url)));
+    const response = await call("explain", { method: "POST", headers: { "content-type": "application/json" }, body });
+    show("done", describe(response, /^[^#]*\?/.test(url)));
   } catch (error) {
     show("failed", make("p", { class: "notice bad", text: messageOf(error) }));
   }

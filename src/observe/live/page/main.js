@@ -4,7 +4,7 @@
  */
 import { Charts } from "./charts.js";
 import { byId, clock, make } from "./dom.js";
-import { cause, row, stateLabel } from "./lives.js";
+import { cause, row, stateLabel } from "./traces.js";
 import { ComponentMap } from "./map.js";
 import { showMessages, showPanels } from "./panels.js";
 import { toggleTheme } from "./theme.js";
@@ -12,7 +12,7 @@ import { toggleTheme } from "./theme.js";
 /**
  * @typedef {{ number: number, at: number, type: string, source: string, id: string, fields: Record<string, unknown> }} BusEvent
  * @typedef {import("./map.js").Actor} Actor
- * @typedef {import("./lives.js").RenderTrace} RenderTrace
+ * @typedef {import("./traces.js").RenderTrace} RenderTrace
  * @typedef {import("./panels.js").Panels} Panels
  * @typedef {{ about: Record<string, string>, count: number, events: BusEvent[], actors: Actor[], lives: RenderTrace[], panels: Panels }} Full
  * @typedef {{ count: number, left: number, events: BusEvent[], flows: Record<string, number>, actors: Actor[], gone: string[],
@@ -21,7 +21,7 @@ import { toggleTheme } from "./theme.js";
 
 const EVENTS_KEPT = 600;
 const EVENTS_SHOWN = 200;
-const LIVES_KEPT = 40;
+const MAX_TRACES = 40;
 
 const charts = new Charts(byId("actors"), byId("chart"));
 const map = new ComponentMap(byId("map"), (machine) => {
@@ -32,7 +32,7 @@ const map = new ComponentMap(byId("map"), (machine) => {
 /** @type {BusEvent[]} */
 let events = [];
 /** Newest first. @type {Map<string, RenderTrace>} */
-let lives = new Map();
+let traces = new Map();
 /** @type {Map<string, string>} */
 const podNames = new Map();
 let followed = "";
@@ -63,7 +63,7 @@ function takeFull(full) {
     `${about["identity"]} · ${about["namespace"]}/${about["config"]} · HAProxy ${about["haproxy"]}`;
   byId("who").title = byId("who").textContent;
   events = full.events;
-  lives = new Map(full.lives.map((life) => [life.id, life]));
+  traces = new Map(full.lives.map((trace) => [trace.id, trace]));
   count = full.count;
   lastCount = count;
   takePanels(full.panels);
@@ -77,9 +77,9 @@ function takeTick(tick) {
   events.push(...tick.events);
   if (events.length > EVENTS_KEPT) events.splice(0, events.length - EVENTS_KEPT);
   if (tick.lives.length > 0) {
-    const news = new Map(tick.lives.map((life) => [life.id, life]));
-    for (const [id, life] of lives) if (!news.has(id)) news.set(id, life);
-    lives = new Map([...news].toSorted(([, a], [, b]) => b.at - a.at || b.seq - a.seq).slice(0, LIVES_KEPT));
+    const merged = new Map(tick.lives.map((trace) => [trace.id, trace]));
+    for (const [id, trace] of traces) if (!merged.has(id)) merged.set(id, trace);
+    traces = new Map([...merged].toSorted(([, a], [, b]) => b.at - a.at || b.seq - a.seq).slice(0, MAX_TRACES));
   }
   if (tick.panels !== undefined) takePanels(tick.panels);
   charts.update(tick.actors, tick.gone);
@@ -93,26 +93,26 @@ function takeTick(tick) {
  */
 function draw(tick) {
   pending.events ||= tick === undefined || tick.events.length > 0;
-  pending.lives ||= tick === undefined || tick.lives.length > 0 || tick.panels !== undefined;
+  pending.traces ||= tick === undefined || tick.lives.length > 0 || tick.panels !== undefined;
   if (frame !== 0) return;
   frame = requestAnimationFrame(() => {
     frame = 0;
     map.show([...charts.actors.values()], podCount);
     if (pending.events) drawEvents();
-    if (pending.lives) drawLives();
-    pending = { events: false, lives: false };
+    if (pending.traces) drawTraces();
+    pending = { events: false, traces: false };
   });
 }
-let pending = { events: false, lives: false };
+let pending = { events: false, traces: false };
 
-function drawLives() {
-  const list = byId("lives");
-  byId("noLives").hidden = lives.size > 0;
+function drawTraces() {
+  const list = byId("traces");
+  byId("noTraces").hidden = traces.size > 0;
   const focused = document.activeElement?.closest("li")?.dataset["id"];
-  const rows = [...lives.values()].map((life) => {
-    const drawn = row(life, nameOf, follow);
-    drawn.classList.toggle("followed", followed === life.id);
-    drawn.classList.toggle("dimmed", followed !== "" && followed !== life.id);
+  const rows = [...traces.values()].map((trace) => {
+    const drawn = row(trace, nameOf, follow);
+    drawn.classList.toggle("followed", followed === trace.id);
+    drawn.classList.toggle("dimmed", followed !== "" && followed !== trace.id);
     return drawn;
   });
   list.replaceChildren(...rows);
@@ -182,27 +182,27 @@ function follow(id) {
   followed = followed === id ? "" : id;
   byId("following").hidden = followed === "";
   byId("followed").textContent = followed;
-  const life = lives.get(followed);
-  byId("followedWhat").textContent = life === undefined ? "" : `${cause(life)}: ${stateLabel(life)}`;
+  const trace = traces.get(followed);
+  byId("followedWhat").textContent = trace === undefined ? "" : `${cause(trace)}: ${stateLabel(trace)}`;
   drawEvents();
-  drawLives();
+  drawTraces();
 }
 
 function connect() {
   stream?.close();
   const source = new EventSource("stream");
   stream = source;
-  source.addEventListener("open", () => say("live", "good"));
-  source.addEventListener("error", () => say("reconnecting", "bad"));
+  source.addEventListener("open", () => showStatus("live", "good"));
+  source.addEventListener("error", () => showStatus("reconnecting", "bad"));
   source.addEventListener("full", (event) => takeFull(JSON.parse(event.data)));
   source.addEventListener("tick", (event) => takeTick(JSON.parse(event.data)));
 }
 
 /** @param {string} text @param {string} tone */
-function say(text, tone) {
-  const place = byId("connection");
-  place.textContent = text;
-  place.className = `chip ${tone}`;
+function showStatus(text, tone) {
+  const container = byId("connection");
+  container.textContent = text;
+  container.className = `chip ${tone}`;
   document.body.dataset["connection"] = text;
 }
 
@@ -216,7 +216,7 @@ function togglePause() {
   byId("pause").textContent = paused ? "Resume" : "Pause";
   if (!paused) return connect();
   stream?.close();
-  say("paused", "busy");
+  showStatus("paused", "busy");
 }
 
 function toggleAll() {

@@ -10,9 +10,9 @@ const WIDE = { width: 132, height: 54, left: 8, top: 8, stepX: 162, stepY: 88 };
 const TALL = { width: 158, height: 50, left: 13, top: 6, stepX: 190, stepY: 74 };
 
 export class ComponentMap {
-  /** @param {HTMLElement} place @param {(machine: string) => void} onChoose */
-  constructor(place, onChoose) {
-    this.place = place;
+  /** @param {HTMLElement} container @param {(machine: string) => void} onChoose */
+  constructor(container, onChoose) {
+    this.place = container;
     this.onChoose = onChoose;
     /** @type {Map<string, { box: SVGElement, state: SVGElement }>} */
     this.boxes = new Map();

@@ -40,16 +40,16 @@ export function showPanels(panels) {
     [counted(counters["reloads"], "reload"), ""],
     ...(term.leading ? [PUBLISHED[published] ?? [`not published: ${published}`, "bad"]] : []),
   ]);
-  const place = byId("gate");
-  place.textContent = GATE[gate] ?? gate;
-  place.dataset["gate"] = gate;
+  const container = byId("gate");
+  container.textContent = GATE[gate] ?? gate;
+  container.dataset["gate"] = gate;
   showHeld(held);
   showPods(pods);
   showStores(stores);
 }
 
-/** @param {number | undefined} count @param {string} thing */
-const counted = (count = 0, thing) => `${count} ${thing}${count === 1 ? "" : "s"}`;
+/** @param {number | undefined} count @param {string} noun */
+const counted = (count = 0, noun) => `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 /** @param {[text: string, tone: string][]} texts */
 function chips(texts) {
@@ -83,9 +83,9 @@ function showHeld(held) {
  * Fetches and shows the messages of the listed problems. They are not streamed, because they may quote template output.
  */
 export async function showMessages() {
-  const answer = await fetch("../debug/vars/faults");
-  if (!answer.ok) return;
-  const faults = /** @type {{ object: string, reason: string, message: string }[]} */ (await answer.json());
+  const response = await fetch("../debug/vars/faults");
+  if (!response.ok) return;
+  const faults = /** @type {{ object: string, reason: string, message: string }[]} */ (await response.json());
   for (const item of byId("held").querySelectorAll("li")) {
     const fault = faults.find(
       ({ object, reason }) => object === item.dataset["object"] && reason === item.dataset["reason"],

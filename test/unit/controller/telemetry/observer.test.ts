@@ -67,10 +67,10 @@ test("what is seen is told two turns later, with the moment in which it was seen
       [1_000_000, "RESOURCES.CHANGED"],
     ],
   );
-  const [life] = observation.traces.list();
-  assert.equal([life?.at, life?.renderBeganMs, life?.renderedMs], [1_000_000, 3, 8]);
+  const [trace] = observation.traces.list();
+  assert.equal([trace?.at, trace?.renderBeganMs, trace?.renderedMs], [1_000_000, 3, 8]);
   assert.equal(
-    life?.changes,
+    trace?.changes,
     { things: 1 },
     "in the order in which it was seen: the render answers the change before it",
   );

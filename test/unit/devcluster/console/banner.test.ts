@@ -1,13 +1,13 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { describeTraffic, introduction } from "../../../../src/devcluster/console/banner.ts";
+import { describeTraffic, bannerLines } from "../../../../src/devcluster/console/banner.ts";
 
 const ingress = {
   spec: { rules: [{ host: "a.localhost", http: { paths: [{ backend: { service: { name: "web" } } }] } }] },
 };
 
 const bannerWith = (kinds) =>
-  introduction({
+  bannerLines({
     api: {
       url: "http://api",
       objects: { list: () => [ingress], get: ({ kind }) => (kinds.includes(kind) ? {} : undefined) },

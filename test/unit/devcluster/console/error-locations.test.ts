@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { withPlaces } from "../../../../src/devcluster/console/error-locations.ts";
+import { addSourceLocations } from "../../../../src/devcluster/console/error-locations.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "haptic-places-"));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -31,7 +31,7 @@ test("a problem of a template in a file is told with the file and its line there
 a b:1:4: undefined: other
   from haproxy.cfg:1:1
   in HAProxyTemplateConfig default/edge spec.templateSnippets.a b.template`;
-  const told = withPlaces(message, folder);
+  const told = addSourceLocations(message, folder);
   const places = [...told.matchAll(/^ {2}in .*$/gm)].map(([line]) => line);
   assert.is(places[0], `  in HAProxyTemplateConfig default/edge spec.haproxyConfig.template (${folder}/config.yaml:8)`);
   assert.is(told.split("\n").length, message.split("\n").length);
@@ -43,7 +43,7 @@ test("what is in no file stays as it is", () => {
     "x:1:1: y\n  in HAProxyTemplateConfig other/edge spec.haproxyConfig.template",
     "x:1:1: y\n  in HAProxyTemplateConfig default/edge spec.maps.none.template",
   ])
-    assert.is(withPlaces(message, folder), message);
+    assert.is(addSourceLocations(message, folder), message);
 });
 
 test.run();

@@ -4,41 +4,41 @@ import * as assert from "uvu/assert";
 import { ConsoleReporter } from "../../../../src/devcluster/console/reporter.ts";
 
 function site(): {
-  readonly narrator: ConsoleReporter;
+  readonly reporter: ConsoleReporter;
   readonly told: string[];
   readonly logs: (entry: object) => void;
 } {
   const told: string[] = [];
-  const narrator = new ConsoleReporter({
+  const reporter = new ConsoleReporter({
     pods: 1,
     controllers: 1,
-    outlet: { line: (text) => told.push(text) },
+    sink: { line: (text) => told.push(text) },
     now: () => 0,
     verbose: false,
   });
-  return { narrator, told, logs: (entry) => narrator.output("controller", JSON.stringify(entry)) };
+  return { reporter, told, logs: (entry) => reporter.output("controller", JSON.stringify(entry)) };
 }
 
 const fault = { event: "fault.raised", object: "Pod default/p", reason: "ApplyFailed" };
 
 test("the first set is told by the live traffic; what changes after it is told as it is in force", () => {
-  const { narrator, told, logs } = site();
+  const { reporter, told, logs } = site();
   const reached: number[] = [];
-  narrator.onInForce(({ pods }) => reached.push(pods));
-  narrator.changed("Ingress default/one");
+  reporter.onDeployed(({ pods }) => reached.push(pods));
+  reporter.changed("Ingress default/one");
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "reload" });
   assert.equal([told, reached], [[], [1]]);
-  narrator.changed("Ingress default/two");
+  reporter.changed("Ingress default/two");
   logs({ event: "pod.applied", pod: "p", plan: "2", mode: "runtime" });
   assert.equal([told, reached], [["Ingress default/two: deployed on 1 pod after 0.0 ms, no reload"], [1, 1]]);
 });
 
 test("the reasons for reloads are kept, also when an agent reloads by itself", () => {
-  const { narrator, logs } = site();
+  const { reporter, logs } = site();
   logs({ event: "pod.applied", pod: "p", plan: "1", mode: "scheduled", reasons: ["global changed"] });
   logs({ event: "pod.reloaded", pod: "p", plan: "1", mode: "reload", reasons: ["the worker differs"] });
   logs({ event: "reconcile.completed", reasons: ["configuration"] });
-  assert.equal([...narrator.reloadReasons], ["global changed", "the worker differs"]);
+  assert.equal([...reporter.reloadReasons], ["global changed", "the worker differs"]);
 });
 
 test("a set that HAProxy refuses is told once, not again while the agent repeats what HAProxy said", () => {
@@ -58,14 +58,14 @@ test("a set that HAProxy refuses is told once, not again while the agent repeats
 });
 
 test("of HAProxy's own words those are told that say what is wrong, without its closing remarks", () => {
-  const { narrator, told } = site();
+  const { reporter, told } = site();
   for (const line of [
     "[NOTICE]   (1) : haproxy version is 3.4.7",
     "[ALERT]    (1) : config : parsing [haproxy.cfg:10]: unknown keyword",
     "[ALERT]    (1) : config : Error(s) found in configuration file : haproxy.cfg",
     "[ALERT]    (1) : config : Fatal errors found in configuration.",
   ])
-    narrator.output("haproxy-1/haproxy", line);
+    reporter.output("haproxy-1/haproxy", line);
   assert.equal(told, ["haproxy-1/haproxy: [ALERT]    (1) : config : parsing [haproxy.cfg:10]: unknown keyword"]);
 });
 

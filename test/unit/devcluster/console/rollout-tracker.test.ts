@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RolloutTracker } from "../../../../src/devcluster/console/rollout-tracker.ts";
-import { sentence } from "../../../../src/devcluster/console/reporter.ts";
+import { formatRollout } from "../../../../src/devcluster/console/reporter.ts";
 
 test("a change is in force when the last pod has the plan that followed it", () => {
   const ledger = new RolloutTracker(2);
@@ -84,7 +84,7 @@ test("a change of the configuration that alters no plan is told as it is accepte
   ledger.configurationChanged("HAProxyTemplateConfig a", 100);
   const reached = ledger.configurationAccepted("p1", 130)!;
   assert.equal(reached, { objects: ["HAProxyTemplateConfig a"], tookMs: 30, mode: "noop", pods: 2 });
-  assert.match(sentence(reached), /deployed on 2 pods after 30 ms, no reload$/);
+  assert.match(formatRollout(reached), /deployed on 2 pods after 30 ms, no reload$/);
   ledger.changed("Route b", 30_000);
   ledger.applied({ pod: "1", plan: "p2", mode: "runtime" }, 30_002);
   assert.equal(ledger.applied({ pod: "2", plan: "p2", mode: "runtime" }, 30_003)!.objects, ["Route b"]);
@@ -111,7 +111,7 @@ test("an acceptance that no change came before is not told", () => {
 test("a change of the configuration that was refused is never told to be in force", () => {
   const ledger = new RolloutTracker(1);
   ledger.configurationChanged("HAProxyTemplateConfig a", 0);
-  ledger.configurationRefused();
+  ledger.configurationRejected();
   ledger.configurationChanged("HAProxyTemplateConfig a", 100);
   ledger.configurationAccepted("p1", 110);
   assert.is(ledger.applied({ pod: "1", plan: "p1", mode: "reload" }, 120)!.tookMs, 20);
@@ -123,7 +123,7 @@ test("a reload that one pod has put off is told before one that another has done
   ledger.applied({ pod: "1", plan: "p1", mode: "scheduled" }, 5);
   const reached = ledger.applied({ pod: "2", plan: "p1", mode: "reload" }, 6)!;
   assert.is(reached.mode, "scheduled");
-  assert.match(sentence(reached), /^Service a: ready on 2 pods after 6\.0 ms, active after the next reload/);
+  assert.match(formatRollout(reached), /^Service a: ready on 2 pods after 6\.0 ms, active after the next reload/);
 });
 
 test.run();

@@ -19,9 +19,9 @@ const lamp = createMachine({
 const createFeed = (actors, ticks) =>
   new LiveFeed({
     history: new EventHistory(),
-    lives: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    traces: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
     wallClock: Date.now,
-    board: new ActorStates({ list: () => actors }),
+    actorStates: new ActorStates({ list: () => actors }),
     about: () => ({}),
     panels: () => ({}),
     ticks,

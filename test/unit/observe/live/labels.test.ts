@@ -1,7 +1,7 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { RenderTraces } from "../../../../src/observe/index.ts";
-import { cause } from "../../../../src/observe/live/page/lives.js";
+import { cause } from "../../../../src/observe/live/page/traces.js";
 import { describeStates } from "../../../../src/observe/live/page/state-labels.js";
 
 function causeOf(...changes) {

@@ -44,9 +44,9 @@ async function start() {
   const history = new EventHistory();
   const feed = new LiveFeed({
     history,
-    lives: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
+    traces: new RenderTraces({ now: () => 0, wallClock: () => 0 }),
     wallClock: Date.now,
-    board: new ActorStates({ list: () => actors }),
+    actorStates: new ActorStates({ list: () => actors }),
     about: () => ({ identity: "test" }),
     panels: () => ({}),
     ticks,

@@ -7,18 +7,22 @@ import type { RenderTrace } from "../../../../src/observe/index.ts";
 function begin(limit?: number) {
   let now = 1_000;
   const ended: RenderTrace[] = [];
-  const lives = new RenderTraces({ now: () => now, wallClock: () => 50_000 + now }, (life) => ended.push(life), limit);
+  const traces = new RenderTraces(
+    { now: () => now, wallClock: () => 50_000 + now },
+    (trace) => ended.push(trace),
+    limit,
+  );
   const at = (time: number, id: string, event: BusEvent): void => {
     now = time;
-    lives.note(event, id);
+    traces.note(event, id);
   };
   /** A render from its trigger on, released. */
   const render = (time: number, id: string, planId: string, seq: number): void => {
     at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias: "services", count: 2, revision: seq });
     at(time, id, { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true });
     now = time + 1;
-    lives.renderBegan(id, []);
-    lives.renderMeasured({ cacheState: "warm", components: 9, executed: 1 });
+    traces.renderBegan(id, []);
+    traces.renderMeasured({ cacheState: "warm", components: 9, executed: 1 });
     const reasons = ["resource_change"] as const;
     at(time + 4, id, { type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons });
     at(time + 4, id, { type: "PLAN.RELEASED", planId, seq, iteration: 1, reasons });
@@ -36,26 +40,26 @@ function begin(limit?: number) {
       pending: 0,
     });
   return {
-    lives,
+    traces,
     ended,
     at,
     render,
     schedule,
     complete,
-    life: (id: string) => lives.list().find((one) => one.id === id),
+    trace: (id: string) => traces.list().find((one) => one.id === id),
   };
 }
 
 test("a life tells each step in milliseconds after its trigger, and how every pod took it", () => {
-  const { lives, ended, at, render, schedule, complete, life } = begin();
+  const { traces, ended, at, render, schedule, complete, trace } = begin();
   render(1_000, "c1", "p1", 1);
   schedule(1_006, "c1", "p1", 1);
-  lives.applied({ pod: "a", planId: "p1", mode: "runtime", ok: true, reasons: [], tookMs: 5 });
+  traces.applied({ pod: "a", planId: "p1", mode: "runtime", ok: true, reasons: [], tookMs: 5 });
   at(1_012, "c1", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "runtime" });
   at(1_013, "c1", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "" });
   complete(1_013, "c1", "p1", 1);
   at(1_200, "c1", { type: "PLAN.PASSED", planId: "p1" });
-  const { pods, ...told } = life("c1")!;
+  const { pods, ...told } = trace("c1")!;
   assert.equal(told, {
     id: "c1",
     at: 51_000,
@@ -115,7 +119,7 @@ test("what was overtaken, what changed nothing and what was refused end as that,
 });
 
 test("pods that answer after the deployment stopped waiting complete each render of their plan", () => {
-  const { ended, at, render, schedule, life } = begin();
+  const { ended, at, render, schedule, trace } = begin();
   const timedOut = {
     type: "DEPLOYMENT.COMPLETED",
     planId: "p1",
@@ -128,12 +132,12 @@ test("pods that answer after the deployment stopped waiting complete each render
   schedule(1_005, "c1", "p1", 1);
   at(2_005, "c1", { ...timedOut, deployment: 1 });
   at(2_100, "c1", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "reload" });
-  assert.is(life("c1")!.state, "in force on some pods");
+  assert.is(trace("c1")!.state, "in force on some pods");
   render(2_200, "c2", "p1", 2);
   schedule(2_205, "c2", "p1", 2);
   at(2_210, "c2", { type: "POD.APPLIED", pod: "a", planId: "p1", mode: "" });
   at(2_300, "c2", { type: "POD.APPLIED", pod: "b", planId: "p1", mode: "reload" });
-  const { state, completedMs, pods } = life("c1")!;
+  const { state, completedMs, pods } = trace("c1")!;
   assert.equal(
     [state, completedMs, pods.map(({ mode }) => mode), ended.length],
     ["in force", 1_300, ["reload", "reload"], 1],
@@ -141,11 +145,11 @@ test("pods that answer after the deployment stopped waiting complete each render
 });
 
 test("only so many lives are kept, the newest, and whoever looks again gets what changed", () => {
-  const { lives, at, render } = begin(3);
+  const { traces, at, render } = begin(3);
   for (let number = 1; number <= 5; number += 1) render(1_000 + number * 10, `c${number}`, `p${number}`, number);
-  const ids = (after?: number): string[] => lives.list(after).map(({ id }) => id);
+  const ids = (after?: number): string[] => traces.list(after).map(({ id }) => id);
   assert.equal(ids(), ["c5", "c4", "c3"]);
-  const seen = lives.revision;
+  const seen = traces.revision;
   assert.equal(ids(seen), []);
   at(1_100, "c4", { type: "PLAN.PASSED", planId: "p4" });
   assert.equal(ids(seen), ["c4"]);
@@ -164,7 +168,7 @@ test("a life is one log line: constant message, durations by key, no message of 
     (fields: object, message: string): void =>
       void lines.push([level, fields as Record<string, unknown>, message]);
   const commentator = new Commentator({ debug: keep("debug"), info: keep("info"), warn: keep("warn") });
-  for (const life of ended) commentator.ended(life);
+  for (const trace of ended) commentator.ended(trace);
   assert.equal(
     lines.map(([level, { outcome, correlation_id: id }, message]) => [level, message, id, outcome]),
     [

@@ -11,7 +11,7 @@ const names = (body: { items: { metadata: { name: string } }[] }): string[] => b
 
 const test = suite<{ api: EmbeddedApi }>("faults");
 test.before.each(async (context) => {
-  context.api = await startEmbeddedApi({ host: "127.61.5.1", switchboard: true });
+  context.api = await startEmbeddedApi({ host: "127.61.5.1", faultApi: true });
 });
 test.after.each(({ api }) => api.close());
 
@@ -127,7 +127,7 @@ test("delays add up; what comes by chance is the same for the same seed", async 
   assert.equal(await draw(), first);
 });
 
-test("the switchboard takes rules over HTTP, tells what is on and refuses what it does not know", async ({ api }) => {
+test("the fault API takes rules over HTTP, tells what is on and refuses what it does not know", async ({ api }) => {
   api.faults.add({ fault: { type: "status", code: 500 } });
   const added = await call(api, "POST", "/faults", [
     { fault: { type: "slow", ms: 1 } },
@@ -165,7 +165,7 @@ test("the switchboard takes rules over HTTP, tells what is on and refuses what i
   assert.is((await call(api, "GET", maps)).status, 200);
 });
 
-test("without being asked for at start there is no switchboard", async () => {
+test("without being asked for at start there is no fault API", async () => {
   const plain = await startEmbeddedApi({ host: "127.61.5.2" });
   assert.is((await call(plain, "GET", "/faults")).status, 404);
   await plain.close();

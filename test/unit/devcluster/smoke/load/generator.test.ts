@@ -54,7 +54,7 @@ test("keep-alive workers use one connection each, one-shot requests one each", a
   server.on("connection", () => (connections += 1));
   const port = await listen(server);
   const answers: string[] = [];
-  const kept = await startLane(plan(port, { onAnswer: ({ body }) => answers.push(body.toString()) })).done;
+  const kept = await startLane(plan(port, { onResponse: ({ body }) => answers.push(body.toString()) })).done;
   assert.equal([kept.requests, kept.failed, connections], [20, 0, 2]);
   assert.equal([...new Set(answers)], ["GET a.example/x"]);
   const shots = await startLane(plan(port, { connection: "one-shot", method: "POST", body: Buffer.from("é") })).done;
@@ -77,7 +77,7 @@ test("bodies by chunks and after an interim answer are read whole", async () => 
   const chunked =
     "HTTP/1.1 103 Early Hints\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n1\r\nd\r\n0\r\n\r\n";
   const server = await bareServer(() => chunked);
-  const report = await startLane(plan(server.port, { onAnswer: ({ body }) => bodies.push(body.toString()) })).done;
+  const report = await startLane(plan(server.port, { onResponse: ({ body }) => bodies.push(body.toString()) })).done;
   assert.is(report.failed, 0);
   assert.equal([...new Set(bodies)], ["abcd"]);
   server.close();

@@ -8,7 +8,7 @@
  *   POST   /faults/drop-watches | expire-history | stall-watches | release-watches | seed?value=N
  */
 import type { FaultRule, Faults } from "../faults/index.ts";
-import { faultMistake } from "../faults/reading.ts";
+import { validateFaultRule } from "../faults/validate.ts";
 import { badRequest, StatusError } from "../../../schema/index.ts";
 import { readValue } from "./body.ts";
 import type { ApiRequest } from "./request.ts";
@@ -18,13 +18,13 @@ async function addRules(faults: Faults, request: ApiRequest): Promise<void> {
   const body = await readValue(request);
   const rules: readonly unknown[] = Array.isArray(body) ? body : [body];
   for (const rule of rules) {
-    const mistake = faultMistake(rule);
-    if (mistake !== undefined) throw badRequest(mistake);
+    const problem = validateFaultRule(rule);
+    if (problem !== undefined) throw badRequest(problem);
   }
   sendJson(request, 201, { ids: rules.map((rule) => faults.add(rule as FaultRule)) });
 }
 
-function act(faults: Faults, request: ApiRequest, action: string): boolean {
+function runAction(faults: Faults, request: ApiRequest, action: string): boolean {
   switch (action) {
     case "drop-watches":
       faults.dropWatches();
@@ -45,12 +45,12 @@ function act(faults: Faults, request: ApiRequest, action: string): boolean {
 }
 
 /** Serves a request below /faults. Returns false for any other path. */
-export async function serveSwitchboard(faults: Faults, request: ApiRequest): Promise<boolean> {
+export async function serveFaultApi(faults: Faults, request: ApiRequest): Promise<boolean> {
   const [, root, rest = "", ...more] = request.path.split("/");
   if (root !== "faults" || more.length > 0) return false;
   if (request.method === "GET" && rest === "") sendJson(request, 200, { rules: faults.list() });
   else if (request.method === "POST" && rest === "") await addRules(faults, request);
-  else if (request.method === "POST" && act(faults, request, rest)) sendJson(request, 200, {});
+  else if (request.method === "POST" && runAction(faults, request, rest)) sendJson(request, 200, {});
   else if (request.method === "DELETE" && rest === "") {
     faults.clear();
     sendJson(request, 200, {});

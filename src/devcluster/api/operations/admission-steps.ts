@@ -1,5 +1,5 @@
 /**
- * Connects write operations to admission. A write is a generator that yields admission requests (`Question`) and
+ * Connects write operations to admission. A write is a generator that yields admission requests (`AdmissionRequest`) and
  * resumes with the mutated object. HTTP requests run it through the webhooks (admission/); in-process callers run it
  * synchronously without them.
  */
@@ -7,7 +7,7 @@ import type { ApiObject, Fields } from "../../../schema/index.ts";
 import type { View } from "../resources/definition.ts";
 
 /** Converts between an object and the document of a subresource such as scale, which webhooks receive instead. */
-export interface Disguise {
+export interface SubresourceCodec {
   readonly subresource: string;
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
   show(object: ApiObject): Fields;
@@ -15,12 +15,12 @@ export interface Disguise {
   read(object: ApiObject, shown: Fields): ApiObject;
 }
 
-export interface Question {
+export interface AdmissionRequest {
   readonly phase: "mutating" | "validating";
   readonly operation: "CREATE" | "UPDATE" | "DELETE";
   readonly view: View;
   readonly subresource: string;
-  readonly disguise: Disguise | undefined;
+  readonly subresourceCodec: SubresourceCodec | undefined;
   readonly namespace: string;
   /** "" before generateName is resolved, and for the objects of a deletecollection request. */
   readonly name: string;
@@ -33,10 +33,10 @@ export interface Question {
 }
 
 /** A write that yields admission requests. After a mutating one it resumes with the changed object, or undefined. */
-export type Asking<T> = Generator<Question, T, ApiObject | undefined>;
+export type AdmissionSteps<T> = Generator<AdmissionRequest, T, ApiObject | undefined>;
 
 /** Runs a write operation without calling webhooks. */
-export function unasked<T>(steps: Asking<T>): T {
+export function runWithoutAdmission<T>(steps: AdmissionSteps<T>): T {
   let step = steps.next();
   while (step.done !== true) step = steps.next(undefined);
   return step.value;

@@ -161,7 +161,7 @@ class Check {
 }
 
 /** Returns every violation of the structural schema rules. Field paths start with `path`. */
-export function schemaFaults(schema: StructuralSchema, path: string): readonly FieldError[] {
+export function structuralErrors(schema: StructuralSchema, path: string): readonly FieldError[] {
   const check = new Check();
   check.node(schema, path, true);
   return check.errors;

@@ -17,7 +17,7 @@ const VERBS = ["get", "list", "watch", "create", "update", "patch", "delete", "d
 const isTexts = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === "string");
 
-function faultOf(fault: unknown): string | undefined {
+function validateFault(fault: unknown): string | undefined {
   if (!isFields(fault) || typeof fault["type"] !== "string" || !Object.hasOwn(numbers, fault["type"])) {
     return `fault.type: one of ${Object.keys(numbers).join(", ")}`;
   }
@@ -25,12 +25,12 @@ function faultOf(fault: unknown): string | undefined {
   const needed = numbers[type] ?? [];
   const missing = needed.find((name) => typeof rest[name] !== "number");
   if (missing !== undefined) return `fault.${missing}: a number is needed for ${type}`;
-  const strange = Object.keys(rest).find((name) => !needed.includes(name) && !(optional[type] ?? []).includes(name));
-  return strange === undefined ? undefined : `fault.${strange}: ${type} has no such field`;
+  const unknownKey = Object.keys(rest).find((name) => !needed.includes(name) && !(optional[type] ?? []).includes(name));
+  return unknownKey === undefined ? undefined : `fault.${unknownKey}: ${type} has no such field`;
 }
 
 /** Returns the rule's first error, or undefined if it is valid. */
-export function faultMistake(rule: unknown): string | undefined {
+export function validateFaultRule(rule: unknown): string | undefined {
   if (!isFields(rule)) return "a rule is an object";
   const { fault, match, count, probability, ...rest } = rule;
   for (const name of Object.keys(rest)) {
@@ -42,5 +42,5 @@ export function faultMistake(rule: unknown): string | undefined {
   if (match !== undefined && typeof match !== "string") return "match: a text";
   if (count !== undefined && typeof count !== "number") return "count: a number";
   if (probability !== undefined && typeof probability !== "number") return "probability: a number";
-  return faultOf(fault);
+  return validateFault(fault);
 }

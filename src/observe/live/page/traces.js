@@ -33,27 +33,27 @@ const STATE_LABELS = /** @type {Record<string, string>} */ ({
   "refused by HAProxy": "rejected by HAProxy",
 });
 
-/** @param {RenderTrace} life */
+/** @param {RenderTrace} trace */
 export const stateLabel = ({ state }) => STATE_LABELS[state] ?? state;
 
 /**
  * Describes the triggers of a render, such as `Ingress default/hello and 2 more changes, drift check`. After a relist,
  * only the resources are known, not the objects.
- * @param {RenderTrace} life
+ * @param {RenderTrace} trace
  */
-export function cause(life) {
-  const counts = Object.entries(life.changes);
-  const more = counts.reduce((sum, [, count]) => sum + count, 0) - life.objects.length;
+export function cause(trace) {
+  const counts = Object.entries(trace.changes);
+  const more = counts.reduce((sum, [, count]) => sum + count, 0) - trace.objects.length;
   const changes =
-    life.objects.length === 0
+    trace.objects.length === 0
       ? counts.map(([alias, count]) => (count === 1 ? alias : `${alias} ×${count}`))
-      : [life.objects.join(", ") + (more > 0 ? ` and ${more} more ${more === 1 ? "change" : "changes"}` : "")];
-  const reasons = life.reasons.map((reason) => WORDS[reason] ?? reason).filter((word) => word !== "");
+      : [trace.objects.join(", ") + (more > 0 ? ` and ${more} more ${more === 1 ? "change" : "changes"}` : "")];
+  const reasons = trace.reasons.map((reason) => WORDS[reason] ?? reason).filter((word) => word !== "");
   const all = [...reasons, ...changes];
   return all.length === 0 ? "a change" : all.join(", ");
 }
 
-/** @param {RenderTrace} life */
+/** @param {RenderTrace} trace */
 const tone = ({ state, pods }) =>
   state === "in force" || state === "nothing to deploy"
     ? "good"
@@ -63,9 +63,9 @@ const tone = ({ state, pods }) =>
         ? "quiet"
         : "busy";
 
-/** @param {RenderTrace} life */
-function segments(life) {
-  const { renderBeganMs, renderedMs, releasedMs, scheduledMs, completedMs } = life;
+/** @param {RenderTrace} trace */
+function segments(trace) {
+  const { renderBeganMs, renderedMs, releasedMs, scheduledMs, completedMs } = trace;
   /** @type {[string, number, number | undefined][]} */
   const spans = [
     ["wait", 0, renderBeganMs],
@@ -77,9 +77,9 @@ function segments(life) {
   return spans.flatMap(([name, from, to]) => (to === undefined || to < from ? [] : [{ name, took: to - from }]));
 }
 
-/** @param {RenderTrace} life @param {(pod: string) => string} nameOf @param {(id: string) => void} onFollow */
-export function row(life, nameOf, onFollow) {
-  const parts = segments(life);
+/** @param {RenderTrace} trace @param {(pod: string) => string} nameOf @param {(id: string) => void} onFollow */
+export function row(trace, nameOf, onFollow) {
+  const parts = segments(trace);
   const bar = make("div", { class: "spans" });
   for (const { name, took } of parts) {
     const part = make("span", { class: name, title: `${name} ${ms(took)}` });
@@ -91,24 +91,26 @@ export function row(life, nameOf, onFollow) {
   const head = make(
     "button",
     { class: "head", title: "Follow this change through the page" },
-    make("span", { class: `state ${tone(life)}`, text: stateLabel(life) }),
-    make("span", { class: "cause", text: cause(life) }),
+    make("span", { class: `state ${tone(trace)}`, text: stateLabel(trace) }),
+    make("span", { class: "cause", text: cause(trace) }),
     make("span", {
       class: "total",
-      text: ms(life.completedMs ?? (life.state === "nothing to deploy" ? life.releasedMs : undefined)),
+      text: ms(trace.completedMs ?? (trace.state === "nothing to deploy" ? trace.releasedMs : undefined)),
     }),
   );
   head.type = "button";
-  head.addEventListener("click", () => onFollow(life.id));
+  head.addEventListener("click", () => onFollow(trace.id));
   const details = [
-    life.planId === "" ? "" : `plan ${short(life.planId)}`,
-    life.figures === undefined
+    trace.planId === "" ? "" : `plan ${short(trace.planId)}`,
+    trace.figures === undefined
       ? ""
-      : `${life.figures.cacheState}: ${life.figures.executed} of ${life.figures.components} components ran`,
-    life.judgedMs === undefined ? "" : `${life.passed === true ? "validated" : "rejected"} after ${ms(life.judgedMs)}`,
-    life.merged === 0 ? "" : `${life.merged + 1} triggers`,
+      : `${trace.figures.cacheState}: ${trace.figures.executed} of ${trace.figures.components} components ran`,
+    trace.judgedMs === undefined
+      ? ""
+      : `${trace.passed === true ? "validated" : "rejected"} after ${ms(trace.judgedMs)}`,
+    trace.merged === 0 ? "" : `${trace.merged + 1} triggers`,
   ].filter((text) => text !== "");
-  const pods = life.pods.map((pod) =>
+  const pods = trace.pods.map((pod) =>
     make(
       "li",
       { class: pod.ok ? `mode ${pod.mode}` : "mode bad", title: pod.reasons.join("\n") },
@@ -117,16 +119,16 @@ export function row(life, nameOf, onFollow) {
     ),
   );
   // Show each reload reason once, however many pods report it.
-  const why = [...new Set(life.pods.flatMap(({ reasons }) => reasons))].map((text) => make("small", { text }));
+  const why = [...new Set(trace.pods.flatMap(({ reasons }) => reasons))].map((text) => make("small", { text }));
   return make(
     "li",
-    { data: { id: life.id, state: life.state } },
+    { data: { id: trace.id, state: trace.state } },
     head,
     bar,
     make(
       "div",
       { class: "details" },
-      make("code", { text: life.id }),
+      make("code", { text: trace.id }),
       make("span", { text: details.join(" · ") }),
       make("ul", { class: "modes" }, ...pods),
       ...why,
