@@ -49,9 +49,9 @@ for (const name of Object.keys(result.metafile.outputs).filter((one) => one.ends
 const page = join(root, "src/observe/live/page");
 for (const name of readdirSync(page).filter((one) => /\.(html|css|js)$/.test(one)))
   cpSync(join(page, name), join(dist, "live", name));
-const charts = join(root, "machines/diagrams");
-for (const name of readdirSync(charts).filter((one) => one.endsWith(".svg")))
-  cpSync(join(charts, name), join(dist, "live", "charts", name));
+const diagrams = join(root, "machines/diagrams");
+for (const name of readdirSync(diagrams).filter((one) => one.endsWith(".svg")))
+  cpSync(join(diagrams, name), join(dist, "live", "charts", name));
 
 execFileSync(process.execPath, [join(root, "tools/bundle-playground.ts"), join(dist, "playground")], {
   stdio: "inherit",

@@ -28,4 +28,4 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
         env:
-          CHARTS_BASE: ${{ github.event.pull_request.base.sha }}
+          DIAGRAMS_BASE: ${{ github.event.pull_request.base.sha }}

@@ -11,8 +11,6 @@ const page = functionsPage(providedFamilies, valueMethods);
 if (!process.argv.includes("--check")) {
   writeFileSync(path, page);
 } else if (readFileSync(path, "utf8") !== page) {
-  process.stdout.write(
-    "docs/reference/functions.md is not what the declarations say: run node tools/generate/functions-page.ts\n",
-  );
+  process.stdout.write("docs/reference/functions.md is out of date; run npm run generate:docs\n");
   process.exitCode = 1;
 }

@@ -48,7 +48,7 @@ function checkLinks(page: string): void {
     if (/^[a-z]+:/.test(target!)) continue;
     const [path, anchor] = target!.split("#") as [string, string | undefined];
     const file = path === "" ? page : join(dirname(page), path);
-    if (!existsSync(join(root, file))) problems.push(`${page}: the link ${target} leads nowhere`);
+    if (!existsSync(join(root, file))) problems.push(`${page}: the link ${target} is broken`);
     else if (anchor !== undefined && statSync(join(root, file)).isFile()) {
       const headings = [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, heading]) => anchorOf(heading!));
       if (!headings.includes(anchor)) problems.push(`${page}: ${target} has no such heading`);
@@ -101,10 +101,12 @@ function checkWords(): void {
     if (file === "tools/lint/docs.ts" || !existsSync(join(root, file)) || !statSync(join(root, file)).isFile())
       continue;
     const text = read(file);
-    for (const [pattern, what] of forbidden) {
+    for (const [pattern, description] of forbidden) {
       const found = pattern.exec(text);
       if (found !== null && !/\.(svg|sum)$/.test(file)) {
-        problems.push(`${file}:${text.slice(0, found.index).split("\n").length}: names ${what} (${found[0].trim()})`);
+        problems.push(
+          `${file}:${text.slice(0, found.index).split("\n").length}: names ${description} (${found[0].trim()})`,
+        );
       }
     }
   }

@@ -1,22 +1,22 @@
-// The project's own lint rules (an ESLint-compatible plugin that oxlint loads; see .oxlintrc.json for where each holds).
-// An exception is a comment `oxlint-disable-next-line haptic/RULE -- why`.
+// The project's own lint rules (an ESLint-compatible plugin that oxlint loads; see .oxlintrc.json for where each applies).
+// An exception is a comment `oxlint-disable-next-line haptic/RULE -- REASON`.
 
 /** Forbids timers. Timing belongs in a state machine, or in an RxJS stream that a state machine invokes. */
 const noTimers = {
   meta: {
     type: "problem",
-    messages: { timer: "`{{name}}`: a timer belongs into a statechart (`after`) or an RxJS stream." },
+    messages: { timer: "`{{name}}`: a timer belongs in a statechart (`after`) or an RxJS stream." },
   },
   create(context) {
-    const refuse = (node, name) => context.report({ node, messageId: "timer", data: { name } });
+    const report = (node, name) => context.report({ node, messageId: "timer", data: { name } });
     return {
       CallExpression(node) {
         if (node.callee.type === "Identifier" && ["setTimeout", "setInterval"].includes(node.callee.name)) {
-          refuse(node, node.callee.name);
+          report(node, node.callee.name);
         }
       },
       ImportDeclaration(node) {
-        if (/^(node:)?timers(\/promises)?$/.test(node.source.value)) refuse(node, node.source.value);
+        if (/^(node:)?timers(\/promises)?$/.test(node.source.value)) report(node, node.source.value);
       },
     };
   },
@@ -86,10 +86,10 @@ const subscribeHandlesErrors = {
 };
 
 /** A skipped test must state its reason, by using test/support/skip.ts. */
-const noLeftOutTests = {
+const noSkippedTests = {
   meta: {
     type: "problem",
-    messages: { left: "`{{name}}`: every test runs; what this machine lacks is said with needing()." },
+    messages: { skipped: "`{{name}}`: do not skip tests. Declare a missing dependency with needing()." },
   },
   create(context) {
     return {
@@ -98,7 +98,7 @@ const noLeftOutTests = {
         if (callee.type !== "MemberExpression" || callee.object.type !== "Identifier" || callee.computed) return;
         const name = `${callee.object.name}.${callee.property.name}`;
         if (/^(test|suite|it|describe)\.(only|skip|todo)$/.test(name))
-          context.report({ node, messageId: "left", data: { name } });
+          context.report({ node, messageId: "skipped", data: { name } });
       },
     };
   },
@@ -128,7 +128,7 @@ export default {
     "no-timers": noTimers,
     "no-ambient-time": noAmbientTime,
     "subscribe-handles-errors": subscribeHandlesErrors,
-    "no-left-out-tests": noLeftOutTests,
+    "no-left-out-tests": noSkippedTests,
     "throws-needs-matcher": throwsNeedsMatcher,
   },
 };

@@ -8,7 +8,7 @@
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 import { loadMachines } from "../machines/load.ts";
 
-export interface MachineFault {
+export interface MachineProblem {
   readonly state: string;
   readonly rule: string;
   readonly detail: string;
@@ -20,28 +20,28 @@ const MAX_STATES = 25;
 /**
  * Returns the mistakes in one machine, in the order of its states. `reads` lists the events that it declares as inputs.
  */
-export function lintMachine(machine: AnyStateMachine, reads: readonly string[] = []): MachineFault[] {
+export function lintMachine(machine: AnyStateMachine, reads: readonly string[] = []): MachineProblem[] {
   const known = machine.implementations as unknown as Record<
     "actions" | "guards" | "actors" | "delays",
     Record<string, unknown>
   >;
-  const faults: MachineFault[] = [];
+  const problems: MachineProblem[] = [];
   const handled = new Set<string>();
   const reached = new Set<AnyStateNode>();
   let states = 0;
 
-  const fault = (node: AnyStateNode, rule: string, detail: string): void => {
-    faults.push({ state: node.id, rule, detail });
+  const report = (node: AnyStateNode, rule: string, detail: string): void => {
+    problems.push({ state: node.id, rule, detail });
   };
 
-  const named = (node: AnyStateNode, reference: unknown, kind: "actions" | "guards"): void => {
+  const checkReference = (node: AnyStateNode, reference: unknown, kind: "actions" | "guards"): void => {
     const type = typeof reference === "string" ? reference : (reference as { type?: unknown }).type;
     if (kind === "actions" && (type === "xstate.raise" || type === "xstate.cancel") && isPlain(reference)) return;
     if (typeof type === "string" && !type.startsWith("xstate.")) {
-      if (!Object.hasOwn(known[kind], type)) fault(node, `unknown-${kind}`, type);
+      if (!Object.hasOwn(known[kind], type)) report(node, `unknown-${kind}`, type);
       return;
     }
-    fault(node, `inline-${kind}`, typeof type === "string" ? type : "function");
+    report(node, `inline-${kind}`, typeof type === "string" ? type : "function");
   };
 
   /**
@@ -50,10 +50,10 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
    */
   const isPlain = (reference: unknown): boolean => typeof (reference as { event?: unknown }).event !== "function";
 
-  const enterDown = (node: AnyStateNode): void => {
+  const enterState = (node: AnyStateNode): void => {
     if (reached.has(node)) return;
     reached.add(node);
-    if (node.type === "parallel") for (const child of Object.values(node.states)) enterDown(child);
+    if (node.type === "parallel") for (const child of Object.values(node.states)) enterState(child);
     if (node.type === "compound") for (const target of node.initial.target ?? []) reach(target, node);
     for (const transitions of [...node.transitions.values(), node.always ?? []]) {
       for (const transition of transitions) for (const target of transition.target ?? []) reach(target, machine.root);
@@ -61,17 +61,17 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
   };
   const reach = (node: AnyStateNode, below: AnyStateNode): void => {
     for (let parent = node.parent; parent !== undefined && parent !== below.parent; parent = parent.parent) {
-      if (!reached.has(parent)) enterFrame(parent);
+      if (!reached.has(parent)) enterAncestor(parent);
     }
-    enterDown(node);
+    enterState(node);
   };
   /**
    * Marks a state that is entered on the way to one of its descendants. Its own transitions become reachable, but its
    * initial child does not.
    */
-  const enterFrame = (node: AnyStateNode): void => {
+  const enterAncestor = (node: AnyStateNode): void => {
     reached.add(node);
-    if (node.type === "parallel") for (const child of Object.values(node.states)) enterDown(child);
+    if (node.type === "parallel") for (const child of Object.values(node.states)) enterState(child);
     for (const transitions of [...node.transitions.values(), node.always ?? []]) {
       for (const transition of transitions) for (const target of transition.target ?? []) reach(target, machine.root);
     }
@@ -81,30 +81,32 @@ export function lintMachine(machine: AnyStateMachine, reads: readonly string[] =
     if (node.type === "atomic" || node.type === "final") states += 1;
     for (const type of node.transitions.keys()) handled.add(type);
     for (const { delay } of node.after) {
-      if (typeof delay !== "string" || !Object.hasOwn(known.delays, delay)) fault(node, "unknown-delay", String(delay));
+      if (typeof delay !== "string" || !Object.hasOwn(known.delays, delay))
+        report(node, "unknown-delay", String(delay));
     }
     for (const invoke of node.invoke) {
-      if (typeof invoke.src !== "string" || invoke.src.startsWith("xstate.")) fault(node, "inline-actor", invoke.id);
-      else if (!Object.hasOwn(known.actors, invoke.src)) fault(node, "unknown-actor", invoke.src);
-      if (/^\d+\./.test(invoke.id)) fault(node, "unnamed-invoke", invoke.id);
-      if (!node.transitions.has(`xstate.error.actor.${invoke.id}`)) fault(node, "invoke-without-onError", invoke.id);
+      if (typeof invoke.src !== "string" || invoke.src.startsWith("xstate.")) report(node, "inline-actor", invoke.id);
+      else if (!Object.hasOwn(known.actors, invoke.src)) report(node, "unknown-actor", invoke.src);
+      if (/^\d+\./.test(invoke.id)) report(node, "unnamed-invoke", invoke.id);
+      if (!node.transitions.has(`xstate.error.actor.${invoke.id}`)) report(node, "invoke-without-onError", invoke.id);
     }
-    for (const action of [...node.entry, ...node.exit]) named(node, action, "actions");
+    for (const action of [...node.entry, ...node.exit]) checkReference(node, action, "actions");
     for (const transitions of [...node.transitions.values(), node.always ?? []]) {
       for (const transition of transitions) {
-        if (transition.guard !== undefined) named(node, transition.guard, "guards");
-        for (const action of transition.actions) named(node, action, "actions");
+        if (transition.guard !== undefined) checkReference(node, transition.guard, "guards");
+        for (const action of transition.actions) checkReference(node, action, "actions");
       }
     }
     for (const child of Object.values(node.states)) walk(child);
-    if (!reached.has(node) && node.type !== "history") fault(node, "unreachable", node.key);
+    if (!reached.has(node) && node.type !== "history") report(node, "unreachable", node.key);
   };
 
-  enterDown(machine.root);
+  enterState(machine.root);
   walk(machine.root);
-  if (states > MAX_STATES) fault(machine.root, "too-large", `${states} states; more than ${MAX_STATES} is two charts`);
-  for (const type of reads) if (!handled.has(type)) fault(machine.root, "unhandled-event", type);
-  return faults;
+  if (states > MAX_STATES)
+    report(machine.root, "too-large", `${states} states; split a machine that has more than ${MAX_STATES}`);
+  for (const type of reads) if (!handled.has(type)) report(machine.root, "unhandled-event", type);
+  return problems;
 }
 
 if (import.meta.main) {
@@ -116,6 +118,6 @@ if (import.meta.main) {
       process.stderr.write(`machines/${file}: ${state}: ${rule}: ${detail}\n`);
     }
   }
-  process.stdout.write(`machine lint: ${loaded.length} charts, ${count} faults\n`);
+  process.stdout.write(`machine lint: ${loaded.length} machines, ${count} problems\n`);
   process.exitCode = count === 0 && loaded.length > 0 ? 0 : 1;
 }

@@ -7,21 +7,21 @@
  * `--diff REF` writes nothing, and describes how the machines changed since a git revision.
  */
 import { mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { chartOf, toMermaid } from "./model.ts";
+import { toModel, toMermaid } from "./model.ts";
 import { splitIntoPictures } from "./pictures.ts";
 import { toSvg } from "./svg.ts";
 import { describeChange } from "./diff.ts";
 import { loadMachines } from "./load.ts";
 
-const compared = process.argv.indexOf("--diff");
-if (compared >= 0) {
-  const revision = process.argv[compared + 1] ?? "HEAD";
+const diffIndex = process.argv.indexOf("--diff");
+if (diffIndex >= 0) {
+  const revision = process.argv[diffIndex + 1] ?? "HEAD";
   try {
     process.stdout.write(await describeChange(revision));
     process.exit(0);
   } catch (error) {
-    const said = (error as { readonly stderr?: Buffer }).stderr?.toString().trim();
-    process.stderr.write(`charts: cannot compare with ${revision}: ${said ?? String(error)}\n`);
+    const stderr = (error as { readonly stderr?: Buffer }).stderr?.toString().trim();
+    process.stderr.write(`diagrams: cannot compare with ${revision}: ${stderr ?? String(error)}\n`);
     process.exit(1);
   }
 }
@@ -38,28 +38,28 @@ function readPurpose(file: string): string {
   return paragraph.replaceAll(/^ \* /gm, "").trimEnd();
 }
 
-const wanted = new Map<string, string>();
+const expected = new Map<string, string>();
 for (const { file, machine } of await loadMachines()) {
-  const pictures = splitIntoPictures(chartOf(machine));
+  const pictures = splitIntoPictures(toModel(machine));
   const sections = pictures.map(
     (picture, index) => `${index === 0 ? "" : `## ${picture.id}\n\n`}\`\`\`mermaid\n${toMermaid(picture)}\`\`\``,
   );
   const origin = `Generated from \`machines/${file}\` by \`npm run diagrams\`; do not edit.`;
-  wanted.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
-  wanted.set(`${machine.id}.svg`, await toSvg(pictures));
+  expected.set(`${machine.id}.md`, `${[`# ${machine.id}`, readPurpose(file), origin, ...sections].join("\n\n")}\n`);
+  expected.set(`${machine.id}.svg`, await toSvg(pictures));
 }
 
-let drift = 0;
-const complain = (name: string, what: string): void => {
-  drift += 1;
-  process.stderr.write(`machines/diagrams/${name} ${what}; run npm run diagrams\n`);
+let problems = 0;
+const report = (name: string, problem: string): void => {
+  problems += 1;
+  process.stderr.write(`machines/diagrams/${name} ${problem}; run npm run diagrams\n`);
 };
 for (const name of readdirSync(directory)) {
-  if (wanted.has(name)) continue;
-  if (check) complain(name, "belongs to no chart");
+  if (expected.has(name)) continue;
+  if (check) report(name, "belongs to no state machine");
   else rmSync(new URL(name, directory));
 }
-for (const [name, text] of wanted) {
+for (const [name, text] of expected) {
   const file = new URL(name, directory);
   let found: string | undefined;
   try {
@@ -68,8 +68,8 @@ for (const [name, text] of wanted) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   }
   if (found === text) continue;
-  if (check) complain(name, found === undefined ? "is missing" : "is out of date");
+  if (check) report(name, found === undefined ? "is missing" : "is out of date");
   else writeFileSync(file, text);
 }
-if (!check) process.stdout.write(`charts: ${wanted.size / 2} drawn\n`);
-process.exitCode = drift === 0 ? 0 : 1;
+if (!check) process.stdout.write(`diagrams: ${expected.size / 2} written\n`);
+process.exitCode = problems === 0 ? 0 : 1;

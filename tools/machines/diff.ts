@@ -8,15 +8,15 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { AnyStateMachine } from "xstate";
-import { chartOf } from "./model.ts";
-import type { ChartNode, ChartTransition } from "./model.ts";
+import { toModel } from "./model.ts";
+import type { StateModel, TransitionModel } from "./model.ts";
 import { loadMachines } from "./load.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 
 /** The parts of a machine that are compared. */
 interface Behaviour {
-  readonly chart: ChartNode;
+  readonly model: StateModel;
   /** Source text of each named guard, delay and action: `guard ready` → text. */
   readonly code: ReadonlyMap<string, string>;
 }
@@ -26,18 +26,18 @@ const textOf = (implementation: unknown): string => {
   if (typeof implementation !== "function") return JSON.stringify(implementation) ?? "";
   // `assign`, `emit` and `enqueueActions` store their arguments as properties of the function that they return.
   const inner = implementation as unknown as Readonly<Record<string, unknown>>;
-  const given = ["assignment", "event", "collect", "check", "guards", "delay", "target"].flatMap((key) => {
+  const sources = ["assignment", "event", "collect", "check", "guards", "delay", "target"].flatMap((key) => {
     const value = inner[key];
     if (value === undefined) return [];
     return [typeof value === "function" ? String(value) : textOfParts(value)];
   });
-  return given.length > 0 ? given.join("\n") : String(implementation);
+  return sources.length > 0 ? sources.join("\n") : String(implementation);
 };
 
 const textOfParts = (value: unknown): string =>
   JSON.stringify(value, (_, part: unknown) => (typeof part === "function" ? String(part) : part)) ?? "";
 
-const squeeze = (text: string): string => text.replace(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, "").replace(/\s+/g, " ");
+const normalizeCode = (text: string): string => text.replace(/\/\*[\s\S]*?\*\/|\/\/[^\n]*/g, "").replace(/\s+/g, " ");
 
 function behaviourOf(machine: AnyStateMachine): Behaviour {
   const { guards, delays, actions } = machine.implementations as unknown as Readonly<
@@ -46,18 +46,18 @@ function behaviourOf(machine: AnyStateMachine): Behaviour {
   const code = new Map<string, string>();
   for (const [kind, named] of Object.entries({ guard: guards, delay: delays, action: actions })) {
     for (const [name, implementation] of Object.entries(named ?? {}))
-      code.set(`${kind} ${name}`, squeeze(textOf(implementation)));
+      code.set(`${kind} ${name}`, normalizeCode(textOf(implementation)));
   }
-  return { chart: chartOf(machine), code };
+  return { model: toModel(machine), code };
 }
 
-const flatten = (node: ChartNode): readonly ChartNode[] => [node, ...node.states.flatMap(flatten)];
-const brief = (id: string): string => (id.includes(".") ? id.slice(id.indexOf(".") + 1) : id);
-const guarded = ({ event, guard }: ChartTransition): string => `${event}${guard === undefined ? "" : ` [${guard}]`}`;
-const targetOf = ({ target }: ChartTransition): string => (target === undefined ? "stays" : `→ ${brief(target)}`);
-const placeOf = ({ target }: ChartTransition): string => (target === undefined ? "where it is" : brief(target));
-const listed = (names: readonly string[]): string => (names.length === 0 ? "nothing" : names.join(", "));
-const same = (a: readonly string[], b: readonly string[]): boolean =>
+const flatten = (node: StateModel): readonly StateModel[] => [node, ...node.states.flatMap(flatten)];
+const shortId = (id: string): string => (id.includes(".") ? id.slice(id.indexOf(".") + 1) : id);
+const guarded = ({ event, guard }: TransitionModel): string => `${event}${guard === undefined ? "" : ` [${guard}]`}`;
+const targetOf = ({ target }: TransitionModel): string => (target === undefined ? "stays" : `→ ${shortId(target)}`);
+const targetName = ({ target }: TransitionModel): string => (target === undefined ? "no target" : shortId(target));
+const formatList = (names: readonly string[]): string => (names.length === 0 ? "nothing" : names.join(", "));
+const isSameList = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((one, i) => one === b[i]);
 
 /**
@@ -65,13 +65,13 @@ const same = (a: readonly string[], b: readonly string[]): boolean =>
  * the same target, and the rest in order.
  */
 function pairUp(
-  before: readonly ChartTransition[],
-  after: readonly ChartTransition[],
-): readonly (readonly [ChartTransition | undefined, ChartTransition | undefined])[] {
+  before: readonly TransitionModel[],
+  after: readonly TransitionModel[],
+): readonly (readonly [TransitionModel | undefined, TransitionModel | undefined])[] {
   const left = [...before];
   const right = [...after];
-  const pairs: [ChartTransition | undefined, ChartTransition | undefined][] = [];
-  const match = (alike: (a: ChartTransition, b: ChartTransition) => boolean): void => {
+  const pairs: [TransitionModel | undefined, TransitionModel | undefined][] = [];
+  const match = (alike: (a: TransitionModel, b: TransitionModel) => boolean): void => {
     for (const old of left.slice()) {
       const index = right.findIndex((now) => alike(old, now));
       if (index < 0) continue;
@@ -79,7 +79,7 @@ function pairUp(
       left.splice(left.indexOf(old), 1);
     }
   };
-  match((a, b) => a.guard === b.guard && a.target === b.target && same(a.actions, b.actions));
+  match((a, b) => a.guard === b.guard && a.target === b.target && isSameList(a.actions, b.actions));
   match((a, b) => a.guard === b.guard && a.target === b.target);
   match((a, b) => a.guard === b.guard);
   match((a, b) => a.target === b.target && a.target !== undefined);
@@ -87,89 +87,90 @@ function pairUp(
   return [...pairs, ...left.map((old) => [old, undefined] as const), ...right.map((now) => [undefined, now] as const)];
 }
 
-function compareTransitions(before: ChartNode, after: ChartNode): string[] {
-  const at = `${brief(after.id)}: `;
+function compareTransitions(before: StateModel, after: StateModel): string[] {
+  const at = `${shortId(after.id)}: `;
   const lines: string[] = [];
   for (const event of new Set([...before.transitions, ...after.transitions].map((transition) => transition.event))) {
-    const of = (node: ChartNode): ChartTransition[] => node.transitions.filter((one) => one.event === event);
+    const of = (node: StateModel): TransitionModel[] => node.transitions.filter((one) => one.event === event);
     for (const [old, now] of pairUp(of(before), of(after))) {
       if (old === undefined && now !== undefined) {
         lines.push(
           `${at}transition added: ${guarded(now)} ${targetOf(now)}${now.actions.length > 0 ? ` / ${now.actions.join(", ")}` : ""}`,
         );
       } else if (now === undefined && old !== undefined) {
-        lines.push(`${at}transition gone: ${guarded(old)} ${targetOf(old)}`);
+        lines.push(`${at}transition removed: ${guarded(old)} ${targetOf(old)}`);
       } else if (old !== undefined && now !== undefined) {
         if (old.target !== now.target)
-          lines.push(`${at}${guarded(now)} is retargeted from ${placeOf(old)} to ${placeOf(now)}`);
+          lines.push(`${at}${guarded(now)} is retargeted from ${targetName(old)} to ${targetName(now)}`);
         if (old.guard !== now.guard)
           lines.push(
             `${at}${event} ${targetOf(now)} is guarded by ${now.guard ?? "nothing"} instead of ${old.guard ?? "nothing"}`,
           );
-        if (!same(old.actions, now.actions))
+        if (!isSameList(old.actions, now.actions))
           lines.push(
-            `${at}${guarded(now)} ${targetOf(now)} does ${listed(now.actions)} instead of ${listed(old.actions)}`,
+            `${at}${guarded(now)} ${targetOf(now)} runs ${formatList(now.actions)} instead of ${formatList(old.actions)}`,
           );
       }
     }
-    const order = (node: ChartNode): string[] => of(node).map((one) => `${guarded(one)} ${targetOf(one)}`);
-    const [then, now] = [order(before), order(after)];
-    if (!same(then, now) && same(then.toSorted(), now.toSorted()))
+    const order = (node: StateModel): string[] => of(node).map((one) => `${guarded(one)} ${targetOf(one)}`);
+    const [earlier, now] = [order(before), order(after)];
+    if (!isSameList(earlier, now) && isSameList(earlier.toSorted(), now.toSorted()))
       lines.push(`${at}${event} tries its transitions in another order: ${now.join("; ")}`);
   }
   return lines;
 }
 
-function compareStates(before: ChartNode, after: ChartNode): string[] {
-  const at = `${brief(after.id)}: `;
+function compareStates(before: StateModel, after: StateModel): string[] {
+  const at = `${shortId(after.id)}: `;
   const lines: string[] = [];
   if (before.type !== after.type) lines.push(`${at}is ${after.type} now, was ${before.type}`);
   if (before.initial !== after.initial)
-    lines.push(`${at}begins in ${brief(after.initial ?? "nothing")}, began in ${brief(before.initial ?? "nothing")}`);
-  for (const [what, then, now] of [
+    lines.push(
+      `${at}initial state is ${shortId(after.initial ?? "nothing")}, was ${shortId(before.initial ?? "nothing")}`,
+    );
+  for (const [label, earlier, now] of [
     ["on entry", before.entry, after.entry],
     ["on exit", before.exit, after.exit],
     ["invoked actors", before.invoke, after.invoke],
   ] as const) {
-    if (!same(then, now)) lines.push(`${at}${what}: ${listed(now)} instead of ${listed(then)}`);
+    if (!isSameList(earlier, now)) lines.push(`${at}${label}: ${formatList(now)} instead of ${formatList(earlier)}`);
   }
   return [...lines, ...compareTransitions(before, after)];
 }
 
 /** Returns one line for each difference between two versions of a machine. */
 export function compareMachines(before: AnyStateMachine, after: AnyStateMachine): string[] {
-  const [then, now] = [behaviourOf(before), behaviourOf(after)];
-  const old = new Map(flatten(then.chart).map((node) => [node.id, node]));
-  const fresh = new Map(flatten(now.chart).map((node) => [node.id, node]));
+  const [earlier, now] = [behaviourOf(before), behaviourOf(after)];
+  const old = new Map(flatten(earlier.model).map((node) => [node.id, node]));
+  const current = new Map(flatten(now.model).map((node) => [node.id, node]));
   const lines: string[] = [];
-  for (const [id, node] of fresh) {
+  for (const [id, node] of current) {
     if (old.has(id)) continue;
-    lines.push(`state added: ${brief(id)}`);
+    lines.push(`state added: ${shortId(id)}`);
     for (const transition of node.transitions)
-      lines.push(`${brief(id)}: transition added: ${guarded(transition)} ${targetOf(transition)}`);
+      lines.push(`${shortId(id)}: transition added: ${guarded(transition)} ${targetOf(transition)}`);
   }
-  for (const id of old.keys()) if (!fresh.has(id)) lines.push(`state gone: ${brief(id)}`);
-  for (const [id, node] of fresh) {
+  for (const id of old.keys()) if (!current.has(id)) lines.push(`state removed: ${shortId(id)}`);
+  for (const [id, node] of current) {
     const former = old.get(id);
     if (former !== undefined) lines.push(...compareStates(former, node));
   }
   for (const [name, text] of now.code) {
-    const former = then.code.get(name);
+    const former = earlier.code.get(name);
     if (former === undefined)
       lines.push(`${name} added${name.startsWith("delay") && /^\d+$/.test(text) ? `: ${text} ms` : ""}`);
     else if (former !== text) {
       const isNumber = /^\d+$/.test(text) && /^\d+$/.test(former);
-      const verb = name.startsWith("guard") ? "decides" : name.startsWith("delay") ? "is reckoned" : "works";
-      lines.push(isNumber ? `${name} is ${text} ms, was ${former} ms` : `${name} ${verb} otherwise (its code changed)`);
+      lines.push(isNumber ? `${name} is ${text} ms, was ${former} ms` : `${name}: code changed`);
     }
   }
-  for (const name of then.code.keys()) if (!now.code.has(name)) lines.push(`${name} gone`);
+  for (const name of earlier.code.keys()) if (!now.code.has(name)) lines.push(`${name} removed`);
   return lines;
 }
 
 /** Loads the machines of a git revision from a temporary directory. */
 async function machinesOf(revision: string): Promise<Awaited<ReturnType<typeof loadMachines>>> {
-  const folder = mkdtempSync(join(tmpdir(), "haptic-charts-"));
+  const folder = mkdtempSync(join(tmpdir(), "haptic-machines-"));
   try {
     const git = (...args: readonly string[]): Buffer =>
       execFileSync("git", args, { cwd: root, maxBuffer: 1 << 28, stdio: ["ignore", "pipe", "pipe"] });
@@ -193,12 +194,12 @@ export async function describeChange(revision: string): Promise<string> {
     const former = before.get(id);
     const lines =
       former === undefined
-        ? [`chart added, with ${flatten(chartOf(machine)).length} states`]
+        ? [`machine added, with ${flatten(toModel(machine)).length} states`]
         : compareMachines(former, machine);
     if (lines.length > 0) parts.push(`${id}\n${lines.map((line) => `  ${line}\n`).join("")}`);
   }
-  for (const id of before.keys()) if (!after.has(id)) parts.push(`${id}\n  chart gone\n`);
+  for (const id of before.keys()) if (!after.has(id)) parts.push(`${id}\n  machine removed\n`);
   return parts.length === 0
-    ? `No chart behaves otherwise than at ${revision}.\n`
+    ? `No state machine has changed since ${revision}.\n`
     : `Since ${revision}:\n\n${parts.join("\n")}`;
 }

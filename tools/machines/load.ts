@@ -10,10 +10,10 @@ export interface LoadedMachine {
   readonly reads: readonly string[];
 }
 
-const ours = new URL("../../machines/", import.meta.url);
+const MACHINES = new URL("../../machines/", import.meta.url);
 
 /** Rejects if an import fails, for example on a transition to an unknown state. `directory` must end with a slash. */
-export async function loadMachines(directory: URL = ours): Promise<readonly LoadedMachine[]> {
+export async function loadMachines(directory: URL = MACHINES): Promise<readonly LoadedMachine[]> {
   const loaded: LoadedMachine[] = [];
   for (const file of readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts"))

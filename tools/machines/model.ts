@@ -1,7 +1,7 @@
 /** Converts an XState machine to plain data, and prints that as a Mermaid state diagram. */
 import type { AnyStateMachine, AnyStateNode } from "xstate";
 
-export interface ChartTransition {
+export interface TransitionModel {
   readonly event: string;
   readonly guard: string | undefined;
   readonly actions: readonly string[];
@@ -13,7 +13,7 @@ export interface ChartTransition {
   readonly edgeIds?: readonly string[];
 }
 
-export interface ChartNode {
+export interface StateModel {
   readonly id: string;
   readonly key: string;
   readonly type: AnyStateNode["type"];
@@ -24,8 +24,8 @@ export interface ChartNode {
   readonly entry: readonly string[];
   readonly exit: readonly string[];
   readonly invoke: readonly string[];
-  readonly transitions: readonly ChartTransition[];
-  readonly states: readonly ChartNode[];
+  readonly transitions: readonly TransitionModel[];
+  readonly states: readonly StateModel[];
 }
 
 interface ActionReference {
@@ -44,9 +44,9 @@ const nameOf = (reference: unknown): string => {
 };
 
 /** `after` compiles to a raise on entry and a cancel on exit; the timer is already an edge. */
-const written = (action: string): boolean => action !== "xstate.raise" && action !== "xstate.cancel";
+const isExplicit = (action: string): boolean => action !== "xstate.raise" && action !== "xstate.cancel";
 
-const tidyEvent = (event: string): string => {
+const formatEvent = (event: string): string => {
   const patterns: readonly [RegExp, (match: RegExpExecArray) => string][] = [
     [/^xstate\.after\.([^.]+)\./, (match) => `after ${match[1]}`],
     [/^xstate\.done\.actor\.(.+)$/, (match) => `done(${match[1]})`],
@@ -60,7 +60,7 @@ const tidyEvent = (event: string): string => {
   return event === "" ? "always" : event;
 };
 
-const visit = (node: AnyStateNode): ChartNode => {
+const visit = (node: AnyStateNode): StateModel => {
   const all = [...node.transitions.entries(), ["", node.always ?? []] as const];
   const initial = node.type === "compound" ? node.initial.target?.[0]?.id : undefined;
   return {
@@ -68,13 +68,13 @@ const visit = (node: AnyStateNode): ChartNode => {
     key: node.key,
     type: node.type,
     ...(initial !== undefined && { initial }),
-    entry: node.entry.map(nameOf).filter(written),
-    exit: node.exit.map(nameOf).filter(written),
+    entry: node.entry.map(nameOf).filter(isExplicit),
+    exit: node.exit.map(nameOf).filter(isExplicit),
     invoke: node.invoke.map((invoke) => (typeof invoke.src === "string" ? invoke.src : invoke.id)),
     transitions: all.flatMap(([event, transitions]) =>
       transitions.flatMap((transition) =>
         (transition.target?.map((target) => target.id) ?? [undefined]).map((target) => ({
-          event: tidyEvent(event),
+          event: formatEvent(event),
           guard: transition.guard === undefined ? undefined : nameOf(transition.guard),
           actions: transition.actions.map(nameOf),
           target,
@@ -87,10 +87,10 @@ const visit = (node: AnyStateNode): ChartNode => {
   };
 };
 
-export const chartOf = (machine: AnyStateMachine): ChartNode => visit(machine.root);
+export const toModel = (machine: AnyStateMachine): StateModel => visit(machine.root);
 
 const LABEL_COLUMNS = 20;
-const FACT_COLUMNS = 110;
+const DETAIL_COLUMNS = 110;
 
 /** Joins words into lines of at most `columns` characters. A longer word gets a line of its own. */
 function wrap(words: readonly string[], columns: number): string[] {
@@ -103,7 +103,7 @@ function wrap(words: readonly string[], columns: number): string[] {
   return lines;
 }
 
-const wordsOf = ({ event, guard, actions, targetLabel }: ChartTransition): string[] => [
+const wordsOf = ({ event, guard, actions, targetLabel }: TransitionModel): string[] => [
   ...event.split(/(?<=,) /),
   ...(guard === undefined ? [] : [`[${guard}]`]),
   ...(actions.length === 0 ? [] : `/ ${actions.join(", ")}`.split(/(?<=,) /)),
@@ -111,17 +111,17 @@ const wordsOf = ({ event, guard, actions, targetLabel }: ChartTransition): strin
 ];
 
 /** The lines of an arrow's label. */
-export const labelOf = (transition: ChartTransition): string[] => wrap(wordsOf(transition), LABEL_COLUMNS);
+export const labelOf = (transition: TransitionModel): string[] => wrap(wordsOf(transition), LABEL_COLUMNS);
 
 /** The lines below a state's name: its invokes, entry and exit actions, and transitions without an arrow. */
-export const factsOf = (node: ChartNode): string[] =>
+export const detailsOf = (node: StateModel): string[] =>
   [
     ...node.invoke.map((invoke) => [`invoke ${invoke}`]),
     ...node.entry.map((action) => [`entry / ${action}`]),
     ...node.exit.map((action) => [`exit / ${action}`]),
     ...node.transitions.filter(({ target }) => target === undefined).map(wordsOf),
   ].flatMap((words) =>
-    wrap(words, node.states.length === 0 ? 2 * LABEL_COLUMNS : FACT_COLUMNS).map((line, index) =>
+    wrap(words, node.states.length === 0 ? 2 * LABEL_COLUMNS : DETAIL_COLUMNS).map((line, index) =>
       index === 0 ? line : `… ${line}`,
     ),
   );
@@ -131,14 +131,14 @@ const mermaidText = (text: string): string => text.replaceAll(":", "∶").replac
 const mermaidId = (id: string): string => id.replace(/[^A-Za-z0-9_]/g, "_");
 
 /** Prints one picture of `splitIntoPictures`. */
-export function toMermaid(root: ChartNode): string {
+export function toMermaid(root: StateModel): string {
   const lines: string[] = ["stateDiagram-v2"];
   /** Mermaid can draw an edge between two compound states only at the top level, so those edges are printed last. */
   const last: string[] = [];
 
-  const print = (node: ChartNode, depth: number): void => {
+  const print = (node: StateModel, depth: number): void => {
     const pad = "  ".repeat(depth);
-    const title = `${pad}state "${[node.key, ...factsOf(node)].map(mermaidText).join("<br/>")}" as ${mermaidId(node.id)}`;
+    const title = `${pad}state "${[node.key, ...detailsOf(node)].map(mermaidText).join("<br/>")}" as ${mermaidId(node.id)}`;
     if (node.states.length === 0) {
       lines.push(title);
       if (node.type === "final") lines.push(`${pad}${mermaidId(node.id)} --> [*]`);

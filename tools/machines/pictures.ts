@@ -2,20 +2,20 @@
  * Splits a statechart into pictures that fit a page: an overview, and one picture for each large region or compound
  * state.
  */
-import type { ChartNode, ChartTransition } from "./model.ts";
+import type { StateModel, TransitionModel } from "./model.ts";
 
 /** A state with at most this many leaf states is drawn in one picture. */
 const MAX_LEAVES = 5;
 
-const flatten = (node: ChartNode): readonly ChartNode[] => [node, ...node.states.flatMap(flatten)];
-const countLeaves = (node: ChartNode): number => flatten(node).filter(({ states }) => states.length === 0).length;
-const contains = (node: ChartNode, id: string): boolean => id === node.id || id.startsWith(`${node.id}.`);
+const flatten = (node: StateModel): readonly StateModel[] => [node, ...node.states.flatMap(flatten)];
+const countLeaves = (node: StateModel): number => flatten(node).filter(({ states }) => states.length === 0).length;
+const contains = (node: StateModel, id: string): boolean => id === node.id || id.startsWith(`${node.id}.`);
 const withoutMachineId = (id: string): string => id.slice(id.indexOf(".") + 1);
 const EMPTY = { type: "atomic", entry: [], exit: [], invoke: [], transitions: [], states: [] } as const;
 
 /** Merges transitions that differ only in their event. */
-function mergeEvents(transitions: readonly ChartTransition[]): ChartTransition[] {
-  const merged = new Map<unknown, ChartTransition>();
+function mergeEvents(transitions: readonly TransitionModel[]): TransitionModel[] {
+  const merged = new Map<unknown, TransitionModel>();
   for (const transition of transitions) {
     const { event, guard, actions, target, targetLabel, edgeIds = [] } = transition;
     // The order of an event's alternatives matters, so they stay as they are.
@@ -33,14 +33,14 @@ function mergeEvents(transitions: readonly ChartTransition[]): ChartTransition[]
 }
 
 /** Returns the picture of `root`, followed by those of the states that it shows collapsed. */
-export function splitIntoPictures(root: ChartNode): ChartNode[] {
+export function splitIntoPictures(root: StateModel): StateModel[] {
   const minLeaves = root.type === "parallel" ? 2 : 3;
   const collapsed =
     countLeaves(root) > MAX_LEAVES ? root.states.filter((child) => countLeaves(child) >= minLeaves) : [];
-  const references = new Map<string, ChartNode>();
+  const references = new Map<string, StateModel>();
 
   /** Points a transition at a box of this picture: its target, the collapsed state around it, or a reference to it. */
-  const retarget = (transition: ChartTransition): ChartTransition => {
+  const retarget = (transition: TransitionModel): TransitionModel => {
     const { target } = transition;
     if (target === undefined) return transition;
     if (target === root.id || !contains(root, target)) {
@@ -53,18 +53,18 @@ export function splitIntoPictures(root: ChartNode): ChartNode[] {
     return { ...transition, target: box.id, targetLabel: target.slice(box.id.length + 1) };
   };
 
-  const edgesOf = (node: ChartNode): ChartTransition[] =>
+  const edgesOf = (node: StateModel): TransitionModel[] =>
     node.transitions.map((transition, index) => ({ ...transition, edgeIds: [`${node.id}#${index}`] }));
 
-  const expand = (node: ChartNode): ChartNode => ({
+  const expand = (node: StateModel): StateModel => ({
     ...node,
     transitions: mergeEvents(edgesOf(node).map(retarget)),
     states: node.states.map(expand),
   });
 
   /** Keeps the transitions that leave the state. Those of its descendants become one arrow for each target. */
-  const collapse = (node: ChartNode): ChartNode => {
-    const leaves = ({ target }: ChartTransition): boolean =>
+  const collapse = (node: StateModel): StateModel => {
+    const leaves = ({ target }: TransitionModel): boolean =>
       target !== undefined && (target === node.id || !contains(node, target));
     const inner = node.states
       .flatMap(flatten)

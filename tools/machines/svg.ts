@@ -4,8 +4,8 @@
  */
 import elkModule from "elkjs/lib/elk.bundled.js";
 import type { ElkEdgeSection, ElkExtendedEdge, ElkNode } from "elkjs/lib/elk-api.js";
-import { factsOf, labelOf } from "./model.ts";
-import type { ChartNode } from "./model.ts";
+import { detailsOf, labelOf } from "./model.ts";
+import type { StateModel } from "./model.ts";
 
 const Elk = elkModule as unknown as new () => { layout(graph: ElkNode): Promise<ElkNode> };
 const LINE = 16;
@@ -18,7 +18,7 @@ const round = (value: number): string => value.toFixed(1);
  * Whether a transition leaves its compound state. ELK then cannot keep the definition order, or lay out each compound
  * state separately.
  */
-const crosses = (node: ChartNode): boolean =>
+const crosses = (node: StateModel): boolean =>
   node.states.some(
     (child) =>
       crosses(child) ||
@@ -34,10 +34,10 @@ const ORDERED = {
 type Placement = "NETWORK_SIMPLEX" | "SIMPLE";
 const PAGE_WIDTH = 1_000;
 
-const toElk = (node: ChartNode, ordered: boolean, placement: Placement): ElkNode => {
-  const facts = factsOf(node);
-  const height = 26 + facts.length * LINE;
-  const width = Math.max(70, widthOf(node.key) + 10, ...facts.map(widthOf));
+const toElk = (node: StateModel, ordered: boolean, placement: Placement): ElkNode => {
+  const details = detailsOf(node);
+  const height = 26 + details.length * LINE;
+  const width = Math.max(70, widthOf(node.key) + 10, ...details.map(widthOf));
   if (node.states.length === 0) return { id: node.id, width, height: Math.max(34, height) };
   const children = node.states.map((child) => toElk(child, ordered, placement));
   const edges: ElkExtendedEdge[] = node.states.flatMap((child) =>
@@ -87,9 +87,9 @@ interface Drawing {
 }
 
 /** Draws one picture, starting `offset` pixels from the top. */
-async function drawPicture(root: ChartNode, offset: number, placement: Placement): Promise<Drawing> {
-  const nodes = new Map<string, ChartNode>();
-  const index = (node: ChartNode): void => {
+async function drawPicture(root: StateModel, offset: number, placement: Placement): Promise<Drawing> {
+  const nodes = new Map<string, StateModel>();
+  const index = (node: StateModel): void => {
     nodes.set(node.id, node);
     node.states.forEach(index);
   };
@@ -123,10 +123,10 @@ async function drawPicture(root: ChartNode, offset: number, placement: Placement
       boxes.push(`<circle cx="${round(x + 6)}" cy="${round(y + 6)}" r="6"/>`);
       return;
     }
-    const facts = factsOf(node)
+    const details = detailsOf(node)
       .map(
-        (fact, line) =>
-          `<text x="${round(x + 10)}" y="${round(y + 34 + line * LINE)}" class="f">${escape(fact)}</text>`,
+        (detail, line) =>
+          `<text x="${round(x + 10)}" y="${round(y + 34 + line * LINE)}" class="f">${escape(detail)}</text>`,
       )
       .join("");
     const attributes =
@@ -134,7 +134,7 @@ async function drawPicture(root: ChartNode, offset: number, placement: Placement
     boxes.push(
       `<g ${attributes}><rect x="${round(x)}" y="${round(y)}" ` +
         `width="${round(box.width ?? 0)}" height="${round(box.height ?? 0)}" rx="8"/>` +
-        `<text x="${round(x + 10)}" y="${round(y + 18)}" class="k">${escape(node.key)}</text>${facts}</g>`,
+        `<text x="${round(x + 10)}" y="${round(y + 18)}" class="k">${escape(node.key)}</text>${details}</g>`,
     );
     for (const child of box.children ?? []) draw(child, x, y);
   };
@@ -163,7 +163,7 @@ async function drawPicture(root: ChartNode, offset: number, placement: Placement
 }
 
 /** Stacks the pictures in one SVG. Equal pictures give identical bytes on any machine. */
-export async function toSvg(pictures: readonly ChartNode[]): Promise<string> {
+export async function toSvg(pictures: readonly StateModel[]): Promise<string> {
   const elements: string[] = [];
   let width = 0;
   let height = 0;

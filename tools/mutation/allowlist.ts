@@ -3,41 +3,41 @@
  * detect them, so they do not count towards the mutation score.
  */
 const explanations: Readonly<Record<string, readonly string[]>> = {
-  "a start waits by then: choosing goes on to starting at once": [
-    "agent.detached.attaching on START.REQUESTED #0: leads to agent.detached.starting",
-    "agent.detached.pausing on START.REQUESTED #0: leads to agent.detached.starting",
+  "a start is already pending, so `choosing` moves to `starting` at once": [
+    "agent.detached.attaching on START.REQUESTED #0: targets agent.detached.starting",
+    "agent.detached.pausing on START.REQUESTED #0: targets agent.detached.starting",
   ],
-  "waiting goes on to idle at once: whoever has rendered is ready, and stays so": [
-    "coordinator.rendering done(render) #0: leads to coordinator.waiting",
-    "coordinator.rendering done(render) #1: leads to coordinator.waiting",
-    "coordinator.rendering error(render) #0: leads to coordinator.waiting",
+  "a coordinator that has rendered stays ready, so `waiting` moves to `idle` at once": [
+    "coordinator.rendering done(render) #0: targets coordinator.waiting",
+    "coordinator.rendering done(render) #1: targets coordinator.waiting",
+    "coordinator.rendering error(render) #0: targets coordinator.waiting",
   ],
-  "choosing goes on to waiting at once: nobody waits with an interval of 0": [
-    "driftMonitor.waiting on DEPLOYMENT.COMPLETED #0: leads to driftMonitor.choosing",
-    "driftMonitor.waiting after interval #0: leads to driftMonitor.choosing",
+  "the interval is never 0 in `waiting`, so `choosing` returns there at once": [
+    "driftMonitor.waiting on DEPLOYMENT.COMPLETED #0: targets driftMonitor.choosing",
+    "driftMonitor.waiting after interval #0: targets driftMonitor.choosing",
   ],
-  "the debt is settled by then, and the pod has the plan: deciding goes on to idle, saying nothing": [
-    "podApply.work.deciding always #3: leads to podApply.work.deciding",
-    "podApply.work.deciding always #3: leads nowhere",
+  "the pod has the plan and that was just reported, so `deciding` moves to `idle` without an event": [
+    "podApply.work.deciding always #3: targets podApply.work.deciding",
+    "podApply.work.deciding always #3: target removed",
   ],
-  "nothing is known of the pod by then, or it is to be looked at: deciding goes on to reading at once": [
-    "podApply.work.sending done(send) #2: leads to podApply.work.reading",
-    "podApply.work.sending done(send) #3: leads to podApply.work.reading",
-    "podApply.work.backingOff on POD.APPLY #0: leads to podApply.work.reading",
-    "podApply.work.backingOff after backoff #0: leads to podApply.work.reading",
+  "the pod's state is unknown or must be verified, so `deciding` moves to `reading` at once": [
+    "podApply.work.sending done(send) #2: targets podApply.work.reading",
+    "podApply.work.sending done(send) #3: targets podApply.work.reading",
+    "podApply.work.backingOff on POD.APPLY #0: targets podApply.work.reading",
+    "podApply.work.backingOff after backoff #0: targets podApply.work.reading",
   ],
-  "no attempt is counted any more by then: deciding goes on to idle, saying nothing": [
-    "publisher.deciding always #1: leads to publisher.deciding",
-    "publisher.deciding always #1: leads nowhere",
+  "the attempts were just reset, so `deciding` moves to `idle` without an event": [
+    "publisher.deciding always #1: targets publisher.deciding",
+    "publisher.deciding always #1: target removed",
   ],
-  "the refusal just remembered is judged once more as a repeated one: idle, saying nothing": [
-    "renderGate.pinned.judged always #3: leads to renderGate.pinned.deciding",
-    "renderGate.pinned.judged always #3: leads to renderGate.pinned.judged",
-    "renderGate.pinned.judged always #3: leads nowhere",
-    "renderGate.holding: begins in deciding",
-    "renderGate.holding: begins in judged",
-    "renderGate.pinned: begins in deciding",
-    "renderGate.pinned: begins in judged",
+  "the rejection that was just stored counts as repeated, so the gate moves to `idle` without an event": [
+    "renderGate.pinned.judged always #3: targets renderGate.pinned.deciding",
+    "renderGate.pinned.judged always #3: targets renderGate.pinned.judged",
+    "renderGate.pinned.judged always #3: target removed",
+    "renderGate.holding: starts in deciding",
+    "renderGate.holding: starts in judged",
+    "renderGate.pinned: starts in deciding",
+    "renderGate.pinned: starts in judged",
   ],
 };
 

@@ -2,7 +2,7 @@
  * Mutation testing for the state machines: changes one guard, target, action or initial state at a time and runs the machine's
  * model test. Prints the surviving mutants, and fails if less than `--min-score` percent are killed.
  *
- *     npm run mutate -- [--chart ID]… [--list] [--bounded N [--seed S]] [--min-score PERCENT]
+ *     npm run mutate -- [--machine ID]… [--list] [--bounded N [--seed S]] [--min-score PERCENT]
  */
 import { parseArgs } from "node:util";
 import { generator } from "../../test/support/random.ts";
@@ -13,6 +13,8 @@ import { mutantsOf } from "./mutants.ts";
 
 const { values: flags } = parseArgs({
   options: {
+    machine: { type: "string", multiple: true },
+    // An alias of --machine.
     chart: { type: "string", multiple: true },
     list: { type: "boolean" },
     bounded: { type: "string" },
@@ -21,7 +23,8 @@ const { values: flags } = parseArgs({
   },
 });
 
-const machines = (await loadMachines()).filter(({ machine }) => flags.chart?.includes(machine.id) !== false);
+const selected = [...(flags.machine ?? []), ...(flags.chart ?? [])];
+const machines = (await loadMachines()).filter(({ machine }) => selected.length === 0 || selected.includes(machine.id));
 const random = generator(Number(flags.seed));
 const all = machines.flatMap(({ machine }) =>
   mutantsOf(machine).map((mutant) => ({ ...mutant, machine, rank: random() })),
@@ -29,7 +32,7 @@ const all = machines.flatMap(({ machine }) =>
 
 async function run(): Promise<boolean> {
   const sample = all
-    .filter(({ what }) => !allowed.has(what))
+    .filter(({ description }) => !allowed.has(description))
     .sort((a, b) => a.rank - b.rank)
     .slice(0, Number(flags.bounded ?? Infinity));
   const results: boolean[] = [];
@@ -38,23 +41,26 @@ async function run(): Promise<boolean> {
     const fails = await loadModelSuite(machine);
     if (await fails(machine)) throw new Error(`test/model/${machine.id}.test.ts fails without any mutation`);
     const first = results.length;
-    for (const { what, make } of mutants) {
+    for (const { description, make } of mutants) {
       const mutant = make();
       if (mutant === undefined) continue;
       const killed = await fails(mutant);
       results.push(killed);
-      if (!killed) console.log(`  survived: ${what}`);
+      if (!killed) console.log(`  survived: ${description}`);
     }
     console.log(`${machine.id}: ${summary(results.slice(first))}`);
   }
-  const stale = flags.chart ? [] : [...allowed.keys()].filter((name) => !all.some(({ what }) => what === name));
+  const stale =
+    selected.length > 0
+      ? []
+      : [...allowed.keys()].filter((name) => !all.some(({ description }) => description === name));
   for (const name of stale) console.log(`tools/mutation/allowlist.ts names a mutant that no longer exists: ${name}`);
   const score = Math.floor((100 * results.filter(Boolean).length) / results.length);
   console.log(`${summary(results)}: ${score}%, required ${flags["min-score"]}%`);
   return stale.length === 0 && score >= Number(flags["min-score"]);
 }
 
-if (flags.list) console.log(all.map(({ what }) => what).join("\n"));
+if (flags.list) console.log(all.map(({ description }) => description).join("\n"));
 else if (!(await run())) process.exitCode = 1;
 // A test that ran against a mutant may have left something running.
 process.stdout.write("", () => process.exit());

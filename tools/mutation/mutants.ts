@@ -4,7 +4,7 @@ import type { AnyStateMachine, AnyStateNode } from "xstate";
 
 export interface Mutant {
   /** Describes the location and the change. It is unique within one machine. */
-  readonly what: string;
+  readonly description: string;
   /** Builds the mutant. Returns undefined if XState rejects the changed definition. */
   readonly make: () => AnyStateMachine | undefined;
 }
@@ -22,43 +22,43 @@ const copy = (value: unknown): unknown => {
   return value;
 };
 
-/** The location of a transition in a machine's definition: it is `holder[key][index]`. */
-interface Place {
+/** The location of a transition in a machine's definition: it is `parent[key][index]`. */
+interface TransitionLocation {
   readonly node: AnyStateNode;
-  readonly where: string;
+  readonly label: string;
   readonly event: string;
-  readonly holder: Config;
+  readonly parent: Config;
   readonly key: string;
   readonly index: number;
 }
 
-const listOf = (given: unknown): unknown[] => (given === undefined ? [] : Array.isArray(given) ? given : [given]);
+const listOf = (value: unknown): unknown[] => (value === undefined ? [] : Array.isArray(value) ? value : [value]);
 
 /**
  * Calls `visit` for each transition in a machine's definition. It also normalizes the transitions in place to lists of
  * objects.
  */
-function eachTransition(config: Config, node: AnyStateNode, visit: (place: Place) => void): void {
-  const under = (holder: Config | undefined, key: string, event: string, label: string): void => {
-    if (holder?.[key] === undefined) return;
-    const list = listOf(holder[key]).map((one) => (typeof one === "string" ? { target: one } : one));
-    holder[key] = list;
+function eachTransition(config: Config, node: AnyStateNode, visit: (location: TransitionLocation) => void): void {
+  const visitKey = (parent: Config | undefined, key: string, event: string, trigger: string): void => {
+    if (parent?.[key] === undefined) return;
+    const list = listOf(parent[key]).map((one) => (typeof one === "string" ? { target: one } : one));
+    parent[key] = list;
     list.forEach((_, index) => {
-      const place = { where: `${node.id} ${label} #${index}` };
-      visit({ ...place, event, node, holder, key, index });
+      const location = { label: `${node.id} ${trigger} #${index}` };
+      visit({ ...location, event, node, parent, key, index });
     });
   };
   const on = config["on"] as Config | undefined;
-  for (const event of Object.keys(on ?? {})) under(on, event, event, `on ${event}`);
+  for (const event of Object.keys(on ?? {})) visitKey(on, event, event, `on ${event}`);
   const after = config["after"] as Config | undefined;
   for (const delay of Object.keys(after ?? {}))
-    under(after, delay, `xstate.after.${delay}.${node.id}`, `after ${delay}`);
-  under(config, "always", "always", "always");
-  under(config, "onDone", `xstate.done.state.${node.id}`, "done");
+    visitKey(after, delay, `xstate.after.${delay}.${node.id}`, `after ${delay}`);
+  visitKey(config, "always", "always", "always");
+  visitKey(config, "onDone", `xstate.done.state.${node.id}`, "done");
   for (const invoke of listOf(config["invoke"]) as Config[]) {
     const id = String(invoke["id"]);
-    under(invoke, "onDone", `xstate.done.actor.${id}`, `done(${id})`);
-    under(invoke, "onError", `xstate.error.actor.${id}`, `error(${id})`);
+    visitKey(invoke, "onDone", `xstate.done.actor.${id}`, `done(${id})`);
+    visitKey(invoke, "onError", `xstate.error.actor.${id}`, `error(${id})`);
   }
   eachState(config, node, (state, child) => eachTransition(state, child, visit));
 }
@@ -71,9 +71,9 @@ function eachState(config: Config, node: AnyStateNode, visit: (state: Config, ch
 }
 
 /** The state that a transition's `target` means, as XState looks it up. */
-function targetOf(place: Place): AnyStateNode | undefined {
-  const { event: type, index: ordinal } = place;
-  const list = type === "always" ? (place.node.always ?? []) : (place.node.transitions.get(type) ?? []);
+function targetOf(location: TransitionLocation): AnyStateNode | undefined {
+  const { event: type, index: ordinal } = location;
+  const list = type === "always" ? (location.node.always ?? []) : (location.node.transitions.get(type) ?? []);
   return list[ordinal]?.target?.[0];
 }
 
@@ -84,14 +84,16 @@ const siblings = (node: AnyStateNode): AnyStateNode[] =>
  * Plausible wrong targets for a transition: the siblings of its target or, if it has no target, a sibling of its own
  * state.
  */
-function wrongTargets(place: Place): AnyStateNode[] {
-  const target = targetOf(place);
+function wrongTargets(location: TransitionLocation): AnyStateNode[] {
+  const target = targetOf(location);
   if (target !== undefined) {
-    const beside = siblings(target).filter((other) => target.parent?.type !== "parallel" || other !== place.node);
-    return beside.length > 0 ? beside : target === place.node ? [] : [place.node];
+    const candidates = siblings(target).filter(
+      (other) => target.parent?.type !== "parallel" || other !== location.node,
+    );
+    return candidates.length > 0 ? candidates : target === location.node ? [] : [location.node];
   }
-  const beside = siblings(place.node);
-  return (beside.length > 0 ? beside : Object.values(place.node.states)).slice(0, 1);
+  const candidates = siblings(location.node);
+  return (candidates.length > 0 ? candidates : Object.values(location.node.states)).slice(0, 1);
 }
 
 const nameOf = (reference: unknown): string =>
@@ -100,7 +102,7 @@ const nameOf = (reference: unknown): string =>
 /** Lists all mutants of a machine. */
 export function mutantsOf(machine: AnyStateMachine): Mutant[] {
   const mutants: Mutant[] = [];
-  const made = (config: Config): AnyStateMachine | undefined => {
+  const build = (config: Config): AnyStateMachine | undefined => {
     try {
       // Limit the iterations, because a mutant may loop forever through its transitions.
       const bounded = { ...config, options: { maxIterations: 100 } };
@@ -109,42 +111,43 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
       return undefined;
     }
   };
-  const fresh = (): Config => copy(machine.config) as Config;
+  const copyConfig = (): Config => copy(machine.config) as Config;
 
-  eachTransition(fresh(), machine.root, (original) => {
-    const { where } = original;
-    const given = (original.holder[original.key] as Config[])[original.index] ?? {};
-    const add = (change: string, edit: (transition: Config, place: Place) => void): void => {
+  eachTransition(copyConfig(), machine.root, (original) => {
+    const { label } = original;
+    const definition = (original.parent[original.key] as Config[])[original.index] ?? {};
+    const add = (change: string, edit: (transition: Config, location: TransitionLocation) => void): void => {
       mutants.push({
-        what: `${where}: ${change}`,
+        description: `${label}: ${change}`,
         make: () => {
-          const config = fresh();
-          const found: Place[] = [];
-          eachTransition(config, machine.root, (place) => {
-            if (place.where === where) found.push(place);
+          const config = copyConfig();
+          const found: TransitionLocation[] = [];
+          eachTransition(config, machine.root, (location) => {
+            if (location.label === label) found.push(location);
           });
-          for (const place of found) edit((place.holder[place.key] as Config[])[place.index] ?? {}, place);
-          return made(config);
+          for (const location of found)
+            edit((location.parent[location.key] as Config[])[location.index] ?? {}, location);
+          return build(config);
         },
       });
     };
-    if (given["guard"] !== undefined) {
+    if (definition["guard"] !== undefined) {
       const edit = (transition: Config): void => void (transition["guard"] = not(transition["guard"] as never));
-      add("guard turned round", edit);
+      add("guard negated", edit);
     }
-    add("dropped", (_, { holder, key, index }) => {
-      const rest = (holder[key] as Config[]).toSpliced(index, 1);
+    add("dropped", (_, { parent, key, index }) => {
+      const rest = (parent[key] as Config[]).toSpliced(index, 1);
       // Remove the key if no transition is left. An empty list would block the event, instead of passing it to the
       // parent states.
-      if (rest.length === 0) delete holder[key];
-      else holder[key] = rest;
+      if (rest.length === 0) delete parent[key];
+      else parent[key] = rest;
     });
     for (const state of wrongTargets(original)) {
-      add(`leads to ${state.id}`, (transition) => void (transition["target"] = `#${state.id}`));
+      add(`targets ${state.id}`, (transition) => void (transition["target"] = `#${state.id}`));
     }
-    if (given["target"] !== undefined) add("leads nowhere", (transition) => void delete transition["target"]);
-    if (given["reenter"] === true) add("does not reenter", (transition) => void delete transition["reenter"]);
-    listOf(given["actions"]).forEach((action, index) => {
+    if (definition["target"] !== undefined) add("target removed", (transition) => void delete transition["target"]);
+    if (definition["reenter"] === true) add("does not reenter", (transition) => void delete transition["reenter"]);
+    listOf(definition["actions"]).forEach((action, index) => {
       const edit = (transition: Config): void =>
         void (transition["actions"] = listOf(transition["actions"]).toSpliced(index, 1));
       add(`without action ${index} ${nameOf(action)}`, edit);
@@ -155,14 +158,14 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
     visit(config, node);
     eachState(config, node, (state, child) => states(state, child, visit));
   };
-  states(fresh(), machine.root, (original, node) => {
+  states(copyConfig(), machine.root, (original, node) => {
     const add = (change: string, edit: (state: Config) => void): void => {
       mutants.push({
-        what: `${node.id}: ${change}`,
+        description: `${node.id}: ${change}`,
         make: () => {
-          const config = fresh();
+          const config = copyConfig();
           states(config, machine.root, (state, at) => void (at.id === node.id && edit(state)));
-          return made(config);
+          return build(config);
         },
       });
     };
@@ -175,7 +178,7 @@ export function mutantsOf(machine: AnyStateMachine): Mutant[] {
     }
     if (typeof original["initial"] !== "string") return;
     for (const child of Object.keys(node.states).filter((key) => key !== original["initial"])) {
-      add(`begins in ${child}`, (state) => void (state["initial"] = child));
+      add(`starts in ${child}`, (state) => void (state["initial"] = child));
     }
   });
   return mutants;

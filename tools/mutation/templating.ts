@@ -1,6 +1,6 @@
 /**
  * Mutation testing for the template engine's property tests. It puts one fault at a time into a copy of the engine, and
- * checks whether test/oracle/judge-process.ts detects it. The seed selects the faults. In the code that check/ and
+ * checks whether test/oracle/check-process.ts detects it. The seed selects the faults. In the code that check/ and
  * emit/ generate, a fault omits a runtime call or changes an operator; in runtime/, it changes a condition or an
  * operator.
  *
@@ -26,53 +26,53 @@ const { values: flags } = parseArgs({
   },
 });
 
-interface Fault {
+interface Mutant {
   readonly file: string;
   readonly at: number;
   readonly length: number;
   readonly text: string;
-  readonly what: string;
+  readonly description: string;
 }
 
 /**
  * Lines whose mutation changes only speed, error messages or cost accounting. Each entry has a file and a pattern for
  * the line.
  */
-const EQUIVALENT: readonly (readonly [file: string, piece: RegExp, why: string])[] = [
+const EQUIVALENT: readonly (readonly [file: string, line: RegExp, reason: string])[] = [
   [
     "operations.ts",
     /if \(typeof v !== "object" \|\| v === null\) return v;/,
-    "plain: other values come through the lines below as they are",
+    "a fast path: the following lines return these values unchanged too",
   ],
-  ["runtime.ts", /profile/, "only what a profile says"],
-  [
-    "output.ts",
-    /\$\.made\(|^ *: \["\$\.show\("/,
-    "provenance: written only where it is asked for, and its unit tests hold it",
-  ],
-  ["calls.ts", /\$\.noted\(/, "provenance, likewise"],
-  ["operators.ts", /length > 1024/, "costs: which text is charged for; the runaways hold it"],
+  ["runtime.ts", /profile/, "affects only profiles"],
+  ["output.ts", /\$\.made\(|^ *: \["\$\.show\("/, "provenance is recorded only on request, and unit tests cover it"],
+  ["calls.ts", /\$\.noted\(/, "provenance, as above"],
+  ["operators.ts", /length > 1024/, "affects only cost accounting, which the runaway tests cover"],
   ["bytes.ts", /- 0xdc00\]/, "a byte is taken modulo 256, and twice 0xdc00 is a multiple of it"],
-  ["collections.ts", /isView\(list\)/, "a list taken whole is itself: another view of it does the same"],
-  ["collections.ts", /length === capacity/, "what a message calls the length"],
-  ["collections.ts", /index === undefined \|\| \(typeof index/, "which of two messages a bad index has"],
+  ["collections.ts", /isView\(list\)/, "a view of a whole list behaves like the list"],
+  ["collections.ts", /length === capacity/, "affects only the wording of an error"],
+  ["collections.ts", /index === undefined \|\| \(typeof index/, "selects one of two errors for a bad index"],
   [
     "text.ts",
     /return (StructValue\.typeName|`|.*"(nil|string|bool|int|float64|func|host object|error|\[\]any)";)/,
-    "kindOf: names of kinds for messages",
+    "kindOf only names types in errors",
   ],
-  [".", /stackTraceLimit|\bhint\b|throw new|kindOf|typeName|message|^\s*\*|^\s*\/\//, "only what a message says"],
+  [
+    ".",
+    /stackTraceLimit|\bhint\b|throw new|kindOf|typeName|message|^\s*\*|^\s*\/\//,
+    "affects only messages and comments",
+  ],
   [
     ".",
     /charge|newEntry|#entries|#grow|#room|#total|budget|MAX_|LOOKS|heap|weight/i,
-    "costs: test/oracle/bounds.ts and the unit tests hold them",
+    "cost accounting, which test/oracle/bounds.ts and unit tests cover",
   ],
 ];
 
 type Part = { readonly kind: "code" | "text"; readonly from: number; readonly to: number };
 
-/** A source text as code, and the insides of its string and template literals. */
-function parts(source: string): Part[] {
+/** Splits source text into code and the contents of its string and template literals. */
+function splitSource(source: string): Part[] {
   const found: Part[] = [];
   let [from, i] = [0, 0];
   const cut = (kind: Part["kind"], to: number): void => {
@@ -136,7 +136,7 @@ function parts(source: string): Part[] {
   return found;
 }
 
-const TURNED: Readonly<Record<string, string>> = {
+const REPLACEMENTS: Readonly<Record<string, string>> = {
   "===": "!==",
   "!==": "===",
   "&&": "||",
@@ -152,25 +152,25 @@ const TURNED: Readonly<Record<string, string>> = {
 const PROSE = /[a-z']{2,} [a-z']{2,}/;
 const KEYWORDS = /\b(let|const|for|if|else|return|function|yield|break|continue|switch|case|new)\b/g;
 
-function faultsOf(file: string, emits: boolean): Fault[] {
+function mutantsOf(file: string, emits: boolean): Mutant[] {
   const source = readFileSync(join(root, file), "utf8");
   const lineOf = (at: number): string => source.slice(source.lastIndexOf("\n", at - 1) + 1, source.indexOf("\n", at));
   const number = (at: number): number => source.slice(0, at).split("\n").length;
-  const found: Fault[] = [];
-  const add = (at: number, length: number, text: string, what: string): void => {
-    if (!EQUIVALENT.some(([part, piece]) => file.includes(part) && piece.test(lineOf(at))))
-      found.push({ file, at, length, text, what: `${file}:${number(at)} ${what}` });
+  const found: Mutant[] = [];
+  const add = (at: number, length: number, text: string, description: string): void => {
+    if (!EQUIVALENT.some(([part, line]) => file.includes(part) && line.test(lineOf(at))))
+      found.push({ file, at, length, text, description: `${file}:${number(at)} ${description}` });
   };
   const operators = (from: number, to: number): void => {
     for (const { 0: all, 1: op, index } of source.slice(from, to).matchAll(/ (===|!==|&&|\|\||<=|>=|<|>|\+|-|\?\?) /g))
-      add(from + index, all.length, ` ${TURNED[op!]!} `, `${op} → ${TURNED[op!]}`);
+      add(from + index, all.length, ` ${REPLACEMENTS[op!]!} `, `${op} → ${REPLACEMENTS[op!]}`);
   };
-  for (const { kind, from, to } of parts(source)) {
+  for (const { kind, from, to } of splitSource(source)) {
     const text = source.slice(from, to);
     if (emits && kind === "text" && !PROSE.test(text.replace(KEYWORDS, ""))) {
       for (const { 0: all, index } of text.matchAll(/(?:\$\.\w+\(\)?|R_\w+\(\$, )/g)) {
         const bare = all.endsWith("()");
-        add(from + index, all.length, bare ? "0" : "(", `${all} left out`);
+        add(from + index, all.length, bare ? "0" : "(", `${all} omitted`);
       }
       operators(from, to);
     }
@@ -182,28 +182,28 @@ function faultsOf(file: string, emits: boolean): Fault[] {
         for (; end < source.length && depth > 0; end++) depth += source[end] === "(" ? 1 : source[end] === ")" ? -1 : 0;
         const condition = source.slice(open, end - 1);
         if (/["'`/]/.test(condition.replace(/"\w*"/g, ""))) continue;
-        add(open, condition.length, `!(${condition})`, `if (${condition}) turned`);
+        add(open, condition.length, `!(${condition})`, `if (${condition}) negated`);
       }
     }
   }
   return found;
 }
 
-function all(): Fault[] {
+function listMutants(): Mutant[] {
   const folder = (name: string): string[] =>
     readdirSync(join(root, "src/templating", name))
       .filter((file) => file.endsWith(".ts"))
       .sort()
       .map((file) => `src/templating/${name}/${file}`);
-  const declares = /(declarations|types|scope|constants|unit|code)\.ts$/;
-  const aside = /(realm|watchdog|limits|faults|budget)\.ts$/;
+  const declarations = /(declarations|types|scope|constants|unit|code)\.ts$/;
+  const excluded = /(realm|watchdog|limits|faults|budget)\.ts$/;
   return [
     ...[...folder("check"), ...folder("emit")]
-      .filter((file) => !declares.test(file))
-      .flatMap((file) => faultsOf(file, true)),
+      .filter((file) => !declarations.test(file))
+      .flatMap((file) => mutantsOf(file, true)),
     ...folder("runtime")
-      .filter((file) => !aside.test(file))
-      .flatMap((file) => faultsOf(file, false)),
+      .filter((file) => !excluded.test(file))
+      .flatMap((file) => mutantsOf(file, false)),
   ];
 }
 
@@ -211,33 +211,33 @@ function all(): Fault[] {
  * The CPU time limit of one test process, in seconds. It normally needs about ten. Time spent waiting for a CPU does
  * not count.
  */
-const PROCESSOR_S = 90;
+const CPU_SECONDS = 90;
 
-const faults = all();
-process.stdout.write(`${faults.length} places for a fault\n`);
+const mutants = listMutants();
+process.stdout.write(`${mutants.length} possible mutants\n`);
 if (flags.list) {
-  for (const { what } of faults) process.stdout.write(`${what}\n`);
+  for (const { description } of mutants) process.stdout.write(`${description}\n`);
   process.exit();
 }
 
-const copy = mkdtempSync(join(tmpdir(), "haptic-faults-"));
+const copy = mkdtempSync(join(tmpdir(), "haptic-mutants-"));
 try {
   for (const path of ["src/templating", "src/common", "test/oracle", "package.json"]) {
     mkdirSync(join(copy, path, ".."), { recursive: true });
     cpSync(join(root, path), join(copy, path), { recursive: true });
   }
   symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
-  const judge = (): { readonly caught: boolean; readonly why: string } => {
+  const runSuite = (): { readonly killed: boolean; readonly reason: string } => {
     const { status, stdout, stderr } = spawnSync(
       "/bin/sh",
       [
         "-c",
-        `ulimit -t ${PROCESSOR_S}; exec "$0" "$@"`,
+        `ulimit -t ${CPU_SECONDS}; exec "$0" "$@"`,
         process.execPath,
         "--disallow-code-generation-from-strings",
         "--disable-proto=throw",
         "--max-old-space-size=1024",
-        join(copy, "test/oracle/judge-process.ts"),
+        join(copy, "test/oracle/check-process.ts"),
         "--programs",
         flags.programs,
         "--seed",
@@ -245,31 +245,31 @@ try {
       ],
       { encoding: "utf8", maxBuffer: 64 * 2 ** 20 },
     );
-    const why =
+    const reason =
       status === null ? "ran out of time" : (`${stdout}${stderr}`.split("\n").find((line) => /\w/.test(line)) ?? "");
-    return { caught: status !== 0, why };
+    return { killed: status !== 0, reason };
   };
-  const untouched = judge();
-  if (untouched.caught) throw new Error(`the suite fails without a fault: ${untouched.why}`);
+  const baseline = runSuite();
+  if (baseline.killed) throw new Error(`the suite fails without any mutation: ${baseline.reason}`);
   const random = new Random(Number(flags.seed));
-  const drawn = new Set<Fault>();
-  while (drawn.size < Math.min(Number(flags.faults), faults.length)) drawn.add(random.pick(faults));
-  let caught = 0;
-  for (const fault of drawn) {
-    const target = join(copy, fault.file);
+  const sample = new Set<Mutant>();
+  while (sample.size < Math.min(Number(flags.faults), mutants.length)) sample.add(random.pick(mutants));
+  let killed = 0;
+  for (const mutant of sample) {
+    const target = join(copy, mutant.file);
     const source = readFileSync(target, "utf8");
-    writeFileSync(target, source.slice(0, fault.at) + fault.text + source.slice(fault.at + fault.length));
-    const result = judge();
+    writeFileSync(target, source.slice(0, mutant.at) + mutant.text + source.slice(mutant.at + mutant.length));
+    const result = runSuite();
     writeFileSync(target, source);
-    if (result.caught) caught++;
+    if (result.killed) killed++;
     process.stdout.write(
-      `${result.caught ? "caught " : "MISSED "} ${fault.what}${result.caught ? `: ${result.why.slice(0, 100)}` : ""}\n`,
+      `${result.killed ? "killed  " : "SURVIVED"} ${mutant.description}${result.killed ? `: ${result.reason.slice(0, 100)}` : ""}\n`,
     );
   }
   process.stdout.write(
-    `${caught} of ${drawn.size} faults caught (seed ${flags.seed}, ${flags.programs} programs each)\n`,
+    `${killed} of ${sample.size} mutants killed (seed ${flags.seed}, ${flags.programs} programs each)\n`,
   );
-  process.exitCode = caught >= Number(flags.least) ? 0 : 1;
+  process.exitCode = killed >= Number(flags.least) ? 0 : 1;
 } finally {
   rmSync(copy, { recursive: true, force: true });
 }

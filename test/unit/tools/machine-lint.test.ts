@@ -2,14 +2,14 @@ import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { assign, createMachine, fromPromise, raise, setup } from "xstate";
 import type { AnyStateMachine } from "xstate";
-import { chartOf, toMermaid } from "../../../tools/machines/model.ts";
+import { toModel, toMermaid } from "../../../tools/machines/model.ts";
 import { lintMachine } from "../../../tools/lint/machine-lint.ts";
 
 const rules = (machine: unknown): string[] =>
   lintMachine(machine as AnyStateMachine).map(({ rule, detail }) => `${rule} ${detail}`);
 const work = fromPromise(() => Promise.resolve(1));
 
-test("a chart in order has no fault", () => {
+test("a correct machine has no problems", () => {
   const machine = setup({
     actors: { work },
     delays: { later: 10 },
@@ -26,7 +26,7 @@ test("a chart in order has no fault", () => {
   assert.equal(rules(machine), []);
 });
 
-test("an unknown delay, action, guard or actor is named", () => {
+test("an unknown delay, action, guard or actor is reported", () => {
   const machine = createMachine({
     id: "unknown",
     initial: "a",
@@ -43,7 +43,7 @@ test("an unknown delay, action, guard or actor is named", () => {
   ]);
 });
 
-test("inline actions, guards and actors, an invoke without name or onError, and a bare number of ms are named", () => {
+test("inline actions, guards and actors, an invoke without name or onError, and a bare number of ms are reported", () => {
   const machine = createMachine({
     id: "inline",
     initial: "a",
@@ -63,7 +63,7 @@ test("inline actions, guards and actors, an invoke without name or onError, and 
   ]);
 });
 
-test("a state that nothing leads to is named, one entered on the way to a descendant is not", () => {
+test("an unreachable state is reported, but not the ancestor of a reachable one", () => {
   const machine = createMachine({
     id: "reach",
     initial: "a",
@@ -76,28 +76,28 @@ test("a state that nothing leads to is named, one entered on the way to a descen
   assert.equal(rules(machine), ["unreachable first", "unreachable c"]);
 });
 
-test("an event that the component says it reads and no state handles is named", () => {
+test("a declared input event that no state handles is reported", () => {
   const machine = createMachine({ id: "deaf", initial: "a", states: { a: { on: { "A.HEARD": {} } } } });
   const found = lintMachine(machine, ["A.HEARD", "B.MISSED"]);
   assert.equal(found, [{ state: "deaf", rule: "unhandled-event", detail: "B.MISSED" }]);
 });
 
-test("more states than one page shows are too many for one chart", () => {
+test("a machine with too many states is reported", () => {
   const names = Array.from({ length: 31 }, (_, index) => `s${index}`);
   const states = Object.fromEntries(
     names.map((name, index) => [name, index < 30 ? { on: { GO: names[index + 1]! } } : {}]),
   );
   const machine = createMachine({ id: "large", initial: "s0", states } as never);
-  assert.equal(rules(machine), ["too-large 31 states; more than 25 is two charts"]);
+  assert.equal(rules(machine), ["too-large 31 states; split a machine that has more than 25"]);
 });
 
-test("Mermaid text shows guards, actions and the initial state, with no sign that it would misread", () => {
+test("Mermaid text shows guards, actions and the initial state, and escapes its separators", () => {
   const machine = setup({ guards: { fit: () => true }, actions: { note: () => {} } }).createMachine({
     id: "draw",
     initial: "a",
     states: { a: { on: { "X:Y": { target: "b", guard: "fit", actions: "note" } } }, b: {} },
   });
-  const text = toMermaid(chartOf(machine));
+  const text = toMermaid(toModel(machine));
   assert.match(text, /\[\*\] --> draw_a/);
   assert.match(text, /draw_a --> draw_b: X∶Y \[fit\] \/ note/);
 });

@@ -53,28 +53,28 @@ const door = ({
 
 const compare = (change: Difference): string[] => compareMachines(door(), door(change));
 
-test("equal charts differ in nothing", () => {
+test("equal machines have no differences", () => {
   assert.equal(compare({}), []);
 });
 
-test("a delay of another length is told with both numbers", () => {
+test("a changed delay is reported with both values", () => {
   assert.equal(compare({ pause: 250 }), ["delay pause is 250 ms, was 100 ms"]);
 });
 
 test("a guard and an action whose code changed are named", () => {
-  assert.equal(compare({ limit: 5 }), ["guard often decides otherwise (its code changed)"]);
-  assert.equal(compare({ step: 2 }), ["action count works otherwise (its code changed)"]);
+  assert.equal(compare({ limit: 5 }), ["guard often: code changed"]);
+  assert.equal(compare({ step: 2 }), ["action count: code changed"]);
 });
 
-test("a state that came is told with its way out, one that went is told as gone", () => {
+test("added states are reported with their transitions, and removed states by name", () => {
   const wider = { extra: { locked: { on: { KNOCK: "open" } } } };
   assert.equal(compareMachines(door(), door(wider)), ["state added: locked", "locked: transition added: KNOCK → open"]);
-  assert.equal(compareMachines(door(wider), door()), ["state gone: locked"]);
+  assert.equal(compareMachines(door(wider), door()), ["state removed: locked"]);
 });
 
-test("transitions are told as added, gone, retargeted, guarded otherwise, and doing something else", () => {
+test("added, removed, retargeted and reordered transitions are reported, as are changed guards and actions", () => {
   assert.equal(compare({ on: { CLOSE: "open" } }), ["closed: transition added: CLOSE → open"]);
-  assert.equal(compareMachines(door({ on: { CLOSE: "open" } }), door()), ["closed: transition gone: CLOSE → open"]);
+  assert.equal(compareMachines(door({ on: { CLOSE: "open" } }), door()), ["closed: transition removed: CLOSE → open"]);
   const knock = (...transitions: object[]): string[] => compare({ on: { KNOCK: transitions } });
   assert.equal(knock({ guard: "often", target: "closed" }, { actions: "count" }), [
     "closed: KNOCK [often] is retargeted from open to closed",
@@ -83,20 +83,20 @@ test("transitions are told as added, gone, retargeted, guarded otherwise, and do
     "closed: KNOCK → open is guarded by never instead of often",
   ]);
   assert.equal(knock({ guard: "often", target: "open" }, { actions: "sing" }), [
-    "closed: KNOCK stays does sing instead of count",
+    "closed: KNOCK stays runs sing instead of count",
   ]);
   assert.equal(knock({ actions: "count" }, { guard: "often", target: "open" }), [
     "closed: KNOCK tries its transitions in another order: KNOCK stays; KNOCK [often] → open",
   ]);
 });
 
-test("another action on entry is told", () => {
+test("a changed entry action is reported", () => {
   assert.equal(compare({ entry: "sing" }), ["closed: on entry: sing instead of ring"]);
 });
 
-test("the command compares the working tree with a revision, and says when there is none such", () => {
+test("the command compares the working tree with a revision, and fails for an unknown one", () => {
   const root = resolve(import.meta.dirname, "../../..");
-  const folder = mkdtempSync(join(tmpdir(), "haptic-charts-diff-"));
+  const folder = mkdtempSync(join(tmpdir(), "haptic-machine-diff-"));
   try {
     symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
     for (const path of ["package.json", "tools", "machines/controller/podProbe.ts"]) {
@@ -114,13 +114,13 @@ test("the command compares the working tree with a revision, and says when there
         cwd: folder,
         encoding: "utf8",
       });
-    assert.is(diff("HEAD").stdout, "No chart behaves otherwise than at HEAD.\n");
+    assert.is(diff("HEAD").stdout, "No state machine has changed since HEAD.\n");
     const file = join(folder, "machines/controller/podProbe.ts");
     const text = readFileSync(file, "utf8");
     const changed = text.replace(/\bonError: \{\s*target: "[A-Za-z]+",/, (found) =>
       found.replace(/"[A-Za-z]+"/, '"probing"'),
     );
-    assert.is.not(changed, text, "the chart has such a transition");
+    assert.is.not(changed, text, "the machine has such a transition");
     writeFileSync(file, changed);
     assert.match(
       diff("HEAD").stdout,

@@ -2,16 +2,16 @@ import { readFileSync } from "node:fs";
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { loadMachines } from "../../../tools/machines/load.ts";
-import { chartOf, type ChartNode } from "../../../tools/machines/model.ts";
+import { toModel, type StateModel } from "../../../tools/machines/model.ts";
 import { splitIntoPictures } from "../../../tools/machines/pictures.ts";
 
-const flatten = (node: ChartNode): ChartNode[] => [node, ...node.states.flatMap(flatten)];
+const flatten = (node: StateModel): StateModel[] => [node, ...node.states.flatMap(flatten)];
 
 test("the pictures of a machine show all its states and transitions, and stay narrow", async () => {
   for (const { machine } of await loadMachines()) {
-    const chart = chartOf(machine);
-    const drawn = splitIntoPictures(chart).flatMap(flatten);
-    for (const { id, transitions } of flatten(chart)) {
+    const model = toModel(machine);
+    const drawn = splitIntoPictures(model).flatMap(flatten);
+    for (const { id, transitions } of flatten(model)) {
       const boxes = drawn.filter((node) => node.id === id);
       assert.ok(boxes.length > 0, id);
       const shown = boxes.flatMap((box) => box.transitions);

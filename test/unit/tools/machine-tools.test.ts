@@ -7,17 +7,17 @@ import * as assert from "uvu/assert";
 
 const root = resolve(import.meta.dirname, "../../..");
 
-/** A copy of the tools with one small chart and its model. */
+/** A copy of the tools with one small state machine and its model. */
 interface Copy {
   readonly folder: string;
   readonly run: (script: string, ...flags: string[]) => { readonly code: number | null; readonly text: string };
   readonly edit: (file: string, from: string, to: string) => void;
 }
 
-const test = suite<{ copy: Copy }>("chart tools");
+const test = suite<{ copy: Copy }>("state machine tools");
 
 test.before.each((context) => {
-  const folder = mkdtempSync(join(tmpdir(), "haptic-charts-"));
+  const folder = mkdtempSync(join(tmpdir(), "haptic-machines-"));
   symlinkSync(join(root, "node_modules"), join(folder, "node_modules"));
   for (const path of [
     "package.json",
@@ -50,7 +50,7 @@ test.before.each((context) => {
 });
 test.after.each(({ copy }) => rmSync(copy.folder, { recursive: true, force: true }));
 
-test("a chart edited without drawing it again fails the check, and so does a diagram of no chart", ({ copy }) => {
+test("the check fails for a missing, outdated or orphaned diagram", ({ copy }) => {
   const missing = copy.run("machines/diagrams", "--check");
   assert.is(missing.code, 1);
   assert.match(missing.text, "machines/diagrams/podProbe.md is missing");
@@ -58,7 +58,7 @@ test("a chart edited without drawing it again fails the check, and so does a dia
   assert.is(copy.run("machines/diagrams", "--check").code, 0);
 
   writeFileSync(join(copy.folder, "machines/diagrams/old.md"), "");
-  assert.match(copy.run("machines/diagrams", "--check").text, "machines/diagrams/old.md belongs to no chart");
+  assert.match(copy.run("machines/diagrams", "--check").text, "machines/diagrams/old.md belongs to no state machine");
   copy.edit("machines/controller/podProbe.ts", "backoff: ", "pause: ");
   const drifted = copy.run("machines/diagrams", "--check");
   assert.is(drifted.code, 1);
@@ -67,7 +67,7 @@ test("a chart edited without drawing it again fails the check, and so does a dia
   assert.is(copy.run("machines/diagrams", "--check").code, 0);
 });
 
-test("the lint fails on a fault, and on a transition or an initial state that does not exist", ({ copy }) => {
+test("the lint fails on an unknown delay, and on a transition or an initial state that does not exist", ({ copy }) => {
   assert.is(copy.run("lint/machine-lint").code, 0);
   copy.edit("machines/controller/podProbe.ts", 'backoff: "probing"', 'bakcoff: "probing"');
   const unknown = copy.run("lint/machine-lint");
@@ -91,7 +91,7 @@ test("the mutation tool passes a thorough model test and fails a weak one", ({ c
   copy.edit("test/model/podProbe.test.ts", "scenarios:", "unused:");
   const weak = copy.run("mutation/machines");
   assert.is(weak.code, 1);
-  assert.match(weak.text, "survived: podProbe.waiting after backoff #0: leads to podProbe.admitted");
+  assert.match(weak.text, "survived: podProbe.waiting after backoff #0: targets podProbe.admitted");
 });
 
 test("the mutation tool rejects a stale allowlist entry", ({ copy }) => {

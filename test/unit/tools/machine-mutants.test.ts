@@ -22,65 +22,65 @@ const machine = setup({
   },
 }) as AnyStateMachine;
 
-test("every guard is turned round; every transition is dropped, led elsewhere and freed of its actions", () => {
+test("every guard is negated; every transition is dropped, retargeted and stripped of its actions", () => {
   assert.equal(
     mutantsOf(machine)
-      .map(({ what }) => what)
+      .map(({ description }) => description)
       .sort(),
     [
       "toy on RESET #0: dropped",
-      "toy on RESET #0: leads nowhere",
-      "toy on RESET #0: leads to toy.b",
-      "toy on RESET #0: leads to toy.c",
+      "toy on RESET #0: target removed",
+      "toy on RESET #0: targets toy.b",
+      "toy on RESET #0: targets toy.c",
       "toy.a on GO #0: dropped",
-      "toy.a on GO #0: guard turned round",
-      "toy.a on GO #0: leads nowhere",
-      "toy.a on GO #0: leads to toy.a",
-      "toy.a on GO #0: leads to toy.c",
+      "toy.a on GO #0: guard negated",
+      "toy.a on GO #0: target removed",
+      "toy.a on GO #0: targets toy.a",
+      "toy.a on GO #0: targets toy.c",
       "toy.a on GO #0: without action 0 note",
       "toy.a on GO #1: dropped",
-      "toy.a on GO #1: leads to toy.b",
+      "toy.a on GO #1: targets toy.b",
       "toy.a on GO #1: without action 0 note",
       "toy.a: entry without action 0 bow",
       "toy.b after later #0: does not reenter",
       "toy.b after later #0: dropped",
-      "toy.b after later #0: leads nowhere",
-      "toy.b after later #0: leads to toy.a",
-      "toy.b after later #0: leads to toy.c",
+      "toy.b after later #0: target removed",
+      "toy.b after later #0: targets toy.a",
+      "toy.b after later #0: targets toy.c",
       "toy.b always #0: dropped",
-      "toy.b always #0: guard turned round",
-      "toy.b always #0: leads nowhere",
-      "toy.b always #0: leads to toy.c.x",
+      "toy.b always #0: guard negated",
+      "toy.b always #0: target removed",
+      "toy.b always #0: targets toy.c.x",
       "toy.c.y on BACK #0: dropped",
-      "toy.c.y on BACK #0: leads nowhere",
-      "toy.c.y on BACK #0: leads to toy.b",
-      "toy.c.y on BACK #0: leads to toy.c",
-      "toy.c: begins in y",
-      "toy: begins in b",
-      "toy: begins in c",
+      "toy.c.y on BACK #0: target removed",
+      "toy.c.y on BACK #0: targets toy.b",
+      "toy.c.y on BACK #0: targets toy.c",
+      "toy.c: starts in y",
+      "toy: starts in b",
+      "toy: starts in c",
     ],
   );
 });
 
-test("a changed chart does what its name says, and the chart itself stays as it is", () => {
+test("a mutant matches its description, and the original machine is unchanged", () => {
   const before = JSON.stringify(machine.config);
   for (const mutant of mutantsOf(machine)) {
     const changed = mutant.make();
-    assert.ok(changed, mutant.what);
-    assert.not.equal(changed?.config, machine.config, mutant.what);
+    assert.ok(changed, mutant.description);
+    assert.not.equal(changed?.config, machine.config, mutant.description);
   }
   assert.is(JSON.stringify(machine.config), before);
-  const named = (what: string): AnyStateMachine =>
+  const named = (description: string): AnyStateMachine =>
     mutantsOf(machine)
-      .find((one) => one.what === what)!
+      .find((one) => one.description === description)!
       .make()!;
   const next = (changed: AnyStateMachine, type: string): unknown => {
     const from = changed.resolveState({ value: "a", context: {} });
     return changed.getTransitionData(from as never, { type }).map(({ target }) => target?.[0]?.id);
   };
   assert.equal(next(machine, "GO"), ["toy.b"]);
-  assert.equal(next(named("toy.a on GO #0: guard turned round"), "GO"), [undefined]);
-  assert.equal(next(named("toy.a on GO #0: leads to toy.c"), "GO"), ["toy.c"]);
+  assert.equal(next(named("toy.a on GO #0: guard negated"), "GO"), [undefined]);
+  assert.equal(next(named("toy.a on GO #0: targets toy.c"), "GO"), ["toy.c"]);
   assert.equal(next(named("toy.a on GO #0: dropped"), "GO"), [undefined]);
 });
 

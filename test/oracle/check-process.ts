@@ -1,6 +1,6 @@
 /**
- * The bounded property suite as a process of its own: exit 0 when engine and oracle agree on all programs and the bounds
- * hold, 1 with the reason when not. `tools/mutation/templating.ts` runs it on changed copies of the engine.
+ * Runs the property suite. Prints the reason and exits with 1 if the engine and the oracle disagree, or a limit is not
+ * enforced. `tools/mutation/templating.ts` runs it on mutated copies of the engine.
  */
 import { parseArgs } from "node:util";
 import { agreement, type Tally } from "./agreement.ts";
