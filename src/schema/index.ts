@@ -28,7 +28,6 @@ export {
   deepCopy,
   deepEqual,
   type Fields,
-  isFields,
   listAt,
   type ManagedFieldsEntry,
   type Metadata,

@@ -1,5 +1,6 @@
 /** Decodes objects that were read from files, as the API server would store them. */
-import { type ApiObject, type Fields, isFields } from "./objects.ts";
+import { isRecord } from "../common/json.ts";
+import type { ApiObject, Fields } from "./objects.ts";
 import { rulesOf } from "./rules/index.ts";
 import { shapes } from "./builtin/shapes.ts";
 import { builtinType } from "./builtin/compact-types.ts";
@@ -81,7 +82,7 @@ interface CrdSpec {
 
 /** The kinds that a CustomResourceDefinition or a list of them defines. Empty for other documents. */
 export function customKinds(document: unknown): KnownKind[] {
-  if (!isFields(document)) return [];
+  if (!isRecord(document)) return [];
   if (Array.isArray(document["items"])) return document["items"].flatMap(customKinds);
   const { group, scope, names, versions } = (document["spec"] ?? {}) as CrdSpec;
   if (document["kind"] !== "CustomResourceDefinition" || !Array.isArray(versions)) return [];

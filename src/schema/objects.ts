@@ -1,4 +1,5 @@
 /** The JSON types of stored objects, and helpers to read, copy and compare them. */
+import { isRecord } from "../common/json.ts";
 
 /** Any JSON object. Stored objects are immutable: each write creates a new one. */
 export type Fields = Record<string, unknown>;
@@ -47,9 +48,6 @@ export interface ApiObject {
   [field: string]: unknown;
 }
 
-export const isFields = (value: unknown): value is Fields =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 /** Reads an own property, so that keys such as `__proto__` are treated as data. */
 export const own = (value: Fields, key: string): unknown => (Object.hasOwn(value, key) ? value[key] : undefined);
 
@@ -62,7 +60,7 @@ export const setOwn = (target: Fields, key: string, value: unknown): void => {
 
 export function deepCopy<T>(value: T): T {
   if (Array.isArray(value)) return value.map((item) => deepCopy(item)) as T;
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const copy: Fields = {};
   for (const key of Object.keys(value)) setOwn(copy, key, deepCopy(value[key]));
   return copy as T;
@@ -76,7 +74,7 @@ export function deepEqual(a: unknown, b: unknown): boolean {
     for (let i = 0; i < a.length; i++) if (!deepEqual(a[i], b[i])) return false;
     return true;
   }
-  if (!isFields(a) || !isFields(b)) return false;
+  if (!isRecord(a) || !isRecord(b)) return false;
   const keys = Object.keys(a);
   if (keys.length !== Object.keys(b).length) return false;
   for (const key of keys) if (!Object.hasOwn(b, key) || !deepEqual(a[key], b[key])) return false;
@@ -90,7 +88,7 @@ export const asText = (value: unknown): string => (typeof value === "string" ? v
 export function at(value: unknown, ...path: readonly string[]): unknown {
   let current = value;
   for (const key of path) {
-    if (!isFields(current)) return undefined;
+    if (!isRecord(current)) return undefined;
     current = own(current, key);
   }
   return current;
@@ -111,7 +109,7 @@ export function listAt(value: unknown, ...path: readonly string[]): readonly unk
 /** Serializes with sorted keys, so that equal values give the same text. */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
-  if (!isFields(value)) return JSON.stringify(value) ?? "null";
+  if (!isRecord(value)) return JSON.stringify(value) ?? "null";
   const parts = Object.keys(value)
     .toSorted()
     .map((key) => `${JSON.stringify(key)}:${canonicalJson(value[key])}`);

@@ -4,6 +4,7 @@
 import { watch } from "node:fs";
 import type { FSWatcher } from "node:fs";
 import { join, relative } from "node:path";
+import { messageOf } from "../../common/errors.ts";
 import { formatProblem, loadFiles } from "../../config/index.ts";
 import type { KubeObject } from "../../stores/index.ts";
 import { deepEqual, type Fields } from "../../schema/index.ts";
@@ -139,9 +140,7 @@ export class ManifestsFolder {
       return true;
     } catch (error) {
       const where = file === "" ? "" : `${join(this.#folder, file)}:${line}: `;
-      this.#log(
-        `manifests: ${where}${target.kind} ${target.name}: ${error instanceof Error ? error.message : String(error)}`,
-      );
+      this.#log(`manifests: ${where}${target.kind} ${target.name}: ${messageOf(error)}`);
       return false;
     }
   }

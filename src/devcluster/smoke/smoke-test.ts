@@ -3,7 +3,7 @@
  * depends on failed requests and reloads; timings are only reported.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { DevClusterError } from "../../common/errors.ts";
+import { DevClusterError, messageOf } from "../../common/errors.ts";
 import type { DevCluster } from "../cluster.ts";
 import type { PodSpec } from "../workloads/haproxy-pods.ts";
 import type { DevSession } from "../session.ts";
@@ -92,7 +92,7 @@ export async function runSmokeTest(cluster: DevCluster, startMs: number): Promis
     await requestsMade(lanes, MIN_REQUESTS);
     reloads = (await countersOf(session)).reloads - before;
   } catch (error) {
-    problems.push(error instanceof Error ? error.message : String(error));
+    problems.push(messageOf(error));
   }
   reports.push(...(await Promise.all(lanes.map((lane) => lane.stop()))));
   const { requests, failed, failures } = sumOf(reports);

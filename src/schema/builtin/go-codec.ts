@@ -2,7 +2,8 @@
  * Normalizes the JSON of a built-in kind like a round trip through its Go type: unknown fields are reported and
  * dropped, empty fields are omitted or added as their declaration says, and a wrong type is an error.
  */
-import { isFields, own, setOwn } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { FieldNode, ScalarType, StructNode, TypeNode } from "./type-node.ts";
 
@@ -121,7 +122,7 @@ export function zeroOf(node: TypeNode): unknown {
 function empty(value: unknown): boolean {
   if (value === null || value === undefined || value === "" || value === false || value === 0) return true;
   if (Array.isArray(value)) return value.length === 0;
-  return isFields(value) && Object.keys(value).length === 0;
+  return isRecord(value) && Object.keys(value).length === 0;
 }
 
 const join = (path: string, key: string): string => (path === "" ? key : `${path}.${key}`);
@@ -153,10 +154,10 @@ function decodeValue(value: unknown, node: TypeNode, owner: string, path: string
     case "scalar":
       return decodeScalar(value, node.type, owner, path);
     case "struct":
-      if (!isFields(value)) throw mismatch(value, owner, path, node.name);
+      if (!isRecord(value)) throw mismatch(value, owner, path, node.name);
       return decodeStruct(value, node, path, report);
     case "map": {
-      if (!isFields(value)) throw mismatch(value, owner, path, "map[string]string");
+      if (!isRecord(value)) throw mismatch(value, owner, path, "map[string]string");
       const result: Fields = {};
       for (const key of Object.keys(value)) {
         const item = value[key];

@@ -1,7 +1,9 @@
 /** Evaluates the CEL rules in a schema's x-kubernetes-validations. */
 import { Environment } from "@marcbachmann/cel-js";
 import type { ParseResult } from "@marcbachmann/cel-js";
-import { deepEqual, isFields, own, canonicalJson } from "../objects.ts";
+import { toError } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
+import { deepEqual, own, canonicalJson } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import { fieldDuplicate, fieldForbidden, fieldInvalid, fieldInvalidUnshown, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
@@ -30,7 +32,7 @@ export function compileRule(expression: string): ParseResult | Error {
     const checked = result.check();
     if (!checked.valid) result = checked.error ?? new Error("does not type-check");
   } catch (error) {
-    result = error instanceof Error ? error : new Error(String(error));
+    result = toError(error);
   }
   compiled.set(expression, result);
   return result;
@@ -45,7 +47,7 @@ export function hasRules(schema: StructuralSchema): boolean {
     const child = [
       ...Object.values(schema.properties ?? {}),
       ...(schema.items === undefined ? [] : [schema.items]),
-      ...(isFields(schema.additionalProperties) ? [schema.additionalProperties as StructuralSchema] : []),
+      ...(isRecord(schema.additionalProperties) ? [schema.additionalProperties as StructuralSchema] : []),
     ];
     known = (schema["x-kubernetes-validations"]?.length ?? 0) > 0 || child.some(hasRules);
     withRules.set(schema, known);
@@ -82,14 +84,14 @@ class Rules {
     if (Array.isArray(value) && schema.items !== undefined) {
       const before = oldItems(old, schema);
       for (const [i, item] of value.entries()) this.visit(item, before(item), schema.items, `${path}[${i}]`);
-    } else if (isFields(value)) this.#properties(value, old, schema, path);
+    } else if (isRecord(value)) this.#properties(value, old, schema, path);
   }
 
   #properties(value: Fields, old: unknown, schema: StructuralSchema, path: string): void {
-    const before = isFields(old) ? old : {};
+    const before = isRecord(old) ? old : {};
     for (const key of Object.keys(value)) {
       const property = own(schema.properties ?? {}, key);
-      const child = property ?? (isFields(schema.additionalProperties) ? schema.additionalProperties : undefined);
+      const child = property ?? (isRecord(schema.additionalProperties) ? schema.additionalProperties : undefined);
       if (child === undefined) continue;
       const at = property === undefined ? `${path}[${key}]` : path === "" ? key : `${path}.${key}`;
       this.visit(value[key], own(before, key), child, at);
@@ -151,7 +153,7 @@ function oldItems(old: unknown, schema: StructuralSchema): (item: unknown) => un
   const keys = schema["x-kubernetes-list-map-keys"];
   if (!Array.isArray(old) || schema["x-kubernetes-list-type"] !== "map" || keys === undefined) return () => undefined;
   const id = (item: unknown): string =>
-    canonicalJson(isFields(item) ? keys.map((key) => own(item, key) ?? null) : item);
+    canonicalJson(isRecord(item) ? keys.map((key) => own(item, key) ?? null) : item);
   const byKey = new Map(old.map((item) => [id(item), item]));
   return (item) => byKey.get(id(item));
 }

@@ -1,5 +1,6 @@
 /** Converts JSON values for CEL: integers become BigInts, timestamps become Dates, and property names are escaped. */
-import { isFields, own } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { own } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import type { StructuralSchema } from "./structural.ts";
 
@@ -24,12 +25,12 @@ export function celName(property: string): string | undefined {
 const UNSAFE_KEYS = ["__proto__", "constructor"];
 
 function objectValue(value: Fields, schema: StructuralSchema): Fields | Map<string, unknown> {
-  if (isFields(schema.additionalProperties) && UNSAFE_KEYS.some((key) => Object.hasOwn(value, key))) {
+  if (isRecord(schema.additionalProperties) && UNSAFE_KEYS.some((key) => Object.hasOwn(value, key))) {
     const items = schema.additionalProperties as StructuralSchema;
     return new Map(Object.keys(value).map((key) => [key, celValue(value[key], items)]));
   }
   const result: Fields = {};
-  const extra = isFields(schema.additionalProperties) ? (schema.additionalProperties as StructuralSchema) : undefined;
+  const extra = isRecord(schema.additionalProperties) ? (schema.additionalProperties as StructuralSchema) : undefined;
   for (const key of Object.keys(value)) {
     const property = schema.properties === undefined ? undefined : own(schema.properties, key);
     if (property !== undefined) {
@@ -49,7 +50,7 @@ export function celValue(value: unknown, schema: StructuralSchema): unknown {
   }
   if (typeof value === "string" && (schema.format === "date-time" || schema.format === "date")) return new Date(value);
   if (Array.isArray(value)) return value.map((item) => celValue(item, schema.items ?? {}));
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const known = schema["x-kubernetes-embedded-resource"] === true ? { ...schema, type: "object" } : schema;
   return objectValue(value, known);
 }

@@ -1,6 +1,8 @@
 /** Checks that a CRD's openAPIV3Schema is structural, as kube-apiserver requires. */
 import { RE2JS } from "re2js";
-import { deepEqual, isFields } from "../objects.ts";
+import { messageOf } from "../../common/errors.ts";
+import { isRecord } from "../../common/json.ts";
+import { deepEqual } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import { fieldForbidden, fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
@@ -31,7 +33,7 @@ class Check {
       this.node(below, child(path, key), false);
     }
     if (schema.items !== undefined) this.node(schema.items, `${path}.items`, false);
-    if (isFields(schema.additionalProperties)) {
+    if (isRecord(schema.additionalProperties)) {
       this.node(schema.additionalProperties, `${path}.additionalProperties`, false);
     }
   }
@@ -67,7 +69,7 @@ class Check {
       );
     }
     if (
-      isFields(schema["properties"]) &&
+      isRecord(schema["properties"]) &&
       Object.keys(schema["properties"]).length > 0 &&
       schema["additionalProperties"] !== undefined &&
       schema["additionalProperties"] !== false
@@ -119,7 +121,7 @@ class Check {
     try {
       RE2JS.compile(schema.pattern);
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error);
+      const why = messageOf(error);
       this.errors.push(
         fieldInvalid(`${path}.pattern`, schema.pattern, `must be a valid regular expression, but isn't: ${why}`),
       );

@@ -1,5 +1,6 @@
 /** Structural schemas of custom resources: their type, pruning and defaulting. */
-import { deepCopy, isFields, own, setOwn } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { deepCopy, own, setOwn } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import { objectMetaType } from "../builtin/compact-types.ts";
 import { anyNode } from "../builtin/type-node.ts";
@@ -72,7 +73,7 @@ export function prune(
     if (items === undefined) return value;
     return value.map((item, i) => prune(item, items, `${path}[${i}]`, unknown));
   }
-  if (!isFields(value)) return value;
+  if (!isRecord(value)) return value;
   const extra = additional(schema);
   const open = schema["x-kubernetes-preserve-unknown-fields"] === true;
   const embedded = root || schema["x-kubernetes-embedded-resource"] === true;
@@ -96,12 +97,12 @@ export function applyDefaults(value: unknown, schema: StructuralSchema): void {
     if (schema.items !== undefined) for (const item of value) applyDefaults(item, schema.items);
     return;
   }
-  if (!isFields(value)) return;
+  if (!isRecord(value)) return;
   const properties = schema.properties ?? {};
   for (const key of Object.keys(properties)) {
     const property = properties[key] as StructuralSchema;
     const given = own(value, key);
-    if (given === null && property.nullable !== true && property.default !== undefined) delete value[key];
+    if (given === null && property.nullable !== true && property.default !== undefined) delete (value as Fields)[key];
     if (own(value, key) === undefined && property.default !== undefined) setOwn(value, key, deepCopy(property.default));
     const filled = own(value, key);
     if (filled !== undefined) applyDefaults(filled, property);
@@ -117,12 +118,12 @@ export function dropNulls(value: unknown, schema: StructuralSchema): void {
     if (schema.items !== undefined) for (const item of value) dropNulls(item, schema.items);
     return;
   }
-  if (!isFields(value)) return;
+  if (!isRecord(value)) return;
   for (const key of Object.keys(value)) {
     const property = schema.properties === undefined ? undefined : own(schema.properties, key);
     const child = (property as StructuralSchema | undefined) ?? additional(schema);
     if (child === undefined) continue;
-    if (value[key] === null && child.nullable !== true && property !== undefined) delete value[key];
+    if (value[key] === null && child.nullable !== true && property !== undefined) delete (value as Fields)[key];
     else dropNulls(value[key], child);
   }
 }

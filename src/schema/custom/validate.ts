@@ -1,6 +1,7 @@
 /** Validates a value against a structural schema, with kube-apiserver's error messages. */
 import { RE2JS } from "re2js";
-import { canonicalJson, deepEqual, isFields, own } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { canonicalJson, deepEqual, own } from "../objects.ts";
 import type { Fields } from "../objects.ts";
 import {
   fieldDuplicate,
@@ -60,7 +61,7 @@ class Validation {
     else if (typeof value === "number" || typeof value === "bigint") this.#number(Number(value), schema, path);
     else if (Array.isArray(value)) this.#list(value, old, schema, path);
     this.#enum(value, schema, path);
-    if (isFields(value)) this.#object(value, old, schema, path);
+    if (isRecord(value)) this.#object(value, old, schema, path);
   }
 
   #enum(value: unknown, schema: StructuralSchema, path: string): void {
@@ -139,7 +140,7 @@ class Validation {
   }
 
   #object(value: Fields, old: unknown, schema: StructuralSchema, path: string): void {
-    const before = isFields(old) ? old : {};
+    const before = isRecord(old) ? old : {};
     const properties = (schema.properties ?? {}) as Fields;
     const count = Object.keys(value).length;
     if (schema.maxProperties !== undefined && count > schema.maxProperties) {
@@ -151,7 +152,7 @@ class Validation {
     const extra = schema.additionalProperties;
     for (const key of Object.keys(value)) {
       if (path === "" && (key === "metadata" || key === "apiVersion" || key === "kind")) continue;
-      const property = own(properties, key) ?? (isFields(extra) ? extra : undefined);
+      const property = own(properties, key) ?? (isRecord(extra) ? extra : undefined);
       if (property !== undefined) this.value(value[key], own(before, key), property, child(path, key));
     }
     for (const key of schema.required ?? []) {
@@ -187,7 +188,7 @@ class Validation {
 
 const keysOf = (item: unknown, keys: readonly string[]): Fields => {
   const found: Fields = {};
-  if (isFields(item)) for (const key of keys) if (own(item, key) !== undefined) found[key] = own(item, key);
+  if (isRecord(item)) for (const key of keys) if (own(item, key) !== undefined) found[key] = own(item, key);
   return found;
 };
 

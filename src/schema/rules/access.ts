@@ -1,14 +1,15 @@
 /**
  * Defaulting and validation of RBAC objects, NetworkPolicies, PodDisruptionBudgets, autoscalers and PriorityClasses.
  */
-import { at, deepEqual, isFields, listAt, stringAt } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { at, deepEqual, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { fieldForbidden, fieldInvalid, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import type { KindRules } from "./types.ts";
 
 const RBAC = "rbac.authorization.k8s.io";
-const fields = (value: unknown): Fields => (isFields(value) ? value : {});
+const fields = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 function ruleErrors(object: ApiObject): FieldError[] {
   return listAt(object, "rules").flatMap((rule, i) => {

@@ -1,6 +1,6 @@
 /** Defaulting and validation of CustomResourceDefinitions. */
+import { isRecord } from "../../common/json.ts";
 import type { ApiObject, Fields } from "../objects.ts";
-import { isFields } from "../objects.ts";
 import { fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import { specOf } from "../custom/crd-names.ts";
@@ -11,13 +11,13 @@ import type { StructuralSchema } from "../custom/structural.ts";
 import { structuralErrors } from "../custom/structural-errors.ts";
 
 function defaults(object: ApiObject): void {
-  const spec = isFields(object["spec"]) ? object["spec"] : {};
-  const names = isFields(spec["names"]) ? spec["names"] : {};
+  const spec = isRecord(object["spec"]) ? object["spec"] : {};
+  const names = isRecord(spec["names"]) ? spec["names"] : {};
   const kind = typeof names["kind"] === "string" ? names["kind"] : "";
   const filled: Fields = { ...names };
   if (!filled["singular"]) filled["singular"] = kind.toLowerCase();
   if (!filled["listKind"]) filled["listKind"] = `${kind}List`;
-  const conversion = isFields(spec["conversion"]) ? spec["conversion"] : { strategy: "None" };
+  const conversion = isRecord(spec["conversion"]) ? spec["conversion"] : { strategy: "None" };
   const made: Fields = { ...spec, names: filled, conversion };
   if (made["preserveUnknownFields"] === false) delete made["preserveUnknownFields"];
   object["spec"] = made;
@@ -59,7 +59,7 @@ function warnOfFormats(schema: StructuralSchema | undefined, context: RuleContex
   }
   for (const child of Object.values(schema.properties ?? {})) warnOfFormats(child, context);
   warnOfFormats(schema.items, context);
-  if (isFields(schema.additionalProperties)) warnOfFormats(schema.additionalProperties, context);
+  if (isRecord(schema.additionalProperties)) warnOfFormats(schema.additionalProperties, context);
 }
 
 function validate(object: ApiObject, old: ApiObject | undefined, context: RuleContext): FieldError[] {

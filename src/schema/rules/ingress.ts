@@ -1,6 +1,7 @@
 /** Defaulting and validation of Ingresses, IngressClasses and EndpointSlices. */
 import { isIP } from "node:net";
-import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { asText, at, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { validateLabel, validateSubdomain } from "../names.ts";
 import { fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
@@ -18,12 +19,12 @@ function backendErrors(backend: unknown, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const service = at(backend, "service");
   const resource = at(backend, "resource");
-  if (isFields(service) && isFields(resource)) {
+  if (isRecord(service) && isRecord(resource)) {
     return [fieldInvalid(path, "", "cannot set both resource and service backends")];
   }
-  if (!isFields(service) && !isFields(resource))
+  if (!isRecord(service) && !isRecord(resource))
     return [fieldInvalid(path, "", "resource or service backend is required")];
-  if (!isFields(service)) return errors;
+  if (!isRecord(service)) return errors;
   if (stringAt(service, "name") === "") errors.push(fieldRequired(`${path}.service.name`));
   const name = stringAt(service, "port", "name");
   const number = at(service, "port", "number");
@@ -135,7 +136,7 @@ export const ingressRules: KindRules = {
 export const ingressClassRules: KindRules = {
   defaults(object) {
     const parameters = at(object, "spec", "parameters");
-    if (!isFields(parameters) || parameters["scope"] !== undefined) return;
+    if (!isRecord(parameters) || parameters["scope"] !== undefined) return;
     object["spec"] = { ...(object["spec"] as Fields), parameters: { ...parameters, scope: "Cluster" } };
   },
   validate(object, old) {

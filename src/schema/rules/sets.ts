@@ -1,10 +1,11 @@
 /** Defaulting and validation of Jobs, CronJobs, DaemonSets and StatefulSets. */
-import { at, deepEqual, isFields, listAt } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { at, deepEqual, listAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import type { KindRules } from "./types.ts";
 import { containerErrors, podSpecDefaults, templateErrors, withTemplateDefaults } from "./workloads.ts";
 
-const fields = (value: unknown): Fields => (isFields(value) ? value : {});
+const fields = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 /** Defaults an update strategy to RollingUpdate, with these settings. */
 function rolling(strategy: unknown, defaults: Fields): Fields {

@@ -1,11 +1,12 @@
 /** Defaulting and validation of admission webhook configurations. */
-import { asText, at, isFields, listAt, stringAt } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { asText, at, listAt, stringAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { fieldDuplicate, fieldInvalid, fieldNotSupported, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
 import type { KindRules } from "./types.ts";
 
-const fields = (value: unknown): Fields => (isFields(value) ? value : {});
+const fields = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 function webhookDefaults(webhook: Fields, mutating: boolean): Fields {
   const made: Fields = { ...webhook };
@@ -18,7 +19,7 @@ function webhookDefaults(webhook: Fields, mutating: boolean): Fields {
   if (Array.isArray(made["rules"]))
     made["rules"] = made["rules"].map((rule: Fields) => ({ ...rule, scope: rule["scope"] ?? "*" }));
   const config = fields(made["clientConfig"]);
-  if (isFields(config["service"])) {
+  if (isRecord(config["service"])) {
     made["clientConfig"] = { ...config, service: { ...config["service"], port: config["service"]["port"] ?? 443 } };
   }
   return made;

@@ -1,5 +1,6 @@
 /** Defaulting and validation of Pods, Deployments and ReplicaSets. */
-import { asText, at, deepEqual, isFields, listAt } from "../objects.ts";
+import { isRecord } from "../../common/json.ts";
+import { asText, at, deepEqual, listAt } from "../objects.ts";
 import type { ApiObject, Fields } from "../objects.ts";
 import { fieldInvalid, fieldRequired } from "../status.ts";
 import type { FieldError } from "../status.ts";
@@ -14,10 +15,10 @@ const pullPolicy = (image: unknown): string => {
 
 /** Defaults the apiVersion of a fieldRef. */
 const withFieldVersion = (source: Fields): Fields =>
-  isFields(source["fieldRef"]) ? { ...source, fieldRef: { apiVersion: "v1", ...source["fieldRef"] } } : source;
+  isRecord(source["fieldRef"]) ? { ...source, fieldRef: { apiVersion: "v1", ...source["fieldRef"] } } : source;
 
 const envDefaults = (variable: Fields): Fields =>
-  isFields(variable["valueFrom"]) ? { ...variable, valueFrom: withFieldVersion(variable["valueFrom"]) } : variable;
+  isRecord(variable["valueFrom"]) ? { ...variable, valueFrom: withFieldVersion(variable["valueFrom"]) } : variable;
 
 function containerDefaults(container: unknown): Fields {
   const made: Fields = { ...(container as Fields) };
@@ -29,7 +30,7 @@ function containerDefaults(container: unknown): Fields {
     made["ports"] = made["ports"].map((port: Fields) => ({ ...port, protocol: port["protocol"] ?? "TCP" }));
   }
   for (const probe of ["livenessProbe", "readinessProbe", "startupProbe"]) {
-    if (isFields(made[probe])) made[probe] = probeDefaults(made[probe]);
+    if (isRecord(made[probe])) made[probe] = probeDefaults(made[probe]);
   }
   return made;
 }
@@ -38,7 +39,7 @@ function probeDefaults(probe: Fields): Fields {
   const http = probe["httpGet"];
   return {
     ...probe,
-    ...(isFields(http) ? { httpGet: { ...http, path: http["path"] ?? "/", scheme: http["scheme"] ?? "HTTP" } } : {}),
+    ...(isRecord(http) ? { httpGet: { ...http, path: http["path"] ?? "/", scheme: http["scheme"] ?? "HTTP" } } : {}),
     timeoutSeconds: probe["timeoutSeconds"] ?? 1,
     periodSeconds: probe["periodSeconds"] ?? 10,
     successThreshold: probe["successThreshold"] ?? 1,
@@ -51,8 +52,8 @@ const itemDefaults = (source: Fields): Fields =>
 
 function projectionDefaults(source: Fields): Fields {
   const token = source["serviceAccountToken"];
-  if (isFields(token)) return { ...source, serviceAccountToken: { expirationSeconds: 3600, ...token } };
-  return isFields(source["downwardAPI"]) ? { ...source, downwardAPI: itemDefaults(source["downwardAPI"]) } : source;
+  if (isRecord(token)) return { ...source, serviceAccountToken: { expirationSeconds: 3600, ...token } };
+  return isRecord(source["downwardAPI"]) ? { ...source, downwardAPI: itemDefaults(source["downwardAPI"]) } : source;
 }
 
 const MODE = 0o644;
@@ -60,14 +61,14 @@ const MODE = 0o644;
 function volumeDefaults(volume: Fields): Fields {
   const made: Fields = { ...volume };
   for (const kind of ["secret", "configMap", "downwardAPI", "projected"]) {
-    if (isFields(made[kind])) made[kind] = { defaultMode: MODE, ...made[kind] };
+    if (isRecord(made[kind])) made[kind] = { defaultMode: MODE, ...made[kind] };
   }
   const { downwardAPI, projected, hostPath } = made;
-  if (isFields(downwardAPI)) made["downwardAPI"] = itemDefaults(downwardAPI);
-  if (isFields(projected) && Array.isArray(projected["sources"])) {
+  if (isRecord(downwardAPI)) made["downwardAPI"] = itemDefaults(downwardAPI);
+  if (isRecord(projected) && Array.isArray(projected["sources"])) {
     made["projected"] = { ...projected, sources: projected["sources"].map(projectionDefaults) };
   }
-  if (isFields(hostPath)) made["hostPath"] = { type: "", ...hostPath };
+  if (isRecord(hostPath)) made["hostPath"] = { type: "", ...hostPath };
   return made;
 }
 
@@ -106,7 +107,7 @@ function qosClass(spec: Fields): string {
     limits: at(container, "resources", "limits"),
     requests: at(container, "resources", "requests"),
   }));
-  const some = (value: unknown): value is Fields => isFields(value) && Object.keys(value).length > 0;
+  const some = (value: unknown): value is Fields => isRecord(value) && Object.keys(value).length > 0;
   if (!amounts.some(({ limits, requests }) => some(limits) || some(requests))) return "BestEffort";
   const fixed = amounts.every(
     ({ limits, requests }) =>
@@ -120,7 +121,7 @@ function qosClass(spec: Fields): string {
 
 export const podRules: KindRules = {
   defaults(object) {
-    const spec = podSpecDefaults(isFields(object["spec"]) ? object["spec"] : {});
+    const spec = podSpecDefaults(isRecord(object["spec"]) ? object["spec"] : {});
     spec["enableServiceLinks"] ??= true;
     object["spec"] = spec;
   },
@@ -151,8 +152,8 @@ export function containerErrors(object: ApiObject, path: readonly string[]): Fie
 
 /** Applies the defaults of a workload's pod template. */
 export function withTemplateDefaults(spec: Fields): Fields {
-  const template = isFields(spec["template"]) ? spec["template"] : {};
-  const pod = podSpecDefaults(isFields(template["spec"]) ? template["spec"] : {});
+  const template = isRecord(spec["template"]) ? spec["template"] : {};
+  const pod = podSpecDefaults(isRecord(template["spec"]) ? template["spec"] : {});
   return { ...spec, template: { ...template, spec: pod } };
 }
 
@@ -166,8 +167,8 @@ export function templateErrors(object: ApiObject, old: ApiObject | undefined): F
     errors.push(
       fieldInvalid("spec.template.metadata.labels", labels ?? null, "`selector` does not match template `labels`"),
     );
-  } else if (isFields(selector)) {
-    const has = isFields(labels) ? labels : {};
+  } else if (isRecord(selector)) {
+    const has = isRecord(labels) ? labels : {};
     if (Object.entries(selector).some(([key, value]) => has[key] !== value)) {
       errors.push(
         fieldInvalid("spec.template.metadata.labels", labels ?? null, "`selector` does not match template `labels`"),
@@ -183,14 +184,14 @@ export function templateErrors(object: ApiObject, old: ApiObject | undefined): F
 
 export const deploymentRules: KindRules = {
   defaults(object) {
-    const spec: Fields = { ...(isFields(object["spec"]) ? object["spec"] : {}) };
+    const spec: Fields = { ...(isRecord(object["spec"]) ? object["spec"] : {}) };
     spec["replicas"] ??= 1;
     spec["revisionHistoryLimit"] ??= 10;
     spec["progressDeadlineSeconds"] ??= 600;
-    const strategy: Fields = { ...(isFields(spec["strategy"]) ? spec["strategy"] : {}) };
+    const strategy: Fields = { ...(isRecord(spec["strategy"]) ? spec["strategy"] : {}) };
     strategy["type"] ??= "RollingUpdate";
     if (strategy["type"] === "RollingUpdate") {
-      const rolling = isFields(strategy["rollingUpdate"]) ? strategy["rollingUpdate"] : {};
+      const rolling = isRecord(strategy["rollingUpdate"]) ? strategy["rollingUpdate"] : {};
       strategy["rollingUpdate"] = {
         maxUnavailable: rolling["maxUnavailable"] ?? "25%",
         maxSurge: rolling["maxSurge"] ?? "25%",
@@ -207,7 +208,7 @@ export const deploymentRules: KindRules = {
 
 export const replicaSetRules: KindRules = {
   defaults(object) {
-    const spec: Fields = { ...(isFields(object["spec"]) ? object["spec"] : {}) };
+    const spec: Fields = { ...(isRecord(object["spec"]) ? object["spec"] : {}) };
     spec["replicas"] ??= 1;
     object["spec"] = withTemplateDefaults(spec);
   },

@@ -2,7 +2,8 @@
 import { request as httpsRequest } from "node:https";
 import type { RequestOptions } from "node:https";
 import { isIP } from "node:net";
-import { type Fields, isFields } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import type { Fields } from "../../../schema/index.ts";
 import { CallFailure } from "./call-failure.ts";
 import type { Endpoint } from "./endpoint.ts";
 
@@ -101,7 +102,7 @@ function parseReview(body: string): Fields {
   } catch {
     value = body;
   }
-  if (!isFields(value)) throw new CallFailure(`couldn't get version/kind; json parse error: ${NO_OBJECT}`);
+  if (!isRecord(value)) throw new CallFailure(`couldn't get version/kind; json parse error: ${NO_OBJECT}`);
   for (const field of ["kind", "apiVersion"] as const) {
     if (value[field] !== undefined) continue;
     throw new CallFailure(`Object '${field === "kind" ? "Kind" : field}' is missing in '${body}'`);

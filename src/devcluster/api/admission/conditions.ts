@@ -1,6 +1,7 @@
 /** Evaluates a webhook's matchConditions: CEL expressions over `object`, `oldObject` and `request`. */
 import { Environment } from "@marcbachmann/cel-js";
 import type { ParseResult } from "@marcbachmann/cel-js";
+import { toError } from "../../../common/errors.ts";
 import { celFailure, celValue, type Fields, registerKubernetesFunctions, stringAt } from "../../../schema/index.ts";
 
 const environment = registerKubernetesFunctions(
@@ -18,7 +19,7 @@ function programOf(expression: string): ParseResult | Error {
     try {
       program = environment.parse(expression);
     } catch (error) {
-      program = error instanceof Error ? error : new Error(String(error));
+      program = toError(error);
     }
     compiled.set(expression, program);
   }

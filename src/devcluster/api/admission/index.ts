@@ -3,11 +3,12 @@
  * with the previous one's result, and validating webhooks concurrently.
  */
 import { randomUUID } from "node:crypto";
+import { messageOf } from "../../../common/errors.ts";
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   deepEqual,
   type Fields,
-  isFields,
   listAt,
   type StatusDetails,
   StatusError,
@@ -34,7 +35,7 @@ function deniedError(name: string, status: Fields): StatusError {
   const why = stringAt(status, "message") || stringAt(status, "reason");
   const code = typeof status["code"] === "number" && status["code"] >= 400 ? status["code"] : 400;
   const message = why === "" ? `${denied} without explanation` : `${denied}: ${why}`;
-  const details = isFields(status["details"]) ? (status["details"] as StatusDetails) : undefined;
+  const details = isRecord(status["details"]) ? (status["details"] as StatusDetails) : undefined;
   return new StatusError(code, stringAt(status, "reason"), message, details);
 }
 
@@ -114,7 +115,7 @@ function applyWebhookPatch(
     patch = JSON.parse(response.patch);
   } catch (error) {
     throw internal(
-      `failed calling webhook ${JSON.stringify(name)}: received undecodable patch in webhook response: ${error instanceof Error ? error.message : ""}`,
+      `failed calling webhook ${JSON.stringify(name)}: received undecodable patch in webhook response: ${messageOf(error)}`,
     );
   }
   if (Array.isArray(patch) && patch.length === 0) return undefined;

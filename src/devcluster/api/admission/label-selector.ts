@@ -1,5 +1,6 @@
 /** Matches a LabelSelector object (matchLabels and matchExpressions). */
-import { type Fields, isFields, listAt, own, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type Fields, listAt, own, stringAt } from "../../../schema/index.ts";
 
 function requirementMatches(requirement: unknown, labels: Fields): boolean {
   const value = own(labels, stringAt(requirement, "key"));
@@ -20,8 +21,8 @@ function requirementMatches(requirement: unknown, labels: Fields): boolean {
 
 /** An empty or missing selector matches everything. */
 export function selectorMatches(selector: unknown, labels: Fields): boolean {
-  if (!isFields(selector)) return true;
-  const wanted = isFields(selector["matchLabels"]) ? selector["matchLabels"] : {};
+  if (!isRecord(selector)) return true;
+  const wanted = isRecord(selector["matchLabels"]) ? selector["matchLabels"] : {};
   return (
     Object.keys(wanted).every((key) => own(labels, key) === wanted[key]) &&
     listAt(selector, "matchExpressions").every((requirement) => requirementMatches(requirement, labels))

@@ -1,14 +1,6 @@
 /** Selects the webhooks that match an admission request. */
-import {
-  type ApiObject,
-  asText,
-  at,
-  type Fields,
-  forbidden,
-  isFields,
-  listAt,
-  stringAt,
-} from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, asText, at, type Fields, forbidden, listAt, stringAt } from "../../../schema/index.ts";
 import type { AdmissionRequest } from "../operations/admission-steps.ts";
 import type { ApiState } from "../operations/context.ts";
 import { namespaces } from "../operations/namespaces.ts";
@@ -29,7 +21,7 @@ const kindOf = { mutating: "mutatingwebhookconfigurations", validating: "validat
 function webhooksOf(state: ApiState, phase: AdmissionRequest["phase"]): readonly Fields[] {
   const store = state.database.store({ group: "admissionregistration.k8s.io", plural: kindOf[phase] });
   if (store.size === 0) return [];
-  return store.records().flatMap((record) => listAt(record.object, "webhooks").filter(isFields));
+  return store.records().flatMap((record) => listAt(record.object, "webhooks").filter(isRecord));
 }
 
 const anyOf = (values: readonly unknown[], wanted: string): boolean => values.includes("*") || values.includes(wanted);
@@ -59,7 +51,7 @@ function ruleMatches(rule: Fields, admission: AdmissionRequest, view: View): boo
 
 /** The API version that the webhook's rules match: the request's, or another one if matchPolicy is Equivalent. */
 function matchedView(state: ApiState, webhook: Fields, admission: AdmissionRequest): View | undefined {
-  const rules = listAt(webhook, "rules").filter(isFields);
+  const rules = listAt(webhook, "rules").filter(isRecord);
   if (rules.some((rule) => ruleMatches(rule, admission, admission.view))) return admission.view;
   if (webhook["matchPolicy"] === "Exact") return undefined;
   const { group, plural } = admission.view.definition;
@@ -91,7 +83,7 @@ function selectorsMatch(state: ApiState, webhook: Fields, admission: AdmissionRe
   const labels = namespaceLabels(state, admission);
   if (labels !== undefined && !selectorMatches(webhook["namespaceSelector"], labels)) return false;
   const selector = webhook["objectSelector"];
-  if (!isFields(selector) || Object.keys(selector).length === 0) return true;
+  if (!isRecord(selector) || Object.keys(selector).length === 0) return true;
   // Match against the subresource's own document: a Scale has no labels.
   const seen = (object: ApiObject | undefined) =>
     object === undefined || admission.subresourceCodec === undefined

@@ -1,5 +1,6 @@
 /** Builds AdmissionReview requests and validates the responses. */
-import { type ApiObject, asText, type Fields, isFields } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, asText, type Fields } from "../../../schema/index.ts";
 import { administrator } from "../operations/administrator.ts";
 import type { AdmissionRequest } from "../operations/admission-steps.ts";
 import { convertedObject } from "../operations/encode.ts";
@@ -81,7 +82,7 @@ function checkPatch(patch: string, type: string, mutating: boolean): void {
 /** Parses the response to the review that was sent with this uid and version. Throws InvalidResponse. */
 export function readReview(review: Fields, uid: string, version: string, mutating: boolean): AdmissionResponse {
   const response = review["response"];
-  if (!isFields(response)) throw new InvalidResponse("webhook response was absent");
+  if (!isRecord(response)) throw new InvalidResponse("webhook response was absent");
   const text = (name: string): string => (typeof response[name] === "string" ? response[name] : "");
   if (version === "v1") {
     if (text("uid") !== uid)
@@ -96,7 +97,7 @@ export function readReview(review: Fields, uid: string, version: string, mutatin
   const warnings = Array.isArray(response["warnings"]) ? response["warnings"].map(asText) : [];
   return {
     allowed: response["allowed"] === true,
-    status: isFields(response["status"]) ? response["status"] : {},
+    status: isRecord(response["status"]) ? response["status"] : {},
     patch: mutating ? patch : "",
     patchType: text("patchType") || "JSONPatch",
     warnings,

@@ -1,5 +1,6 @@
 /** Computes a value's field set, and the fields that differ between two values, for server-side apply. */
-import { deduce, deepEqual, fieldType, isFields, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { deduce, deepEqual, fieldType, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
 import { FieldSetBuilder, fieldElement } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";
@@ -12,7 +13,7 @@ const isAtomic = (node: TypeNode): boolean =>
 const isEmpty = (value: unknown): boolean =>
   value === undefined ||
   value === null ||
-  (Array.isArray(value) ? value.length === 0 : isFields(value) && Object.keys(value).length === 0);
+  (Array.isArray(value) ? value.length === 0 : isRecord(value) && Object.keys(value).length === 0);
 
 function collect(value: unknown, node: TypeNode, path: readonly string[], into: FieldSetBuilder): void {
   const type = deduce(node, value);
@@ -29,7 +30,7 @@ function collect(value: unknown, node: TypeNode, path: readonly string[], into: 
     }
     return;
   }
-  if (!isFields(value)) return;
+  if (!isRecord(value)) return;
   for (const key of Object.keys(value)) {
     const child = fieldType(type, key);
     if (child !== undefined) collect(value[key], child, [...path, fieldElement(key)], into);
@@ -39,7 +40,7 @@ function collect(value: unknown, node: TypeNode, path: readonly string[], into: 
 /** All fields of a value: its leaves, and the items of keyed lists. */
 export function fieldsOf(value: unknown, node: TypeNode): FieldSet {
   const builder = new FieldSetBuilder();
-  if (isFields(value)) {
+  if (isRecord(value)) {
     for (const key of Object.keys(value)) {
       const child = fieldType(node, key);
       if (child !== undefined) collect(value[key], child, [fieldElement(key)], builder);
@@ -84,8 +85,8 @@ class Comparer {
   }
 
   #maps(before: unknown, after: unknown, node: TypeNode, path: readonly string[]): void {
-    const left = isFields(before) ? before : {};
-    const right = isFields(after) ? after : {};
+    const left = isRecord(before) ? before : {};
+    const right = isRecord(after) ? after : {};
     for (const key of new Set([...Object.keys(left), ...Object.keys(right)])) {
       const child = fieldType(node, key);
       if (child !== undefined) this.compare(own(left, key), own(right, key), child, [...path, fieldElement(key)]);

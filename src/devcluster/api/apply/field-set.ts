@@ -2,7 +2,8 @@
  * Sets of field paths, as in managedFields: `{"f:spec":{".":{},"f:ports":{"k:{\"port\":80}":{"f:port":{}}}}}`. A set is
  * a tree. A node is a member if `self` is true; otherwise it is only the parent of members.
  */
-import { canonicalJson, type Fields, isFields } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { canonicalJson, type Fields } from "../../../schema/index.ts";
 
 export interface FieldSet {
   readonly self: boolean;
@@ -97,7 +98,7 @@ export function toFieldsV1(set: FieldSet): Fields {
 }
 
 export function fromFieldsV1(value: unknown, root = true): FieldSet {
-  if (!isFields(value)) return emptySet;
+  if (!isRecord(value)) return emptySet;
   const children = new Map<string, FieldSet>();
   let self = false;
   for (const [element, child] of Object.entries(value)) {

@@ -1,5 +1,6 @@
 /** Identifies the items of lists with x-kubernetes-list-type `set` or `map`. */
-import { type Fields, isFields, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type Fields, type ListNode, own, type TypeNode } from "../../../schema/index.ts";
 import { keyElement, valueElement } from "./field-set.ts";
 
 const builtinKeyDefaults: Readonly<Record<string, unknown>> = { protocol: "TCP" };
@@ -16,7 +17,7 @@ function keyDefault(items: TypeNode, key: string): unknown {
 /** The field-set path element that identifies an item. Undefined if it has none of the keys. */
 export function itemElement(list: ListNode, item: unknown): string | undefined {
   if (list.list === "set") return valueElement(item);
-  if (!isFields(item)) return undefined;
+  if (!isRecord(item)) return undefined;
   const keys: Fields = {};
   let found = false;
   for (const key of list.keys.toSorted()) {

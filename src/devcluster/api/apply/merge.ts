@@ -2,16 +2,8 @@
  * Server-side apply: merges a configuration into the live object, and removes the fields that its manager no longer
  * sets.
  */
-import {
-  deduce,
-  type Fields,
-  fieldType,
-  isFields,
-  type ListNode,
-  own,
-  setOwn,
-  type TypeNode,
-} from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { deduce, type Fields, fieldType, type ListNode, own, setOwn, type TypeNode } from "../../../schema/index.ts";
 import { emptySet, fieldElement } from "./field-set.ts";
 import type { FieldSet } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";
@@ -19,7 +11,7 @@ import { itemElement } from "./list-items.ts";
 /** Merges the applied configuration into the live value. */
 export function mergeConfiguration(live: unknown, config: unknown, node: TypeNode): unknown {
   const type = deduce(node, config);
-  if (isFields(config) && (type.kind === "map" || type.kind === "struct") && !type.atomic && isFields(live)) {
+  if (isRecord(config) && (type.kind === "map" || type.kind === "struct") && !type.atomic && isRecord(live)) {
     const result: Fields = { ...live };
     for (const key of Object.keys(config)) {
       const child = fieldType(type, key);
@@ -81,7 +73,7 @@ export function removeUnownedFields(
   root = true,
 ): unknown {
   const type = deduce(node, value);
-  if (isFields(value)) return removeFields(value, type, last, owned, root);
+  if (isRecord(value)) return removeFields(value, type, last, owned, root);
   if (!Array.isArray(value) || type.kind !== "list" || type.list === "atomic") return value;
   const result: unknown[] = [];
   for (const item of value) {

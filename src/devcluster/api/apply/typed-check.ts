@@ -1,5 +1,6 @@
 /** Type-checks an applied configuration. Unknown fields, wrong types and duplicate list items are errors. */
-import { deduce, fieldType, isFields, type ScalarType, type TypeNode } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { deduce, fieldType, type ScalarType, type TypeNode } from "../../../schema/index.ts";
 import { fieldElement, pathText } from "./field-set.ts";
 import { itemElement } from "./list-items.ts";
 
@@ -26,14 +27,14 @@ function scalarFits(value: unknown, type: ScalarType): boolean {
 
 const described = (value: unknown): string => {
   if (typeof value === "string") return `"${value}"`;
-  return isFields(value) || Array.isArray(value)
+  return isRecord(value) || Array.isArray(value)
     ? `&value.valueUnstructured{Value:${JSON.stringify(value)}}`
     : `&value.valueUnstructured{Value:${String(value)}}`;
 };
 
 const goType = (value: unknown): string => {
   if (Array.isArray(value)) return "[]interface {}";
-  if (isFields(value)) return "map[string]interface {}";
+  if (isRecord(value)) return "map[string]interface {}";
   return typeof value === "boolean" ? "bool" : typeof value;
 };
 
@@ -69,7 +70,7 @@ function check(value: unknown, node: TypeNode, path: readonly string[], errors: 
     }
     return;
   }
-  if (!isFields(value)) {
+  if (!isRecord(value)) {
     errors.push(`${pathText(path)}: expected map, got ${described(value)}`);
     return;
   }

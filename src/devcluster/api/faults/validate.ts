@@ -1,5 +1,6 @@
 /** Validates fault rules received as JSON. A misspelled rule would otherwise do nothing, and its test would pass. */
-import { type Fields, isFields } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import type { Fields } from "../../../schema/index.ts";
 
 const numbers: Readonly<Record<string, readonly string[]>> = {
   status: ["code"],
@@ -18,7 +19,7 @@ const isTexts = (value: unknown): value is string[] =>
   Array.isArray(value) && value.every((item) => typeof item === "string");
 
 function validateFault(fault: unknown): string | undefined {
-  if (!isFields(fault) || typeof fault["type"] !== "string" || !Object.hasOwn(numbers, fault["type"])) {
+  if (!isRecord(fault) || typeof fault["type"] !== "string" || !Object.hasOwn(numbers, fault["type"])) {
     return `fault.type: one of ${Object.keys(numbers).join(", ")}`;
   }
   const { type, ...rest } = fault as Fields & { type: string };
@@ -31,7 +32,7 @@ function validateFault(fault: unknown): string | undefined {
 
 /** Returns the rule's first error, or undefined if it is valid. */
 export function validateFaultRule(rule: unknown): string | undefined {
-  if (!isFields(rule)) return "a rule is an object";
+  if (!isRecord(rule)) return "a rule is an object";
   const { fault, match, count, probability, ...rest } = rule;
   for (const name of Object.keys(rest)) {
     if (!lists.has(name)) return `${name}: a rule has no such field`;

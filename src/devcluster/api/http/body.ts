@@ -1,6 +1,7 @@
 /**
  * Decodes request bodies: JSON (the default without a Content-Type), YAML, and the protobuf that typed clients send.
  */
+import { messageOf } from "../../../common/errors.ts";
 import { parseJson as parseExactJson } from "../../../common/json.ts";
 import { parseYaml as parseManifests } from "../../../manifest/index.ts";
 import { decodeProtobuf, isProtobuf } from "../protobuf/envelope.ts";
@@ -22,7 +23,7 @@ function parseJson(bytes: Buffer): unknown {
   try {
     return parseExactJson(bytes.toString("utf8"));
   } catch (error) {
-    throw badRequest(`couldn't get version/kind; json parse error: ${error instanceof Error ? error.message : ""}`);
+    throw badRequest(`couldn't get version/kind; json parse error: ${messageOf(error)}`);
   }
 }
 

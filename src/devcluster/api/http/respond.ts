@@ -1,5 +1,6 @@
 /** Helpers that write HTTP responses. */
 import { stringify } from "yaml";
+import { messageOf } from "../../../common/errors.ts";
 import { type Fields, StatusError } from "../../../schema/index.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -73,11 +74,7 @@ export function sendError(request: ApiRequest, error: unknown): void {
   const status =
     error instanceof StatusError
       ? error
-      : new StatusError(
-          500,
-          "InternalError",
-          `Internal error occurred: ${error instanceof Error ? error.message : String(error)}`,
-        );
+      : new StatusError(500, "InternalError", `Internal error occurred: ${messageOf(error)}`);
   const extra = { ...status.headers };
   if (status.details?.retryAfterSeconds !== undefined) extra["Retry-After"] = String(status.details.retryAfterSeconds);
   sendJson(request, status.code, status.toStatus() satisfies Fields, "application/json", extra);

@@ -1,5 +1,6 @@
 /** Access reviews and identity reviews. Every client is a cluster administrator, so all access is allowed. */
-import { type Fields, isFields, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type Fields, stringAt } from "../../../schema/index.ts";
 import { administrator } from "../operations/administrator.ts";
 import type { ApiState } from "../operations/context.ts";
 import { readValue } from "./body.ts";
@@ -84,11 +85,11 @@ export async function serveReview(state: ApiState, tokens: Tokens, request: ApiR
   const review = reviewAt(request.path);
   if (review === undefined) return serveTokenRequest(state, tokens, request);
   const body = await readValue(request);
-  const sent = isFields(body) ? body : {};
+  const sent = isRecord(body) ? body : {};
   sendJson(request, 201, {
     kind: review.kind,
     apiVersion: `${review.group}/v1`,
-    metadata: isFields(sent["metadata"]) ? sent["metadata"] : {},
+    metadata: isRecord(sent["metadata"]) ? sent["metadata"] : {},
     ...(sent["spec"] === undefined ? {} : { spec: sent["spec"] }),
     status: review.status(sent["spec"], tokens),
   });

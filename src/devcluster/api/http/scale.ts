@@ -1,5 +1,6 @@
 /** The scale subresource, which exposes an object's replica count as an autoscaling/v1 Scale. */
-import { type ApiObject, at, type Fields, isFields, modified, setOwn } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, at, type Fields, modified, setOwn } from "../../../schema/index.ts";
 import { encodedObject } from "../operations/encode.ts";
 import type { ApiState } from "../operations/context.ts";
 import { runWithAdmission } from "../admission/index.ts";
@@ -19,7 +20,7 @@ function selectorText(object: ApiObject, paths: ScalePaths, view: View): string 
     return typeof text === "string" && text !== "" ? text : undefined;
   }
   const labels = at(object, "spec", "selector", "matchLabels");
-  return isFields(labels)
+  return isRecord(labels)
     ? Object.entries(labels)
         .map(([key, value]) => `${key}=${String(value)}`)
         .join(",")
@@ -43,7 +44,7 @@ function scaleOf(object: ApiObject, paths: ScalePaths, view: View): Fields {
 function withNumber(value: unknown, path: readonly string[], number: number): unknown {
   const [key, ...rest] = path;
   if (key === undefined) return number;
-  const copy: Fields = isFields(value) ? { ...value } : {};
+  const copy: Fields = isRecord(value) ? { ...value } : {};
   setOwn(copy, key, withNumber(copy[key], rest, number));
   return copy;
 }

@@ -2,6 +2,7 @@
  * Issues signed service account tokens (TokenRequest) that a TokenReview can verify. The API itself requires no token.
  */
 import { createHmac, randomBytes, timingSafeEqual } from "node:crypto";
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   asText,
@@ -9,7 +10,6 @@ import {
   fieldInvalid,
   type Fields,
   invalid,
-  isFields,
   listAt,
   notFound,
   secondsTime,
@@ -49,7 +49,7 @@ export class Tokens {
     const wanted = this.#signature(`${head}.${body}`);
     if (given.length !== wanted.length || !timingSafeEqual(given, wanted)) return undefined;
     const claims: unknown = JSON.parse(Buffer.from(body, "base64url").toString("utf8"));
-    if (!isFields(claims) || Number(claims["exp"]) * 1000 < this.#state.now()) return undefined;
+    if (!isRecord(claims) || Number(claims["exp"]) * 1000 < this.#state.now()) return undefined;
     const account = at(claims, "kubernetes.io", "serviceaccount");
     const key = `${stringAt(claims, "kubernetes.io", "namespace")}/${stringAt(account, "name")}`;
     const stored = this.#state.database.store({ group: "", plural: "serviceaccounts" }).get(key);

@@ -1,4 +1,5 @@
 /** Decodes a request body to an object: checks for unknown fields, prunes them and applies defaults. */
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   applyDefaults,
@@ -7,7 +8,6 @@ import {
   decodeObject,
   dropNulls,
   type Fields,
-  isFields,
   objectMetaType,
   prune,
   type StructNode,
@@ -31,7 +31,7 @@ const metadataOnly: StructNode = {
 
 function decodeMetadata(value: unknown, unknown: string[]): Fields {
   const report = { unknown: [] as string[] };
-  const { metadata } = decodeObject({ metadata: isFields(value) ? value : {} }, metadataOnly, report) as {
+  const { metadata } = decodeObject({ metadata: isRecord(value) ? value : {} }, metadataOnly, report) as {
     metadata: Fields;
   };
   unknown.push(...report.unknown);
@@ -53,7 +53,7 @@ function decodeCustom(view: View, body: Fields, unknown: string[]): ApiObject {
  * unknown fields cause an error, a warning or nothing.
  */
 export function decode(view: View, body: unknown, options: WriteOptions, old?: ApiObject): ApiObject {
-  if (!isFields(body)) throw badRequest(`couldn't get version/kind; json parse error: json: cannot unmarshal`);
+  if (!isRecord(body)) throw badRequest(`couldn't get version/kind; json parse error: json: cannot unmarshal`);
   const typed = { ...body, kind: view.definition.kind, apiVersion: view.apiVersion };
   const unknown: string[] = [];
   let object: ApiObject;
@@ -89,7 +89,7 @@ export function reportUnknown(view: View, unknown: readonly string[], options: W
 
 /** Checks that a body's apiVersion, kind, namespace and name match the request's URL. */
 export function checkIdentity(view: View, body: unknown, namespace: string, name: string | undefined): void {
-  if (!isFields(body)) return;
+  if (!isRecord(body)) return;
   const { apiVersion, kind } = body;
   if (typeof apiVersion === "string" && apiVersion !== "" && apiVersion !== view.apiVersion) {
     if (view.definition.builtIn) {
@@ -114,7 +114,7 @@ export function checkIdentity(view: View, body: unknown, namespace: string, name
       `the object provided is unrecognized (must be of type ${view.definition.kind}): Object 'Kind' is missing in '${text}' (${text})`,
     );
   }
-  const metadata = isFields(body["metadata"]) ? body["metadata"] : {};
+  const metadata = isRecord(body["metadata"]) ? body["metadata"] : {};
   const inBody = metadata["namespace"];
   if (view.definition.namespaced && typeof inBody === "string" && inBody !== "" && inBody !== namespace) {
     throw badRequest("the namespace of the provided object does not match the namespace sent on the request");

@@ -1,10 +1,10 @@
 /** Deletion: preconditions, finalizers, propagation. */
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   fieldNotSupported,
   type Fields,
   forbidden,
-  isFields,
   notFound,
   optionsInvalid,
   secondsTime,
@@ -46,8 +46,8 @@ export function deleteOptions(
   query: URLSearchParams,
   more: Pick<DeleteOptions, "collection" | "warn" | "propagationPolicy">,
 ): DeleteOptions {
-  const given = isFields(body) ? body : {};
-  const preconditions = isFields(given["preconditions"]) ? given["preconditions"] : {};
+  const given = isRecord(body) ? body : {};
+  const preconditions = isRecord(given["preconditions"]) ? given["preconditions"] : {};
   const policy = given["propagationPolicy"] ?? query.get("propagationPolicy") ?? more.propagationPolicy;
   if (policy !== "Background" && policy !== "Foreground" && policy !== "Orphan") {
     throw optionsInvalid(
@@ -169,7 +169,7 @@ function markDeleted(
   if (finalizers.length > 0) metadata.finalizers = [...finalizers];
   if (view.definition.generation) metadata.generation = (metadata.generation ?? 0) + 1;
   const object: ApiObject = { ...old, metadata };
-  if (isNamespace) object["status"] = { ...(isFields(old["status"]) ? old["status"] : {}), phase: "Terminating" };
+  if (isNamespace) object["status"] = { ...(isRecord(old["status"]) ? old["status"] : {}), phase: "Terminating" };
   return object;
 }
 

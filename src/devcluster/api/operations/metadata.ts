@@ -1,11 +1,11 @@
 /** Sets the server-managed metadata fields, and validates the client's. */
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   type FieldError,
   fieldForbidden,
   fieldInvalid,
   fieldRequired,
-  isFields,
   validateLabel,
   validateLabelValue,
   type Metadata,
@@ -162,7 +162,7 @@ function nameErrors(view: View, object: ApiObject): FieldError[] {
 }
 
 export function metadataErrors(view: View, object: ApiObject, old: ApiObject | undefined): FieldError[] {
-  if (!isFields(object.metadata)) return [fieldRequired("metadata")];
+  if (!isRecord(object.metadata)) return [fieldRequired("metadata")];
   return [
     ...(old === undefined ? nameErrors(view, object) : []),
     ...labelErrors(object.metadata),

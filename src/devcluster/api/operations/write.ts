@@ -2,6 +2,7 @@
  * Create, update and patch. Each decodes, applies defaults, tracks field ownership, runs admission, validates and
  * stores.
  */
+import { isRecord } from "../../../common/json.ts";
 import type { AdmissionSteps, AdmissionRequest } from "./admission-steps.ts";
 import { applyOnto, ownUpdate } from "./ownership.ts";
 import type { ApiState, WriteOptions } from "./context.ts";
@@ -24,7 +25,6 @@ import {
   type Fields,
   internalError,
   invalid,
-  isFields,
   type ManagedFieldsEntry,
   modified,
   notFound,
@@ -234,8 +234,8 @@ export function* apply(
   config: unknown,
   options: WriteOptions,
 ): AdmissionSteps<Written> {
-  if (!isFields(config)) throw badRequest("error decoding YAML: expected an object");
-  const metadata = isFields(config["metadata"]) ? config["metadata"] : {};
+  if (!isRecord(config)) throw badRequest("error decoding YAML: expected an object");
+  const metadata = isRecord(config["metadata"]) ? config["metadata"] : {};
   if (metadata["managedFields"] !== undefined) throw badRequest("metadata.managedFields must be nil");
   if (typeof config["apiVersion"] !== "string" || typeof config["kind"] !== "string") {
     throw badRequest(

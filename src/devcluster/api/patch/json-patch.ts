@@ -1,5 +1,6 @@
 /** JSON patch (RFC 6902). */
-import { badRequest, deepCopy, deepEqual, isFields, setOwn, StatusError } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { badRequest, deepCopy, deepEqual, type Fields, setOwn, StatusError } from "../../../schema/index.ts";
 
 /** The error for a failed `test` or a missing path. The detail is in `cause`, not in the message for clients. */
 const rejected = (why?: string): StatusError =>
@@ -26,7 +27,7 @@ function index(list: readonly unknown[], token: string, insert: boolean): number
 
 function child(container: unknown, token: string): unknown {
   if (Array.isArray(container)) return container[index(container, token, false)];
-  if (isFields(container) && Object.hasOwn(container, token)) return container[token];
+  if (isRecord(container) && Object.hasOwn(container, token)) return container[token];
   throw rejected();
 }
 
@@ -54,7 +55,7 @@ function add(root: Root, path: readonly string[], value: unknown): void {
   }
   const parent = parentOf(root, path);
   if (Array.isArray(parent)) parent.splice(index(parent, last, true), 0, value);
-  else if (isFields(parent)) setOwn(parent, last, value);
+  else if (isRecord(parent)) setOwn(parent, last, value);
   else throw rejected();
 }
 
@@ -63,7 +64,7 @@ function remove(root: Root, path: readonly string[]): void {
   if (last === undefined) throw rejected();
   const parent = parentOf(root, path);
   if (Array.isArray(parent)) parent.splice(index(parent, last, false), 1);
-  else if (isFields(parent) && Object.hasOwn(parent, last)) delete parent[last];
+  else if (isRecord(parent) && Object.hasOwn(parent, last)) delete (parent as Fields)[last];
   else throw rejected();
 }
 
@@ -72,7 +73,7 @@ export function jsonPatch(target: unknown, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw badRequest("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
   const root: Root = { value: deepCopy(target) };
   for (const operation of patch) {
-    if (!isFields(operation) || typeof operation["path"] !== "string") throw rejected();
+    if (!isRecord(operation) || typeof operation["path"] !== "string") throw rejected();
     const path = tokens(operation["path"]);
     const from = typeof operation["from"] === "string" ? tokens(operation["from"]) : [];
     const value = deepCopy(operation["value"]);

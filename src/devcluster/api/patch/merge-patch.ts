@@ -1,10 +1,11 @@
 /** JSON merge patch (RFC 7386). */
-import { type Fields, isFields, own, setOwn } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type Fields, own, setOwn } from "../../../schema/index.ts";
 
 /** Returns the patched value without modifying `target`. */
 export function mergePatch(target: unknown, patch: unknown): unknown {
-  if (!isFields(patch)) return patch;
-  const result: Fields = isFields(target) ? { ...target } : {};
+  if (!isRecord(patch)) return patch;
+  const result: Fields = isRecord(target) ? { ...target } : {};
   for (const key of Object.keys(patch)) {
     const value = patch[key];
     if (value === null) delete result[key];

@@ -2,12 +2,12 @@
  * Strategic merge patch: a merge patch that merges lists of built-in kinds by key, and supports directives such as
  * `$patch`.
  */
+import { isRecord } from "../../../common/json.ts";
 import {
   deduce,
   deepEqual,
   type Fields,
   fieldType,
-  isFields,
   type ListNode,
   own,
   setOwn,
@@ -20,10 +20,10 @@ const ORDER = "$setElementOrder/";
 
 /** Formats a map's entries as Go does: `a:1 b:x`. */
 const goMap = (value: unknown): string =>
-  isFields(value)
+  isRecord(value)
     ? Object.keys(value)
         .toSorted()
-        .map((key) => `${key}:${isFields(value[key]) ? `map[${goMap(value[key])}]` : String(value[key])}`)
+        .map((key) => `${key}:${isRecord(value[key]) ? `map[${goMap(value[key])}]` : String(value[key])}`)
         .join(" ")
     : "";
 
@@ -32,11 +32,11 @@ const missingKey = (key: string, item: unknown): StatusError =>
 
 /** Returns the patched value without modifying `target`. */
 export function strategicMerge(target: unknown, patch: unknown, node: TypeNode): unknown {
-  if (!isFields(patch)) return patch;
+  if (!isRecord(patch)) return patch;
   const directive = patch["$patch"];
   if (directive === "replace") return without(patch, "$patch");
   if (directive === "delete") return {};
-  return mergeMaps(isFields(target) ? target : {}, patch, deduce(node, patch));
+  return mergeMaps(isRecord(target) ? target : {}, patch, deduce(node, patch));
 }
 
 function without(value: Fields, key: string): Fields {
@@ -90,7 +90,7 @@ function mergeField(result: Fields, key: string, value: unknown, node: TypeNode)
   if (Array.isArray(value) && type.kind === "list" && type.mergeKey !== undefined) {
     const live = own(result, key);
     setOwn(result, key, mergeLists(Array.isArray(live) ? live : [], value, type, type.mergeKey));
-  } else if (isFields(value)) setOwn(result, key, strategicMerge(own(result, key), value, type));
+  } else if (isRecord(value)) setOwn(result, key, strategicMerge(own(result, key), value, type));
   else setOwn(result, key, value);
 }
 
@@ -100,15 +100,15 @@ function mergeLists(live: readonly unknown[], patch: readonly unknown[], node: L
     for (const item of patch) if (!result.some((known) => deepEqual(known, item))) result.push(item);
     return result;
   }
-  if (patch.some((item) => isFields(item) && item["$patch"] === "replace" && Object.keys(item).length === 1)) {
-    return patch.filter((item) => !isFields(item) || item["$patch"] !== "replace");
+  if (patch.some((item) => isRecord(item) && item["$patch"] === "replace" && Object.keys(item).length === 1)) {
+    return patch.filter((item) => !isRecord(item) || item["$patch"] !== "replace");
   }
   let result = [...live];
   for (const item of patch) {
-    if (!isFields(item)) continue;
+    if (!isRecord(item)) continue;
     const id = own(item, mergeKey);
     if (id === undefined) throw missingKey(mergeKey, item);
-    const same = (known: unknown): boolean => isFields(known) && deepEqual(own(known, mergeKey), id);
+    const same = (known: unknown): boolean => isRecord(known) && deepEqual(own(known, mergeKey), id);
     if (item["$patch"] === "delete") {
       result = result.filter((known) => !same(known));
       continue;
@@ -129,7 +129,7 @@ function inOrder(
   live: readonly unknown[],
 ): unknown[] {
   const key = node.mergeKey ?? "";
-  const idOf = (item: unknown): string => JSON.stringify(key === "" || !isFields(item) ? item : own(item, key));
+  const idOf = (item: unknown): string => JSON.stringify(key === "" || !isRecord(item) ? item : own(item, key));
   const wanted = new Map(order.map((item, i) => [idOf(item), i]));
   const named = list.filter((item) => wanted.has(idOf(item)));
   named.sort((a, b) => (wanted.get(idOf(a)) ?? 0) - (wanted.get(idOf(b)) ?? 0));

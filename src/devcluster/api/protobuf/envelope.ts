@@ -1,4 +1,5 @@
 /** The envelope of Kubernetes' protobuf bodies: `k8s\0`, then Unknown{1 TypeMeta{1 apiVersion, 2 kind}, 2 raw}. */
+import { messageOf } from "../../../common/errors.ts";
 import { badRequest, builtinType, type Fields, StatusError, type StructNode } from "../../../schema/index.ts";
 import { readMessage } from "./message.ts";
 import { bytesField, readFields } from "./wire.ts";
@@ -34,6 +35,6 @@ export function decodeProtobuf(bytes: Buffer): Fields {
     return { apiVersion, kind, ...readMessage(bytesField(unknown, 2) ?? Buffer.alloc(0), type) };
   } catch (error) {
     if (error instanceof StatusError) throw error;
-    throw badRequest(`unable to decode protobuf: ${error instanceof Error ? error.message : String(error)}`);
+    throw badRequest(`unable to decode protobuf: ${messageOf(error)}`);
   }
 }

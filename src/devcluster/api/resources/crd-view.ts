@@ -1,11 +1,11 @@
 /** Builds the served API versions (views) of a CustomResourceDefinition. */
+import { isRecord } from "../../../common/json.ts";
 import {
   type ApiObject,
   asText,
   customResourceType,
   type DefinitionVersion,
   type Fields,
-  isFields,
   type PrinterColumn,
   specOf,
 } from "../../../schema/index.ts";
@@ -54,7 +54,7 @@ function columnsOf(version: DefinitionVersion): readonly Column[] {
 /** Adds apiVersion, kind and metadata to the schema, for `kubectl explain`. */
 function openApiOf(version: DefinitionVersion): Fields {
   const schema = (version.schema?.openAPIV3Schema ?? {}) as Fields;
-  const properties = isFields(schema["properties"]) ? schema["properties"] : {};
+  const properties = isRecord(schema["properties"]) ? schema["properties"] : {};
   return {
     ...schema,
     type: "object",

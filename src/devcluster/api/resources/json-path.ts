@@ -1,6 +1,7 @@
 /** The JSONPath of CRDs: fields, indexes, `[*]`, and filters `[?(@.type=="Ready")]`. */
+import { isRecord } from "../../../common/json.ts";
 import { type Dialect, parseSegments, type PathSegment } from "../../../common/json-path.ts";
-import { isFields, own } from "../../../schema/index.ts";
+import { own } from "../../../schema/index.ts";
 
 interface Filter {
   readonly type: "filter";
@@ -30,8 +31,8 @@ function parseFilter(expression: string): Filter {
 }
 
 function select(value: unknown, segment: PathSegment | Filter): readonly unknown[] {
-  if (segment.type === "key") return isFields(value) ? [own(value, segment.key)] : [];
-  if (!Array.isArray(value)) return segment.type === "all" && isFields(value) ? Object.values(value) : [];
+  if (segment.type === "key") return isRecord(value) ? [own(value, segment.key)] : [];
+  if (!Array.isArray(value)) return segment.type === "all" && isRecord(value) ? Object.values(value) : [];
   if (segment.type === "index") return [value.at(segment.index)];
   return segment.type === "all" ? value : value.filter((item) => segment.matches(item));
 }

@@ -1,5 +1,6 @@
 /** The columns of the built-in kinds. */
-import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, at, listAt, stringAt } from "../../../schema/index.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
 import { installedColumns } from "./installed-columns.ts";
@@ -15,7 +16,7 @@ import { deploymentColumns, eventColumns, nodeColumns, podColumns, replicaSetCol
 const count = (object: ApiObject, ...fields: readonly string[]): number =>
   fields.reduce((sum, field) => {
     const value = at(object, field);
-    return sum + (isFields(value) ? Object.keys(value).length : 0);
+    return sum + (isRecord(value) ? Object.keys(value).length : 0);
   }, 0);
 
 function versionsText(object: ApiObject): string {

@@ -1,5 +1,6 @@
 /** Table columns of the kinds that Helm charts install, such as roles, disruption budgets and jobs. */
-import { type ApiObject, asText, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, asText, at, listAt, stringAt } from "../../../schema/index.ts";
 import { age, shortDuration } from "../resources/ages.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
@@ -91,7 +92,7 @@ function metricsText(object: ApiObject): string {
 
 function quotaText(object: ApiObject, limits: boolean): string {
   const hard = at(object, "status", "hard");
-  return Object.keys(isFields(hard) ? hard : {})
+  return Object.keys(isRecord(hard) ? hard : {})
     .toSorted()
     .filter((name) => name.startsWith("limits.") === limits)
     .map(

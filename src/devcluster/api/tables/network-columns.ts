@@ -1,5 +1,6 @@
 /** Columns of services, endpoints and ingresses. */
-import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, at, listAt, stringAt } from "../../../schema/index.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
 import { labelsText } from "./selector-text.ts";
@@ -110,7 +111,7 @@ const DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class";
 
 function classParameters(object: ApiObject): string {
   const parameters = at(object, "spec", "parameters");
-  if (!isFields(parameters)) return "<none>";
+  if (!isRecord(parameters)) return "<none>";
   const group = stringAt(parameters, "apiGroup");
   const kind = stringAt(parameters, "kind");
   return `${kind}${group === "" ? "" : `.${group}`}/${stringAt(parameters, "name")}`;

@@ -1,5 +1,6 @@
 /** Computes the Ready, Status and Restarts columns of `kubectl get pods`. */
-import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, at, listAt, stringAt } from "../../../schema/index.ts";
 import { age } from "../resources/ages.ts";
 
 export interface PodStatus {
@@ -22,7 +23,7 @@ const isRestartable = (object: ApiObject, name: string): boolean =>
 
 function terminatedText(status: unknown, prefix: string): string | undefined {
   const terminated = at(status, "state", "terminated");
-  if (!isFields(terminated)) return undefined;
+  if (!isRecord(terminated)) return undefined;
   const reason = stringAt(terminated, "reason");
   if (reason !== "") return `${prefix}${reason}`;
   const signal = number(terminated, "signal");
@@ -35,7 +36,7 @@ function initText(object: ApiObject): string | undefined {
   for (const [i, status] of listAt(object, "status", "initContainerStatuses").entries()) {
     if (isRestartable(object, stringAt(status, "name")) && at(status, "started") === true) continue;
     const terminated = at(status, "state", "terminated");
-    if (isFields(terminated)) {
+    if (isRecord(terminated)) {
       if (number(terminated, "exitCode") === 0) continue;
       return terminatedText(status, "Init:");
     }

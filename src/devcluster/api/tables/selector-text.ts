@@ -1,10 +1,11 @@
 /** Formats labels and label selectors for tables. */
-import { asText, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { asText, listAt, stringAt } from "../../../schema/index.ts";
 
 const orNone = (text: string): string => (text === "" ? "<none>" : text);
 
 const pairs = (value: unknown): readonly string[] =>
-  isFields(value)
+  isRecord(value)
     ? Object.keys(value)
         .toSorted()
         .map((key) => `${key}=${String(value[key])}`)
@@ -30,7 +31,7 @@ function requirementText(requirement: unknown): string {
 
 /** A LabelSelector: `a=b,c in (d,e),!f`, or `<none>`. */
 export const selectorText = (selector: unknown): string =>
-  isFields(selector)
+  isRecord(selector)
     ? orNone(
         [...pairs(selector["matchLabels"]), ...listAt(selector, "matchExpressions").map(requirementText)]
           .toSorted()

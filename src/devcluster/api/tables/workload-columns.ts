@@ -1,5 +1,6 @@
 /** Columns of pods, deployments, replica sets and nodes. */
-import { type ApiObject, at, isFields, listAt, stringAt } from "../../../schema/index.ts";
+import { isRecord } from "../../../common/json.ts";
+import { type ApiObject, at, listAt, stringAt } from "../../../schema/index.ts";
 import { age } from "../resources/ages.ts";
 import type { Column } from "../resources/definition.ts";
 import { ageColumn, column, nameColumn, wide } from "./columns.ts";
@@ -135,7 +136,7 @@ function eventSource(object: ApiObject): string {
 
 function eventCount(object: ApiObject): number {
   const series = at(object, "series");
-  if (isFields(series)) return number(series, "count");
+  if (isRecord(series)) return number(series, "count");
   return Math.max(1, number(object, "count"));
 }
 
