@@ -11,12 +11,11 @@ type StoreEvent = { readonly type: "COMMAND.FAILED" } | { readonly type: "CONNEC
 interface StoreContext {
   /** Failures since the store was last ready. */
   readonly failures: number;
+  readonly backoffMs: (attempt: number) => number;
 }
 
-const MAX_DOUBLINGS = 4;
-
 export const rateLimitStoreMachine = setup({
-  types: { context: {} as StoreContext, events: {} as StoreEvent },
+  types: { context: {} as StoreContext, events: {} as StoreEvent, input: {} as Pick<StoreContext, "backoffMs"> },
   actors: {
     /** Opens a connection to the primary, through Sentinel if there is one. */
     connect: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
@@ -24,7 +23,7 @@ export const rateLimitStoreMachine = setup({
     probe: fromPromise<void>(() => Promise.reject(new Error("this actor is provided by the wiring"))),
   },
   actions: {
-    countFailure: assign({ failures: ({ context }) => Math.min(context.failures + 1, MAX_DOUBLINGS) }),
+    countFailure: assign({ failures: ({ context }) => context.failures + 1 }),
     resetFailures: assign({ failures: 0 }),
     disconnect: () => {},
     reportReady: () => {},
@@ -33,12 +32,12 @@ export const rateLimitStoreMachine = setup({
   delays: {
     connectTimeout: 5_000,
     probeTimeout: 1_000,
-    backoff: ({ context }) => 125 * 2 ** context.failures,
+    backoff: ({ context }) => context.backoffMs(context.failures),
   },
 }).createMachine({
   id: "rateLimitStore",
   description: "Keeps one connection to the store, and bypasses the store while it fails.",
-  context: { failures: 0 },
+  context: ({ input }) => ({ ...input, failures: 0 }),
   initial: "connecting",
   states: {
     connecting: {

@@ -55,9 +55,3 @@ export interface ControllerPorts {
 
 /** API version of the configuration's own kinds. */
 export const API_VERSION = "haproxy-haptic.org/v1alpha1";
-
-/** Exponential backoff in ms: a random 50% to 100% of `baseMs` × 2^(attempt − 1), which is capped at `capMs`. */
-export const jitteredBackoff =
-  (random: () => number, baseMs: number, capMs: number) =>
-  (attempt: number): number =>
-    Math.round(Math.min(capMs, baseMs * 2 ** Math.min(attempt - 1, 20)) * (0.5 + random() / 2));

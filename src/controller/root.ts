@@ -1,6 +1,7 @@
 /** Provides the root state machine with the components of the control loop and those of the features. */
 import type { AnyActorLogic, AnyActorRef } from "xstate";
 import { createActor, fromPromise } from "xstate";
+import { jitteredBackoff } from "../common/backoff.ts";
 import { configLoaderMachine } from "../../machines/controller/configLoader.ts";
 import { controllerMachine, controllerReads } from "../../machines/controller/controller.ts";
 import { deployerMachine, deployerReads } from "../../machines/controller/leader/deployer.ts";
@@ -15,7 +16,6 @@ import { wireDiscovery } from "./agents/discovery.ts";
 import { wireLeaderElection } from "./leader/election.ts";
 import { UnclosedQuotes } from "./gate/unclosed-quotes.ts";
 import { wirePodApply } from "./deploy/pod-apply.ts";
-import { jitteredBackoff } from "./ports.ts";
 import { wireWarmer } from "./reconcile/warmer.ts";
 import { supervise } from "./runtime/feature.ts";
 import type { Component, Lifetime } from "./runtime/feature.ts";

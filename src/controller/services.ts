@@ -1,4 +1,5 @@
 /** State that lives as long as the process and is shared by the controller's components. */
+import { jitteredBackoff } from "../common/backoff.ts";
 import type { PodRef } from "../../machines/controller/events.ts";
 import { capabilitiesOf, lowestVersion } from "../haproxy/index.ts";
 import { FaultRegistry } from "../observe/index.ts";
@@ -18,7 +19,7 @@ import { ControllerObserver } from "./telemetry/observer.ts";
 import { PlanCache } from "./reconcile/plan-cache.ts";
 import { PodSessions } from "./deploy/pod-sessions.ts";
 import type { ApplyRecord } from "./deploy/pod-sessions.ts";
-import { API_VERSION, jitteredBackoff } from "./ports.ts";
+import { API_VERSION } from "./ports.ts";
 import type { ControllerPorts, Log } from "./ports.ts";
 import { createPublisher } from "./status/publication.ts";
 import { FaultReporter } from "./status/fault-reporter.ts";

@@ -1,4 +1,6 @@
 /** HTTP content for commands that render once: the render waits for each download. */
+import { mapConcurrently } from "../common/concurrency.ts";
+import { messageOf } from "../common/errors.ts";
 import { type ExternalSource, type HttpBody, type HttpRequest, redactUrl } from "../render/index.ts";
 import type { AllowList } from "./allow-list.ts";
 import { download, StatusError } from "./download.ts";
@@ -17,7 +19,7 @@ export function directSources(
       try {
         return (await download(request, { allowList: allowList!, signal })).body;
       } catch (error) {
-        cause = (error as Error).message;
+        cause = messageOf(error);
         if (error instanceof StatusError && error.retryAfterMs > 0) break;
       }
     }
@@ -28,11 +30,10 @@ export function directSources(
     peek: (_, request) => bodies.get((request as HttpRequest).source),
     async load(reads, signal) {
       const requests = reads.map(({ request }) => request as HttpRequest);
-      const queue = new Map(requests.map((request) => [request.source, request])).values();
-      const work = async (): Promise<void> => {
-        for (const request of queue) bodies.set(request.source, await fetchBody(request, signal));
-      };
-      await Promise.all(Array.from({ length: CONCURRENCY }, work));
+      const distinct = [...new Map(requests.map((request) => [request.source, request])).values()];
+      await mapConcurrently(distinct, CONCURRENCY, async (each) =>
+        bodies.set(each.source, await fetchBody(each, signal)),
+      );
       return requests.map(({ source }) => bodies.get(source));
     },
   };

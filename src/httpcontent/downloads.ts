@@ -2,6 +2,8 @@
  * The latest response of each source, and when to ask again. Shared by all configurations of a process. A source is a
  * URL that templates fetch, together with its credentials.
  */
+import { exponentialBackoff } from "../common/backoff.ts";
+import { messageOf } from "../common/errors.ts";
 import type { HttpRequest } from "../render/index.ts";
 import { type Download, StatusError } from "./download.ts";
 
@@ -45,8 +47,8 @@ const intervalOf = ({ intervalMs }: HttpRequest): number =>
  */
 function delayOf({ failures, repeats, retryAfterMs }: Source, request: HttpRequest, isServed: boolean): number {
   if (failures === 0 && isServed) return intervalOf(request);
-  const backoff = failures > 0 ? 1_000 * 2 ** (failures - 1) : 5_000 * 2 ** repeats;
-  return Math.max(retryAfterMs, Math.min(intervalOf(request), backoff, MAX_BACKOFF_MS));
+  const [baseMs, doublings] = failures > 0 ? [1_000, failures - 1] : [5_000, repeats];
+  return Math.max(retryAfterMs, exponentialBackoff(baseMs, Math.min(intervalOf(request), MAX_BACKOFF_MS), doublings));
 }
 
 export class Downloads {
@@ -123,7 +125,7 @@ export class Downloads {
       source.failures += 1;
       source.retryAfterMs = error instanceof StatusError ? error.retryAfterMs : 0;
       if (source.failures > request.retries || source.retryAfterMs > MAX_SILENT_WAIT_MS)
-        source.error = (error as Error).message;
+        source.error = messageOf(error);
     }
     source.attempts += 1;
     source.finishedAt = this.#deps.now();

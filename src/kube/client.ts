@@ -1,12 +1,11 @@
 /** The Kubernetes API client. Objects are untyped JSON, so that no field of any resource is lost. */
 import type { Observable } from "rxjs";
 import type { KubeObject } from "../stores/types.ts";
-import type { BackoffOptions } from "./backoff.ts";
 import { systemClock, type Clock } from "./clock.ts";
 import type { KubeConnection } from "./connection/connection.ts";
 import { discover, discoverGroupVersion } from "./discovery.ts";
 import { readPages } from "./list.ts";
-import { listWatch } from "./list-watch.ts";
+import { listWatch, type WatchBackoff } from "./list-watch.ts";
 import { watchNamespaces } from "./namespaced-watch.ts";
 import { OpenApiReader } from "./openapi.ts";
 import { objectName, resourcePath } from "./http/resource-path.ts";
@@ -31,7 +30,7 @@ export interface KubeClientDeps {
   readonly userAgent?: string;
   readonly requestTimeoutMs?: number;
   readonly recheckMs?: number;
-  readonly backoff?: Omit<BackoffOptions, "random">;
+  readonly backoff?: WatchBackoff;
   /** The environment that proxy variables are read from. By default, none are read. */
   readonly env?: NodeJS.ProcessEnv;
 }

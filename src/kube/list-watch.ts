@@ -4,11 +4,11 @@
  * if versions go backwards, which indicates a different or restored server.
  */
 import { Observable, type Subscriber } from "rxjs";
+import { jitteredBackoff } from "../common/backoff.ts";
 import { KubeError } from "../common/errors.ts";
 import { parseJson } from "../common/json.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { unreachable, watchError } from "./http/errors.ts";
-import { Backoff, WATCH_BACKOFF, type BackoffOptions } from "./backoff.ts";
 import { type Clock, sleep } from "./clock.ts";
 import { LineSplitter } from "./http/json-lines.ts";
 import { readPages } from "./list.ts";
@@ -16,16 +16,20 @@ import { objectName, resourcePath } from "./http/resource-path.ts";
 import type { KubeTransport } from "./http/transport.ts";
 import type { ResourceTarget, WatchOptions, WatchSignal } from "./types.ts";
 
+/** An attempt that lasts `livedMs` resets the backoff. A response does not, as the server may fail right after. */
+export type WatchBackoff = Readonly<Record<"baseMs" | "capMs" | "livedMs", number>>;
+
 export interface ListWatchDeps {
   readonly transport: KubeTransport;
   readonly clock: Clock;
   /** 0 ≤ value < 1 */
   readonly random: () => number;
-  readonly backoff?: Omit<BackoffOptions, "random">;
+  readonly backoff?: WatchBackoff;
   /** Called once per request, for the counters. */
   readonly counted?: (verb: "list" | "watch") => void;
 }
 
+const DEFAULT_BACKOFF: WatchBackoff = { baseMs: 200, capMs: 30_000, livedMs: 10_000 };
 const METADATA_ONLY = "application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io,application/json";
 const DEFAULT_IDLE_LIMIT_MS = 90_000;
 /** How long events are emitted before yielding to the event loop. */
@@ -70,7 +74,6 @@ class ListWatchSession {
   #options: WatchOptions;
   readonly #subscriber: Subscriber<WatchSignal>;
   readonly #abort = new AbortController();
-  readonly #backoff: Backoff;
   readonly #idleLimitMs: number;
   /** The resourceVersion to resume from; undefined if a list is needed. */
   #version: string | undefined;
@@ -81,13 +84,13 @@ class ListWatchSession {
   #faulted = false;
   /** True if the last attempt ended in a relist. */
   #relisted = false;
+  #retries = 0;
 
   constructor(deps: ListWatchDeps, target: ResourceTarget, options: WatchOptions, subscriber: Subscriber<WatchSignal>) {
     this.#deps = deps;
     this.#target = target;
     this.#options = options;
     this.#subscriber = subscriber;
-    this.#backoff = new Backoff({ ...(deps.backoff ?? WATCH_BACKOFF), random: deps.random });
     this.#idleLimitMs = options.idleLimitMs ?? DEFAULT_IDLE_LIMIT_MS;
   }
 
@@ -126,6 +129,10 @@ class ListWatchSession {
 
   /** Emits a FAULT if the attempt failed, and waits before the next attempt. */
   async #pause(failure: unknown, livedMs: number): Promise<void> {
+    const { baseMs, capMs, livedMs: stableMs } = this.#deps.backoff ?? DEFAULT_BACKOFF;
+    const backoffMs = jitteredBackoff(this.#deps.random, baseMs, capMs);
+    const wasStable = livedMs >= stableMs;
+    if (wasStable) this.#retries = 0;
     const expired = failure instanceof KubeError && failure.status === 410;
     if (expired || failure instanceof Relist) {
       this.#version = undefined;
@@ -133,17 +140,13 @@ class ListWatchSession {
       // The first relist is immediate. Repeated ones back off, to avoid a busy loop.
       const again = this.#relisted;
       this.#relisted = true;
-      if (this.#backoff.lived(livedMs)) this.#backoff.reset();
-      else if (again) await this.#sleep(this.#backoff.next(livedMs));
+      if (again && !wasStable) await this.#sleep(backoffMs(++this.#retries));
       return;
     }
     this.#relisted = false;
     // It is normal for a long-running watch to end or break. Reconnect at once, because events are delayed until then.
     // The next attempt reports any real fault.
-    if ((failure === undefined || isBroken(failure)) && this.#backoff.lived(livedMs)) {
-      this.#backoff.reset();
-      return;
-    }
+    if ((failure === undefined || isBroken(failure)) && wasStable) return;
     const what = objectName(this.#target);
     const error =
       failure instanceof Error
@@ -152,7 +155,7 @@ class ListWatchSession {
             "HAPTIC_E_KUBE_UNAVAILABLE",
             `watch ${what}: the server closed the watch after ${Math.round(livedMs)} ms`,
           );
-    const retryInMs = Math.max(this.#backoff.next(livedMs), (error as Partial<KubeError>).retryAfterMs ?? 0);
+    const retryInMs = Math.max(backoffMs(++this.#retries), (error as Partial<KubeError>).retryAfterMs ?? 0);
     this.#faulted = true;
     this.#emit({ type: "FAULT", error, retryInMs });
     await this.#sleep(retryInMs);

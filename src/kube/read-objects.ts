@@ -1,4 +1,5 @@
 /** Reads objects by name. */
+import { mapConcurrently } from "../common/concurrency.ts";
 import { KubeError } from "../common/errors.ts";
 import { objectId } from "../stores/index.ts";
 import type { KubeObject } from "../stores/types.ts";
@@ -43,20 +44,7 @@ export async function readObjects(
     const found = new Map(items.map((object) => [objectId(object), object]));
     return wanted.map((object) => found.get(objectId(object)));
   }
-  const objects: (KubeObject | undefined)[] = [];
-  const pending = wanted.entries();
-  const work = async (): Promise<void> => {
-    for (const [
-      index,
-      {
-        metadata: { name, namespace },
-      },
-    ] of pending) {
-      objects[index] = await ignoreNotFound(
-        kube.get({ ...target, ...(namespace !== undefined && { namespace }) }, name, signal),
-      );
-    }
-  };
-  await Promise.all(Array.from({ length: CONCURRENCY }, work));
-  return objects;
+  return mapConcurrently(wanted, CONCURRENCY, ({ metadata: { name, namespace } }) =>
+    ignoreNotFound(kube.get({ ...target, ...(namespace !== undefined && { namespace }) }, name, signal)),
+  );
 }

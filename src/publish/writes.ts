@@ -1,4 +1,5 @@
 /** Reads and writes the published objects. Every update of the HAProxyCfg is conditional on its resourceVersion. */
+import { mapConcurrently } from "../common/concurrency.ts";
 import type { HAProxyCfg, HAProxyCfgStatus } from "../config/index.ts";
 import { KubeError, PublishError } from "../common/errors.ts";
 import type { KubeClient, ResourceTarget } from "../kube/types.ts";
@@ -52,7 +53,7 @@ export interface Owner {
 }
 
 /** Maximum number of concurrent API requests during a publication. */
-const ABREAST = 2;
+const CONCURRENCY = 2;
 
 const isStatus = (error: unknown, status: number): boolean => error instanceof KubeError && error.status === status;
 const keyOf = (resource: string, name: string): string => `${resource}/${name}`;
@@ -119,7 +120,7 @@ export class PublishedObjects {
       }
     }
     const unread = [...files].filter(([, { kind, reported }]) => kind !== "Secret" && reported === undefined);
-    await abreast(unread, async ([key, held]) => {
+    await mapConcurrently(unread, CONCURRENCY, async ([key, held]) => {
       signal.throwIfAborted();
       const object = await this.#client.get(held.target, held.name, signal).catch((error: unknown) => {
         if (isStatus(error, 404)) return undefined;
@@ -195,7 +196,7 @@ export class PublishedObjects {
     lacking: ReadonlyMap<string, FileStatus>,
     signal: AbortSignal,
   ): Promise<number> {
-    await abreast([...lacking], async ([key, status]) => {
+    await mapConcurrently([...lacking], CONCURRENCY, async ([key, status]) => {
       signal.throwIfAborted();
       const held = found.files.get(key);
       if (held?.reported === undefined) return;
@@ -214,7 +215,7 @@ export class PublishedObjects {
     const missing = set.files.filter(
       ({ carrier, name }) => found.files.get(keyOf(carrier.resource, name))?.intact !== true,
     );
-    await abreast(missing, async (file) => {
+    await mapConcurrently(missing, CONCURRENCY, async (file) => {
       signal.throwIfAborted();
       await this.#createFile(found, file, threshold, signal);
     });
@@ -225,7 +226,7 @@ export class PublishedObjects {
   async prune(found: Found, set: PublishedSet, signal: AbortSignal): Promise<number> {
     const wanted = new Set(set.files.map(({ carrier, name }) => keyOf(carrier.resource, name)));
     const orphans = [...found.files].filter(([key]) => !wanted.has(key));
-    await abreast(orphans, async ([key, held]) => {
+    await mapConcurrently(orphans, CONCURRENCY, async ([key, held]) => {
       signal.throwIfAborted();
       await this.#remove(held, signal);
       found.files.delete(key);
@@ -286,23 +287,4 @@ export class PublishedObjects {
       ...(version !== undefined && { resourceVersion: version }),
     };
   }
-}
-
-/**
- * Runs `work` for each item with limited concurrency. After a failure, waits for running calls and rejects with the
- * first error.
- */
-async function abreast<T>(items: readonly T[], work: (item: T) => Promise<void>): Promise<void> {
-  const queue = items.values();
-  const failures: unknown[] = [];
-  const worker = async (): Promise<void> => {
-    for (const item of queue) {
-      if (failures.length > 0) return;
-      await work(item).catch((error: unknown) => {
-        failures.push(error);
-      });
-    }
-  };
-  await Promise.all(Array.from({ length: ABREAST }, worker));
-  if (failures.length > 0) throw failures[0];
 }

@@ -6,6 +6,7 @@ import { Redis, type RedisOptions } from "iovalkey";
 import type { Logger } from "pino";
 import { delay, firstValueFrom, mergeMap, race, throwError, timer } from "rxjs";
 import { createActor, fromPromise } from "xstate";
+import { exponentialBackoff } from "../common/backoff.ts";
 import { rateLimitStoreMachine } from "../../machines/ratelimit/rateLimitStore.ts";
 import type { Limit, TakeTokens } from "./buckets.ts";
 import { type Address, isConnectedTo, watchFailovers } from "./sentinel.ts";
@@ -102,6 +103,7 @@ export function openStore({ connection, timeoutMs, log }: StoreOptions): { take:
         },
       },
     }),
+    { input: { backoffMs: (attempt) => exponentialBackoff(250, 2_000, attempt - 1) } },
   );
   actor.start();
 

@@ -1,5 +1,6 @@
 /** Runs the validation tests of a configuration. The command line and the controller share this runner. */
 import { availableParallelism } from "node:os";
+import { mapConcurrently } from "../common/concurrency.ts";
 import { GLOBAL_TEST, type HAProxyTemplateConfigSpec } from "../config/index.ts";
 import { capabilitiesOf } from "../haproxy/index.ts";
 import type { Schemas } from "../templating/index.ts";
@@ -54,26 +55,20 @@ export async function runSuite(options: SuiteOptions): Promise<SuiteResult> {
     capabilities: capabilitiesOf(haproxy.version, haproxy.features),
     loadFixtures: createFixtureLoader(spec, options.schemas),
   };
-  const tests: TestResult[] = [];
-  const queue = names.entries();
-  const drainQueue = async (): Promise<void> => {
-    for (const [index, testName] of queue) {
-      signal.throwIfAborted();
-      const duration = startStopwatch();
-      const test = spec.validationTests?.[testName];
-      const outcome =
-        test === undefined
-          ? { passed: false, skipped: stripped[testName] ?? "not defined", assertions: [] }
-          : await runTest(testName, test, environment);
-      tests[index] = { testName, description: test?.description, duration: duration(), ...outcome };
-      options.onResult?.(tests[index]);
-    }
-  };
   // More tests than checkers are in flight, so that the next output is ready when a check ends. One worker means
   // sequential.
-  const settled = await Promise.allSettled(Array.from({ length: workers === 1 ? 1 : 2 * workers }, drainQueue));
-  await checks.close();
-  for (const each of settled) if (each.status === "rejected") throw each.reason;
+  const tests = await mapConcurrently(names, workers === 1 ? 1 : 2 * workers, async (testName) => {
+    signal.throwIfAborted();
+    const duration = startStopwatch();
+    const test = spec.validationTests?.[testName];
+    const outcome =
+      test === undefined
+        ? { passed: false, skipped: stripped[testName] ?? "not defined", assertions: [] }
+        : await runTest(testName, test, environment);
+    const result: TestResult = { testName, description: test?.description, duration: duration(), ...outcome };
+    options.onResult?.(result);
+    return result;
+  }).finally(() => checks.close());
 
   const passedTests = tests.filter(({ passed }) => passed).length;
   const skippedTests = tests.filter(({ skipped }) => skipped !== undefined).length;

@@ -5,7 +5,8 @@ const [commandFailed, closed] = [{ type: "COMMAND.FAILED" }, { type: "CONNECTION
 
 modelTests({
   machine: rateLimitStoreMachine,
-  input: undefined,
+  input: { backoffMs: (attempt) => 250 * attempt },
+  key: ({ failures }) => Math.min(failures, 2),
   events: [
     done("connect"),
     failed("connect"),
@@ -29,7 +30,7 @@ modelTests({
       [commandFailed, "probing", "starts probe"],
       [done("probe"), "ready", "does reportReady"],
     ],
-    "the backoff doubles until the store is ready": [
+    "the backoff grows until the store is ready": [
       failed("connect"),
       [250, "connecting", "starts connect"],
       failed("connect"),

@@ -4,6 +4,7 @@
  * A server with failed requests is a suspect. The agent probes it with a connection of its own, and may eject it from
  * the rotation. In a trial, an ejected server gets one real request at a time to show that it has recovered.
  */
+import { exponentialBackoff } from "../../common/backoff.ts";
 import type { ServerStats } from "../../haproxy/index.ts";
 
 /**
@@ -184,5 +185,5 @@ export class BackendHealth {
 }
 
 function trialWaitMs({ failedTrials }: Server, failsProbes: boolean): number {
-  return failsProbes ? UNPROBED_TRIAL_MS : Math.min(MAX_TRIAL_WAIT_MS, FIRST_TRIAL_MS * 2 ** failedTrials);
+  return failsProbes ? UNPROBED_TRIAL_MS : exponentialBackoff(FIRST_TRIAL_MS, MAX_TRIAL_WAIT_MS, failedTrials);
 }

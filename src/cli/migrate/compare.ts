@@ -1,4 +1,5 @@
 /** Replays the same requests against the old and the new proxy, and classifies the differences. */
+import { mapConcurrently } from "../../common/concurrency.ts";
 import { UsageError } from "../../common/errors.ts";
 import { VERDICTS } from "./findings.ts";
 import { type Address, assertReachable, type Outcome, replay, type Scheme } from "./replay.ts";
@@ -80,16 +81,12 @@ export async function compareProxies(
   for (const scheme of schemes) for (const address of [old, next]) await assertReachable(address, scheme);
 
   const jobs = probes.flatMap((probe) => schemes.map((scheme) => ({ probe, scheme })));
-  const queue = jobs.entries();
-  const results: Result[] = [];
   let done = 0;
-  const work = async (): Promise<void> => {
-    for (const [index, { probe, scheme }] of queue) {
-      results[index] = await compareOne(old, next, scheme, probe);
-      onProgress?.(++done, jobs.length);
-    }
-  };
-  await Promise.all(Array.from({ length: concurrency }, work));
+  const results = await mapConcurrently(jobs, concurrency, async ({ probe, scheme }) => {
+    const result = await compareOne(old, next, scheme, probe);
+    onProgress?.(++done, jobs.length);
+    return result;
+  });
   return {
     differences: results
       .filter(({ verdict }) => verdict !== "same")

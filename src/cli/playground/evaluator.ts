@@ -110,7 +110,6 @@ export class Evaluator {
   readonly #caches = new LRUCache<string, CompileCache>({ max: 4 });
   readonly #baselines = new LRUCache<string, { readonly plan: RenderPlan | undefined }>({ max: 4 });
   /** Runs the `haproxy -c` checks in sequence, because a checker runs only one at a time. */
-  #lastCheck: Promise<unknown> = Promise.resolve();
   #lastLoaded: Loaded | undefined;
 
   constructor(options: EvaluatorOptions) {
@@ -228,9 +227,7 @@ export class Evaluator {
     const checker = this.#checker;
     if (checker === undefined)
       return { type: "checked", version: "", message: "HAProxy is not installed.", problems: [] };
-    const running = this.#lastCheck.then(() => checker.check([...plan.files.values()], signal));
-    this.#lastCheck = running.catch(() => undefined);
-    const verdict = await running;
+    const verdict = await checker.check(plan.files.values(), signal);
     const { accepted } = verdict;
     const message = shortenAlerts(verdict.message);
     const problems = findErrorOrigins(accepted ? "" : message, explained).map((found): Problem => {

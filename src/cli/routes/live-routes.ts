@@ -2,6 +2,7 @@
  * Serves the Routes view of the controller's debug web page: a table of routes, and explanations of what HAProxy does
  * with a URL. Both are computed on demand, and may use only a fraction of the controller's time.
  */
+import { debounceTime, Subject } from "rxjs";
 import type { DeployedRender } from "../../controller/index.ts";
 import { UsageError } from "../../common/errors.ts";
 import { type ExplainQuery, failure, type RouteQuery, type RouteReply, type RouteSource } from "../../observe/index.ts";
@@ -68,9 +69,13 @@ function listPortOwners(effects: RenderEffects | undefined): Job["resources"] {
 export class LiveRoutes implements RouteSource {
   readonly #options: Required<LiveRoutesOptions>;
   readonly #closed = new AbortController();
+  readonly #used = new Subject<void>();
+  /** Drops an idle snapshot, which would otherwise keep an old render in memory. */
+  readonly #release = this.#used
+    .pipe(debounceTime(IDLE_MS))
+    .subscribe({ next: () => (this.#snapshot = undefined), error: () => {} });
   #snapshot: Snapshot | undefined;
   #building: Promise<Snapshot> | undefined;
-  #release: NodeJS.Timeout | undefined;
   #explaining: Promise<RouteReply> | undefined;
   /** The time at which the rate limit has recovered from all explanations so far. */
   #repaidAt = 0;
@@ -110,7 +115,7 @@ export class LiveRoutes implements RouteSource {
   async close(): Promise<void> {
     this.#closed.abort();
     await Promise.allSettled([this.#explaining, this.#building]);
-    clearTimeout(this.#release);
+    this.#release.unsubscribe();
   }
 
   async #run(probe: Job["probe"], left: AbortSignal): Promise<RouteReply> {
@@ -135,9 +140,7 @@ export class LiveRoutes implements RouteSource {
     const { current, now } = this.#options;
     const render = current();
     if (render === undefined) return undefined;
-    // Drop an idle snapshot, which would otherwise keep an old render in memory.
-    this.#release ??= setTimeout(() => (this.#snapshot = undefined), IDLE_MS).unref();
-    this.#release.refresh();
+    this.#used.next();
     // The key includes the hour, so that the certificates' remaining days are refreshed.
     const key = [render.plan.id, render.state, render.faults.length, Math.floor(now() / HOUR_MS)].join();
     const known = this.#snapshot;

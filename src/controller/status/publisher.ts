@@ -1,5 +1,6 @@
 /** Publishes the validated plan as a HAProxyCfg and its file objects. */
 import { fromPromise } from "xstate";
+import { jitteredBackoff } from "../../common/backoff.ts";
 import { publisherMachine, publisherReads } from "../../../machines/controller/leader/publisher.ts";
 import type { PublicationReport, PublisherInput } from "../../../machines/controller/leader/publisher.ts";
 import { dataplaneTimings } from "../../config/index.ts";
@@ -8,7 +9,6 @@ import { component } from "../runtime/feature.ts";
 import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
 import { onBus } from "../runtime/component.ts";
-import { jitteredBackoff } from "../ports.ts";
 
 export function publisherFeature({ ports, publishing, iterations, bus, actors }: ControllerServices): Feature {
   const machine = onBus(

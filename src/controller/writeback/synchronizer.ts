@@ -4,6 +4,7 @@
  * configuration's status, so that a later leader can clean up.
  */
 import { hash } from "node:crypto";
+import { exponentialBackoff } from "../../common/backoff.ts";
 import { ControllerError, KubeError } from "../../common/errors.ts";
 import { ignoreNotFound } from "../../kube/index.ts";
 import type { KubeClient, ResourceTarget, ServedResource } from "../../kube/types.ts";
@@ -244,7 +245,7 @@ export class Synchronizer<Desired> {
     const entry = this.#entries.get(key);
     if (entry === undefined) return;
     if (this.#deps.now() - (entry.lastWrite?.at ?? 0) > 2 * MAX_REPAIR_DELAY_MS) entry.writes = 0;
-    this.#queueEntry(key, entry.writes < 3 ? 0 : Math.min(MAX_REPAIR_DELAY_MS, 25 * 2 ** entry.writes));
+    this.#queueEntry(key, entry.writes < 3 ? 0 : exponentialBackoff(25, MAX_REPAIR_DELAY_MS, entry.writes));
   }
 
   async #syncEntry(key: string, signal: AbortSignal): Promise<void> {

@@ -2,6 +2,7 @@
  * Validates a configuration with `haproxy -c` in a mirror, a temporary directory with the pod's file layout. Any
  * [ALERT] is a rejection, even with exit status 0, which 3.4 returns for an invalid character in a section name.
  */
+import { createLimiter } from "../../common/concurrency.ts";
 import { HaproxyBinaryError } from "../../common/errors.ts";
 import { redactSecrets } from "../../plan/index.ts";
 import type { PlanFile } from "../../plan/types.ts";
@@ -55,7 +56,7 @@ export function createChecker(options: CheckerOptions): Checker {
   const baseDir = (options.baseDir ?? "/etc/haproxy").replace(/\/+$/, "");
   let mirror: Promise<Mirror> | undefined;
   let loop: CheckLoop | undefined;
-  let turn: Promise<unknown> = Promise.resolve();
+  const serialize = createLimiter(1);
   const command = [options.binary, "-c", ...(options.ignoreResolution === false ? [] : ["-dr"])];
 
   const run = (held: Mirror, signal: AbortSignal): Promise<SpawnResult> =>
@@ -104,16 +105,12 @@ export function createChecker(options: CheckerOptions): Checker {
   };
 
   return {
-    check(files, signal) {
-      const result = turn.then(() => checkNow([...files], signal));
-      turn = result.catch(() => {});
-      return result;
-    },
-    async close() {
-      await turn;
-      loop?.close();
-      if (mirror !== undefined) await (await mirror).close();
-    },
+    check: (files, signal) => serialize(() => checkNow([...files], signal)),
+    close: () =>
+      serialize(async () => {
+        loop?.close();
+        if (mirror !== undefined) await (await mirror).close();
+      }),
   };
 }
 

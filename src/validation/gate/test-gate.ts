@@ -2,6 +2,7 @@
 import { fork } from "node:child_process";
 import { hash } from "node:crypto";
 import { addAbortListener } from "node:events";
+import { createLimiter } from "../../common/concurrency.ts";
 import { ControllerError } from "../../common/errors.ts";
 import { packagePath } from "../../common/package-path.ts";
 import { findRepeatedFailures } from "../failures.ts";
@@ -63,7 +64,7 @@ export class TestGate {
    * them.
    */
   #last: { readonly key: string; readonly failure: string | undefined } | undefined;
-  #idle: Promise<unknown> = Promise.resolve();
+  readonly #serialize = createLimiter(1);
 
   constructor(onResult: (result: SuiteResult) => void) {
     this.#onResult = onResult;
@@ -75,12 +76,7 @@ export class TestGate {
     const key = hash("sha256", JSON.stringify(request));
     if (this.#last?.key === key) return this.#last.failure;
     // A burst of edits must not pile up processes: the aborted one exits first.
-    const running = this.#idle.then(() => runInProcess(request, signal));
-    this.#idle = running.then(
-      () => undefined,
-      () => undefined,
-    );
-    const result = await running;
+    const result = await this.#serialize(() => runInProcess(request, signal));
     this.#onResult(result);
     this.#last = { key, failure: describeFailures(result) };
     return this.#last.failure;

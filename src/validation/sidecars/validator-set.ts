@@ -2,12 +2,12 @@
  * Sends rendered files to the sidecars in `spec.validators`. Results are never cached: a sidecar's rules can change.
  */
 import { from, lastValueFrom, mergeMap, toArray } from "rxjs";
+import { createLimiter, type Limiter } from "../../common/concurrency.ts";
 import { compileFileGlob, type Validator } from "../../config/index.ts";
 import { messageOf, ValidatorError } from "../../common/errors.ts";
 import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { CheckPlan } from "../../render/index.ts";
 import { Connections } from "./connections.ts";
-import { createLimiter, type Limiter } from "./limiter.ts";
 import { decodeResponse, type Diagnostic, encodeRequest, type Findings, MAX_FRAME_BYTES } from "./protocol.ts";
 
 const MAX_IN_FLIGHT = 16;

@@ -2,6 +2,7 @@
 import { mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { mock } from "node:test";
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { listPublicFiles } from "../../../src/cli/routes/public-files.ts";
@@ -165,6 +166,19 @@ test("other sites, credentials and oversized input are refused before any work",
       assert.is((await list(query)).code, 400);
     assert.is(counts.builds, 0);
   }));
+
+test("the table is dropped after a minute without requests", () => {
+  mock.timers.enable({ apis: ["setInterval", "Date"], now: Date.now() });
+  return serving(site, async ({ list, counts }) => {
+    const builds = [];
+    for (const idleMs of [0, 59_000, 59_000, 60_000]) {
+      mock.timers.tick(idleMs);
+      await list();
+      builds.push(counts.builds);
+    }
+    assert.equal(builds, [1, 1, 1, 2]);
+  }).finally(() => mock.timers.reset());
+});
 
 test("one run at a time, within a time limit and a share of the time, and it leaves no files", async () => {
   const [before, folder] = [tmpdir(), mkdtempSync(join(tmpdir(), "routes-"))];

@@ -1,0 +1,46 @@
+import { setImmediate as tick } from "node:timers/promises";
+import { test } from "uvu";
+import * as assert from "uvu/assert";
+import { createLimiter, mapConcurrently } from "../../../src/common/concurrency.ts";
+
+/** Tasks that end when the test settles them. */
+function manualTasks() {
+  const started = new Map();
+  const run = (name) => started.set(name, Promise.withResolvers()).get(name).promise;
+  return { started, run, names: () => tick().then(() => [...started.keys()].join("")) };
+}
+
+test("a limiter starts tasks in order of arrival, and a failure frees its slot", async () => {
+  const { started, run, names } = manualTasks();
+  const limit = createLimiter(2);
+  const [a] = [..."abc"].map((name) => limit(() => run(name)).catch(String));
+  assert.is(await names(), "ab");
+  started.get("a").reject("failed");
+  assert.is(await a, "failed");
+  void limit(() => run("d"));
+  assert.is(await names(), "abc");
+  started.get("c").resolve();
+  assert.is(await names(), "abcd");
+});
+
+test("mapConcurrently keeps the order of its items", async () => {
+  const { started, run, names } = manualTasks();
+  const results = mapConcurrently([..."abc"], 2, run);
+  assert.is(await names(), "ab");
+  for (const name of "bca") await tick(started.get(name).resolve(name));
+  assert.equal(await results, [..."abc"]);
+});
+
+test("after a failure, mapConcurrently starts no more calls and awaits the others", async () => {
+  const { started, run, names } = manualTasks();
+  let thrown;
+  mapConcurrently([..."abcd"], 3, run).catch((error) => (thrown = error));
+  await tick(started.get("b").reject("first"));
+  await tick(started.get("a").resolve());
+  assert.is(await names(), "abc");
+  assert.is(thrown, undefined);
+  await tick(started.get("c").reject("second"));
+  assert.is(thrown, "first");
+});
+
+test.run();
