@@ -54,10 +54,7 @@ module.exports = {
       from: { path: "^src/([^/]+)/" },
       to: {
         path: "^src/([^/]+)/",
-        pathNot: [
-          "^src/($1|common)/",
-          "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$",
-        ],
+        pathNot: ["^src/($1|common)/", "^src/[^/]+/(index|types|api|ops|client|generated|[^/]+\\.generated)\\.ts$"],
         dependencyTypesNot: ["type-only"],
       },
     },
@@ -74,6 +71,16 @@ module.exports = {
       severity: "error",
       from: { path: pure },
       to: { path: "^(machines/|node_modules/(xstate|rxjs|undici|pino|prom-client|@kubernetes)/)" },
+    },
+    {
+      name: "yaml-through-the-manifest-reader",
+      comment: "Use src/manifest. docs/adr/0029-runtime-packages.md explains the two exceptions.",
+      severity: "error",
+      from: {
+        path: "^src/",
+        pathNot: "^src/(manifest/|templating/functions/codecs/encoding\\.ts|kube/connection/kubeconfig-files\\.ts)",
+      },
+      to: { path: "^node_modules/(js-)?yaml/" },
     },
     {
       name: "libraries-do-no-network",

@@ -1,8 +1,8 @@
 /** `haptic apply-crds`: applies HAPTIC's CRDs to a cluster, because Helm installs CRDs but never upgrades them. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { parse } from "yaml";
 import { packagePath } from "../common/package-path.ts";
+import { parseYaml } from "../manifest/index.ts";
 import type { KubeObject } from "../stores/types.ts";
 import { withCluster } from "./input/cluster.ts";
 import { defineCommand } from "./program/command.ts";
@@ -17,7 +17,7 @@ export const command = defineCommand({
     withCluster(flags, async ({ kube }) => {
       const folder = packagePath("crds");
       for (const file of readdirSync(folder)) {
-        const crd = parse(readFileSync(join(folder, file), "utf8")) as KubeObject;
+        const crd = parseYaml(readFileSync(join(folder, file), "utf8"))[0] as KubeObject;
         await kube.apply(CRDS, crd, { force: true, fieldManager: "haptic-crd-installer" });
         process.stdout.write(`${crd.metadata.name} applied\n`);
       }

@@ -6,11 +6,11 @@ import { randomUUID } from "node:crypto";
 import { accessSync, constants, mkdtempSync, readdirSync, readFileSync, statfsSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
 import { DevClusterError } from "../common/errors.ts";
 import { type LocatedHaproxy, locateHaproxy } from "../haproxy/index.ts";
 import { createKubeClient, directConnection, type KubeClient } from "../kube/index.ts";
 import { packagePath } from "../common/package-path.ts";
+import { parseYaml } from "../manifest/index.ts";
 import { addBundledLibraries } from "./bundled-libraries.ts";
 import { type AddressBlock, takeAddresses } from "./host/addresses.ts";
 import { type ApiObject, type EmbeddedApi, startEmbeddedApi } from "./api/index.ts";
@@ -201,8 +201,8 @@ export class DevSession {
     const { objects } = this.api;
     const folder = packagePath("crds");
     for (const file of readdirSync(folder).filter((name) => /\.ya?ml$/.test(name))) {
-      for (const document of parseAllDocuments(readFileSync(join(folder, file), "utf8"))) {
-        objects.apply(document.toJS() as object);
+      for (const document of parseYaml(readFileSync(join(folder, file), "utf8"))) {
+        objects.apply(document as object);
       }
     }
     // A CRD's resource is served one event loop turn after the CRD is stored.

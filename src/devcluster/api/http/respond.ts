@@ -1,6 +1,6 @@
 /** Helpers that write HTTP responses. */
-import { stringify } from "yaml";
 import { messageOf } from "../../../common/errors.ts";
+import { formatYaml } from "../../../manifest/index.ts";
 import { type Fields, StatusError } from "../../../schema/index.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -39,7 +39,7 @@ export function sendBytes(
     !/json/.test(request.raw.headers.accept ?? "") &&
     type === "application/json"
   ) {
-    const text = Buffer.from(stringify(JSON.parse(bytes.toString()), { version: "1.1" }));
+    const text = Buffer.from(formatYaml(JSON.parse(bytes.toString())));
     head(request, code, "application/yaml", text.length, extra);
     request.response.end(text);
     return;
