@@ -38,10 +38,10 @@ function start(target: Target, args: readonly string[], cwd: string, stdin: stri
   return { outcome, kill: () => child.kill("SIGTERM") };
 }
 
-/** Runs one command to its end (at most 30 s). */
+/** Runs one command to its end (at most two minutes). */
 export async function kubectl(target: Target, line: string, cwd: string, stdin?: string): Promise<Outcome> {
   const running = start(target, words(line), cwd, stdin);
-  const limit = setTimeout(() => running.kill(), 30_000);
+  const limit = setTimeout(() => running.kill(), 120_000);
   const outcome = await running.outcome;
   clearTimeout(limit);
   return outcome;

@@ -86,11 +86,11 @@ export const commands: readonly HelmCommand[] = [
   kubectl("get secret -l owner=helm"),
   kubectl("get crd panels.helm.demo.io -o name"),
 
-  // the product's own chart: no pod will run, but everything of it is accepted and the same
-  must("install haptic ../../../charts/haptic --set image.repository=example.com/haptic"),
+  // HAPTIC's own chart. No pod runs here, so its hook Jobs would never finish; test/e2e/install covers them.
+  must("install haptic ../../../charts/haptic --no-hooks --set image.repository=example.com/haptic"),
   kubectl("get deploy,svc,cm,secret,sa,role,rolebinding,pdb,ingressclass -l app.kubernetes.io/managed-by=Helm -o name"),
   kubectl("get deploy -o yaml --show-managed-fields"),
   kubectl("get haproxytemplateconfigs,haproxytemplatelibraries"),
-  must("upgrade haptic ../../../charts/haptic --reuse-values"),
+  must("upgrade haptic ../../../charts/haptic --no-hooks --reuse-values"),
   must("uninstall haptic --wait --timeout 30s"),
 ];
