@@ -30,7 +30,7 @@ export type AgentEvent =
  * `diverged`: runtime operations did not leave the worker in the expected state, so it needs a reload.
  * `owed`: a reload is pending for any reason.
  */
-export type FoldEnd = "whole" | "more" | "diverged" | "owed";
+export type CheckpointResult = "whole" | "more" | "diverged" | "reloadPending";
 
 export interface AgentInput {
   /** Minimum time between two reloads, in milliseconds; 0 for no limit. Running old workers can extend it. */
@@ -75,7 +75,7 @@ export const agentMachine = setup({
     acceptApplyAndPostponeReload: missing<void, ById>(),
     reload: agentReloadMachine,
     /** Verifies the effect of runtime operations on the worker, then writes the journaled changes to the files. */
-    verifyWorkerAndWriteFiles: missing<FoldEnd, undefined>(),
+    verifyWorkerAndWriteFiles: missing<CheckpointResult, undefined>(),
     /**
      * Writes the journaled changes, restores the last good files if requested, and responds to the command that starts
      * HAProxy.
@@ -121,9 +121,9 @@ export const agentMachine = setup({
     isApplyQueueFull: ({ context }) => context.applies.length >= context.maxWaiting,
     hasQueuedApply: ({ context }) => context.applies.length > 0,
     hasQueuedStart: ({ context }) => context.starts.length > 0,
-    doesWorkerDifferFromAppliedPlan: (_args, params: { end: FoldEnd }) => params.end === "diverged",
-    hasUnwrittenChanges: (_args, params: { end: FoldEnd }) => params.end === "more",
-    isReloadPending: (_args, params: { end: FoldEnd }) => params.end === "owed",
+    doesWorkerDifferFromAppliedPlan: (_args, params: { end: CheckpointResult }) => params.end === "diverged",
+    hasUnwrittenChanges: (_args, params: { end: CheckpointResult }) => params.end === "more",
+    isReloadPending: (_args, params: { end: CheckpointResult }) => params.end === "reloadPending",
     workerNeedsReload: (_args, params: { value: boolean }) => params.value,
     applyNeedsReload: (_args, params: { next: "done" | "reload" }) => params.next === "reload",
     isWorkerLost: (_args, params: { end: "loaded" | "refused" | "lost" }) => params.end === "lost",

@@ -43,7 +43,7 @@ export const agentDrainMachine = setup({
   actions: {
     countNewConnections: assign(({ context }, params: { reading: DrainReading }) => ({
       last: params.reading,
-      came: context.came + cameSince(context.last, params.reading),
+      came: context.came + connectionsSince(context.last, params.reading),
     })),
     /** Reports the result to the caller that requested the drain. */
     reportDrainResult: (_args, _params: { readonly end: DrainEnd; readonly came: number }) => {},
@@ -52,7 +52,8 @@ export const agentDrainMachine = setup({
   guards: {
     mayHaveClients: ({ context }) => context.last?.mayHaveClients === true,
     hasIdleConnections: (_args, params: { count: number }) => params.count > 0,
-    hasNewConnections: ({ context }, params: { reading: DrainReading }) => cameSince(context.last, params.reading) > 0,
+    hasNewConnections: ({ context }, params: { reading: DrainReading }) =>
+      connectionsSince(context.last, params.reading) > 0,
   },
   delays: {
     quietPeriod: ({ context }) => context.quietMs,
@@ -162,7 +163,7 @@ export const agentDrainMachine = setup({
 });
 
 /** Counts the new connections. The first reading is only the baseline, and a new worker counts from zero. */
-function cameSince(last: DrainReading | undefined, reading: DrainReading): number {
+function connectionsSince(last: DrainReading | undefined, reading: DrainReading): number {
   if (last === undefined) return 0;
   return last.worker === reading.worker ? Math.max(0, reading.accepted - last.accepted) : reading.accepted;
 }

@@ -68,7 +68,7 @@ export const agentReloadMachine = setup({
     respondWithError: (_args, _params: { readonly id: number | undefined; readonly error: unknown }) => {},
   },
   guards: {
-    isReloadPending: (_args, params: { owed: boolean }) => params.owed,
+    isReloadPending: (_args, params: { isPending: boolean }) => params.isPending,
     didReloadSucceed: (_args, params: { ok: boolean }) => params.ok,
     rollbackNeedsReload: (_args, params: { touched: boolean }) => params.touched,
     wasRolledBack: ({ context }) => context.restored,
@@ -88,7 +88,10 @@ export const agentReloadMachine = setup({
         src: "writeFilesKeepingPrevious",
         input: ({ context }) => ({ id: context.id }),
         onDone: [
-          { guard: { type: "isReloadPending", params: ({ event }) => ({ owed: event.output }) }, target: "loading" },
+          {
+            guard: { type: "isReloadPending", params: ({ event }) => ({ isPending: event.output }) },
+            target: "loading",
+          },
           { target: "answering", actions: "setResultRejectedIfRolledBackElseLoaded" },
         ],
         onError: {

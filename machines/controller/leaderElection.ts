@@ -94,10 +94,10 @@ export interface LeaderElectionInput {
 
 interface ElectionContext extends LeaderElectionInput {
   readonly settings: ElectionSettings;
-  readonly judged: boolean;
+  readonly isConfigChecked: boolean;
   readonly isServing: boolean;
   readonly stopping: boolean;
-  readonly looked: boolean;
+  readonly hasReadLease: boolean;
   readonly lease: LeaseView | undefined;
   /** `lease` has not changed for a whole lease duration. */
   readonly expired: boolean;
@@ -107,7 +107,7 @@ interface ElectionContext extends LeaderElectionInput {
   readonly highest: number;
   /** Failed requests in a row. */
   readonly attempt: number;
-  readonly deposals: number;
+  readonly lostTerms: number;
 }
 
 const UNSET: ElectionSettings = {
@@ -151,12 +151,16 @@ export const leaderElectionMachine = setup({
   actions: {
     storeSettings: assign(({ context }, { settings, judged }: Pick<ElectionConfigured, "settings" | "judged">) => ({
       settings,
-      judged: context.judged || judged,
+      isConfigChecked: context.isConfigChecked || judged,
       // The Lease name changed, so discard the cached Lease.
-      ...(context.settings.leaseName !== settings.leaseName && { lease: undefined, expired: false, looked: false }),
+      ...(context.settings.leaseName !== settings.leaseName && {
+        lease: undefined,
+        expired: false,
+        hasReadLease: false,
+      }),
     })),
-    markConfigChecked: assign({ judged: true }),
-    markConfigAccepted: assign({ judged: true, isServing: true }),
+    markConfigChecked: assign({ isConfigChecked: true }),
+    markConfigAccepted: assign({ isConfigChecked: true, isServing: true }),
     markStopping: assign({ stopping: true }),
     storeLease: enqueueActions(({ context, enqueue }, { lease }: { lease: LeaseView | undefined }) => {
       if (lease === undefined) return;
@@ -167,7 +171,7 @@ export const leaderElectionMachine = setup({
     /** The API server answered. */
     markApiReachable: enqueueActions(({ context, enqueue }) => {
       if (context.attempt > 0) enqueue.emit({ type: "LEASE.REACHED" });
-      enqueue.assign({ looked: true, attempt: 0 });
+      enqueue.assign({ hasReadLease: true, attempt: 0 });
     }),
     reportApiFailure: enqueueActions(({ context, enqueue }, params: { message: string }) => {
       enqueue.emit({ type: "LEASE.UNREACHABLE", ...params });
@@ -180,15 +184,15 @@ export const leaderElectionMachine = setup({
     })),
     storeNewerEpoch: assign(({ context }, params: { epoch: number }) => ({
       highest: Math.max(context.highest, params.epoch),
-      deposals: context.deposals + 1,
+      lostTerms: context.lostTerms + 1,
     })),
     resetDeposedCount: enqueueActions(({ context, enqueue }) => {
-      if (context.deposals > 1) enqueue.emit({ type: "TERM.UNDISPUTED" });
-      enqueue.assign({ deposals: 0 });
+      if (context.lostTerms > 1) enqueue.emit({ type: "TERM.UNDISPUTED" });
+      enqueue.assign({ lostTerms: 0 });
     }),
-    announceIfDeposedRepeatedly: enqueueActions(({ context: { highest, deposals }, enqueue }) => {
+    announceIfDeposedRepeatedly: enqueueActions(({ context: { highest, lostTerms }, enqueue }) => {
       // Being rejected by the agents once is normal: another replica took over before this one noticed.
-      if (deposals > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: deposals });
+      if (lostTerms > 1) enqueue.emit({ type: "TERM.CONTESTED", epoch: highest, times: lostTerms });
     }),
     announceWatchFailed: emit((_, params: { message: string }) => ({ type: "LEASE.UNREACHABLE", ...params })),
     announceTermBegan: emit(({ context }) => ({ type: "TERM.BEGAN", epoch: context.epoch })),
@@ -202,8 +206,8 @@ export const leaderElectionMachine = setup({
     isElectionEnabled: ({ context }) => context.settings.enabled,
     /** The configuration has been accepted or rejected, or election is disabled and there is nothing to wait for. */
     hasLeaseNameAndConfigIsCheckedOrElectionOff: ({ context }) =>
-      context.settings.leaseName !== "" && (context.judged || !context.settings.enabled),
-    isFirstAttempt: ({ context }) => !context.looked && context.attempt === 0,
+      context.settings.leaseName !== "" && (context.isConfigChecked || !context.settings.enabled),
+    isFirstAttempt: ({ context }) => !context.hasReadLease && context.attempt === 0,
     hasLeaseName: ({ context }) => context.settings.leaseName !== "",
     isStopping: ({ context }) => context.stopping,
     haveSettingsChanged: ({ context }, params: { settings: ElectionSettings }) =>
@@ -226,12 +230,12 @@ export const leaderElectionMachine = setup({
     expiry: ({ context: { settings, lease } }) =>
       Math.max(settings.leaseDurationMs, Math.min(lease?.durationMs ?? 0, LONGEST_LEASE_MS)),
     renewDeadline: ({ context }) => Math.max(0, context.settings.renewDeadlineMs - context.tookMs),
-    contestBackoff: ({ context }) => context.contestMs(context.deposals),
+    contestBackoff: ({ context }) => context.contestMs(context.lostTerms),
     /**
      * The contest counts as over after this time, within which a competing controller with the same backoff would have
      * displaced this leader again.
      */
-    uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.deposals + 1),
+    uncontestedPeriod: ({ context }) => 60_000 + context.contestMs(context.lostTerms + 1),
     releaseLimit: 2_000,
   },
 }).createMachine({
@@ -239,17 +243,17 @@ export const leaderElectionMachine = setup({
   context: ({ input }) => ({
     ...input,
     settings: UNSET,
-    judged: false,
+    isConfigChecked: false,
     isServing: false,
     stopping: false,
-    looked: false,
+    hasReadLease: false,
     lease: undefined,
     expired: false,
     epoch: 0,
     tookMs: 0,
     highest: 0,
     attempt: 0,
-    deposals: 0,
+    lostTerms: 0,
   }),
   initial: "joining",
   on: {
@@ -315,10 +319,10 @@ export const leaderElectionMachine = setup({
               invoke: {
                 id: "claim",
                 src: "claim",
-                input: ({ context: { settings, lease, looked, expired, highest, isServing } }) => ({
+                input: ({ context: { settings, lease, hasReadLease, expired, highest, isServing } }) => ({
                   settings,
                   version: isFree(lease, isServing) || expired ? (lease?.version ?? "") : undefined,
-                  first: !looked,
+                  first: !hasReadLease,
                   above: highest,
                 }),
                 onDone: [

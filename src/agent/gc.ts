@@ -28,7 +28,7 @@ export class Memory {
     this.#deps = deps;
   }
 
-  tidy(): void {
+  collectIfNeeded(): void {
     const { collect, resident, monotonic } = this.#deps;
     if (collect === undefined) return;
     collect({ type: "minor" });

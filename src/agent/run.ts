@@ -144,7 +144,7 @@ export async function runAgent(options: AgentOptions): Promise<RunningAgent> {
       onHandover: () => log.debug({ event: "agent.worker_replaced" }, "the old worker closed its connection"),
       onReloadStarted: () => pacer.reloadBegins(),
       onReloaded: onWorkerReplaced,
-      tidyMemory: () => memory.tidy(),
+      collectGarbage: () => memory.collectIfNeeded(),
       weigh: async () => {
         if (pacer.minIntervalMs === 0) return 0;
         const before = pacer.intervalMs;

@@ -3,7 +3,7 @@ import { createActor, fromPromise, type ActorRefFrom } from "xstate";
 import { agentApplyMachine } from "../../machines/agent/agentApply.ts";
 import { agentReloadMachine } from "../../machines/agent/agentReload.ts";
 import { agentRemovalsMachine } from "../../machines/agent/agentRemovals.ts";
-import { agentMachine, type FoldEnd } from "../../machines/agent/agent.ts";
+import { agentMachine, type CheckpointResult } from "../../machines/agent/agent.ts";
 import type { ApplyHandler } from "./apply/handler.ts";
 import type { StateStore } from "./state/state-store.ts";
 import { readBack } from "./worker/verify.ts";
@@ -26,7 +26,7 @@ export interface AgentDeps {
   /** Milliseconds that the next reload has to wait for old workers. */
   readonly weigh: () => Promise<number>;
   /** Called when the agent is idle after writing files. */
-  readonly tidyMemory: () => void;
+  readonly collectGarbage: () => void;
 }
 
 export type AgentActor = ActorRefFrom<typeof agentMachine>;
@@ -103,7 +103,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
       apply,
       acceptApplyAndPostponeReload: fromPromise(({ input }: { input: ById }) => handler.schedule(input.id)),
       reload,
-      verifyWorkerAndWriteFiles: fromPromise(async ({ signal }): Promise<FoldEnd> => {
+      verifyWorkerAndWriteFiles: fromPromise(async ({ signal }): Promise<CheckpointResult> => {
         // Detect a reload from outside the agent before writing the files to disk. That empties the journal, whose
         // operations the new worker may lack. Checking right after the operations would compete for HAProxy with
         // clients that wait for the change.
@@ -116,7 +116,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         });
         await store.checkpoint();
         if (isOther) return "diverged";
-        return store.dirty ? "more" : store.model.pendingReload === null ? "whole" : "owed";
+        return store.dirty ? "more" : store.model.pendingReload === null ? "whole" : "reloadPending";
       }),
       writeFilesForHAProxyStart: fromPromise(({ input }: { input: ById }) => starts.serve(input.id)),
       removals,
@@ -131,7 +131,7 @@ export function wireAgent(deps: AgentDeps): AgentActor {
         if (id !== undefined) starts.fail(id, error);
       },
       logOldWorkerDisconnected: () => deps.onHandover(),
-      freeMemoryOfRecentApplies: () => deps.tidyMemory(),
+      freeMemoryOfRecentApplies: () => deps.collectGarbage(),
       markReady: () => deps.onReady(),
       logFailure: (_, { what, error }) => deps.onFailure(what, error),
     },

@@ -96,7 +96,7 @@ function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEn
   return { tlsDir: tlsDir ?? TLS_DIR, tlsClientName };
 }
 
-async function ask(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
+async function queryAgent(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
   const answer = await requestAgent(paths.localSocket, "GET", target);
   if (answer === undefined) {
     process.stderr.write(`no agent is listening on ${paths.localSocket}\n`);
@@ -130,20 +130,20 @@ Socket and state file paths are relative to the base directory.`,
     };
     const paths = agentPaths(pathFlags);
     if (verb === "state") {
-      const asked = (["verify", "plan"] as const).filter((name) => flags[name]);
-      return ask(paths, `/state?${asked.map((name) => `${name}=1`).join("&")}`);
+      const requested = (["verify", "plan"] as const).filter((name) => flags[name]);
+      return queryAgent(paths, `/state?${requested.map((name) => `${name}=1`).join("&")}`);
     }
-    if (verb === "health") return ask(paths, "/health");
+    if (verb === "health") return queryAgent(paths, "/health");
     const timing: DrainTiming = {
       quietMs: flags["drain-quiet-period"],
       limitMs: flags["drain-max-wait"],
       ignoredFrontends: flags["drain-ignore-frontend"],
     };
     if (verb === "drain") {
-      const asked =
+      const requested =
         paths.drainSocket === undefined ? undefined : await requestAgent(paths.drainSocket, "GET", "/drain");
       // If no agent responds, drain from this process, because traffic must still finish before HAProxy stops.
-      const drained = asked ?? (await drain({ ...timing, ...paths }));
+      const drained = requested ?? (await drain({ ...timing, ...paths }));
       process.stdout.write(`${JSON.stringify(drained)}\n`);
       return 0;
     }

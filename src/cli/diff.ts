@@ -179,8 +179,8 @@ function diffOf(before: Side | PodSide, now: RenderPlan, old: RenderPlan | undef
   )
     diff = { ...diff, inPlaceOps: diffInPlace(now, workerView(old), options).ops };
   if (!("state" in before) || diff.verdict === "noop" || before.state.workerOps === before.state.applied) return diff;
-  const { owed } = before.state;
-  const behind = owed === "" ? WORKER_BEHIND : agentReload(owed);
+  const { pendingReload } = before.state;
+  const behind = pendingReload === "" ? WORKER_BEHIND : agentReload(pendingReload);
   return { ...diff, verdict: "reload", reloads: [...diff.reloads, behind], ops: [] };
 }
 

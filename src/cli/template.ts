@@ -95,11 +95,11 @@ function typesOf(values: Readonly<Record<string, unknown>>, schemas: Schemas): I
   const types = new Map<string, { readonly type: ObjectType; readonly list: boolean }>();
   for (const [name, value] of Object.entries(values)) {
     const list = Array.isArray(value);
-    const said = (list ? (value as readonly unknown[]) : [value]).map((object) => {
+    const typeNames = (list ? (value as readonly unknown[]) : [value]).map((object) => {
       const { apiVersion, kind } = (object ?? {}) as { apiVersion?: unknown; kind?: unknown };
       return `${String(apiVersion)} ${String(kind)}`;
     });
-    const [apiVersion = "", kind = ""] = new Set(said).size === 1 ? said[0]!.split(" ") : [];
+    const [apiVersion = "", kind = ""] = new Set(typeNames).size === 1 ? typeNames[0]!.split(" ") : [];
     const type = schemas.resource(apiVersion, kind, name);
     if (type !== undefined) types.set(name, { type, list });
   }

@@ -36,7 +36,7 @@ export function editDistance(a: string, b: string): number {
 
 /** Advice for an unknown name: the nearest valid one, or else all of them. `summary` replaces a long list. */
 export function describeChoices(name: string, names: readonly string[], summary?: string): string {
-  const meant = nearestName(name, names);
-  if (meant !== undefined) return `did you mean "${meant}"?`;
+  const suggestion = nearestName(name, names);
+  if (suggestion !== undefined) return `did you mean "${suggestion}"?`;
   return `use ${summary !== undefined && names.length > 20 ? summary : `one of ${names.join(", ")}`}`;
 }

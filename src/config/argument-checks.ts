@@ -109,11 +109,15 @@ export function checkArguments(assembled: Assembled, skipped: ReadonlySet<string
       if (published !== true) return `unknown option "${name}"; ${describeChoices(name, valid)}`;
       // Of two names that are equally near, the first wins: host.map rather than hsts.map for hosts.map.
       const sharesStart = (other: string): number => Number(other.startsWith(name.slice(0, 3)));
-      const alike = (valid as string[])
+      const similar = (valid as string[])
         .filter((other) => other.split(".").at(-1) === name.split(".").at(-1))
         .sort((a, b) => sharesStart(b) - sharesStart(a));
-      const advice = describeChoices(name, alike, "a name that a template passes to incremental_ranked_text_fragment");
-      return `no template renders "${name}"${alike.length === 0 ? "" : `; ${advice}`}`;
+      const advice = describeChoices(
+        name,
+        similar,
+        "a name that a template passes to incremental_ranked_text_fragment",
+      );
+      return `no template renders "${name}"${similar.length === 0 ? "" : `; ${advice}`}`;
     };
     return names
       .filter((name) => !valid.includes(name.text))

@@ -54,10 +54,10 @@ function checkSnippets(names: readonly string[], text: string): Finding[] {
   return names
     .filter((name) => !isUsed(name))
     .map((name) => {
-      const meant = nearestName(name.replace(/\d.*|[^-]*$/, ""), prefixes);
+      const suggestion = nearestName(name.replace(/\d.*|[^-]*$/, ""), prefixes);
       return {
         field: fieldPath("spec", "templateSnippets", name),
-        message: `no template refers to this snippet${meant === undefined ? "" : `; should its name start with "${meant}"?`}`,
+        message: `no template refers to this snippet${suggestion === undefined ? "" : `; should its name start with "${suggestion}"?`}`,
       };
     });
 }

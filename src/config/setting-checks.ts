@@ -59,10 +59,11 @@ export function checkSettings(own: JsonMap, { defaults, bundledDefaults, ownText
    */
   function describeUnknownKey(key: string, known: readonly string[], isOpen: boolean): string | undefined {
     if (!isOpen) return `no library defines this setting; ${describeChoices(key, known)}`;
-    const meant = nearestName(key, known);
+    const suggestion = nearestName(key, known);
     // A longer name that starts with a known one, such as clientFin beside client, is probably no typo.
-    if (meant === undefined || (key.startsWith(meant) && key.length > meant.length + 1)) return undefined;
-    return `no library defines this setting; did you mean "${meant}"?`;
+    if (suggestion === undefined || (key.startsWith(suggestion) && key.length > suggestion.length + 1))
+      return undefined;
+    return `no library defines this setting; did you mean "${suggestion}"?`;
   }
 
   function checkMap(map: JsonMap, known: Json | undefined, bundled: Json | undefined, path: string[]): Finding[] {

@@ -19,9 +19,9 @@ function findMisspelling(keys: readonly string[], settings: Json | undefined): s
   for (const [index, key] of keys.entries()) {
     if (!isMap(value)) return undefined;
     if (!Object.hasOwn(value, key)) {
-      const meant = nearestName(key, Object.keys(value));
+      const suggestion = nearestName(key, Object.keys(value));
       const path = ["extraContext", ...keys.slice(0, index + 1)].join(".");
-      return meant && `${path} is not set; did you mean "${meant}"?`;
+      return suggestion && `${path} is not set; did you mean "${suggestion}"?`;
     }
     value = value[key];
   }

@@ -24,8 +24,9 @@ export function checkUnreadGroups(assembled: Assembled, skipped: ReadonlySet<str
     const group = snippets[name]!.incremental!.group || name;
     // A template may pass the group's name through a variable, so any quoted occurrence counts as a read.
     if (read.has(group) || own.some(({ text }) => text.includes(`"${group}"`))) return [];
-    const meant = nearestName(group, read) ?? [...read].find((other) => name.startsWith(`${other}-`));
-    const advice = meant === undefined ? "read it with incremental_values, or correct it" : `did you mean "${meant}"?`;
+    const suggestion = nearestName(group, read) ?? [...read].find((other) => name.startsWith(`${other}-`));
+    const advice =
+      suggestion === undefined ? "read it with incremental_values, or correct it" : `did you mean "${suggestion}"?`;
     const field = fieldPath("spec", "templateSnippets", name, "incremental", "group");
     return [{ kind: "ignored", object, field, message: `nothing reads the values of group "${group}"; ${advice}` }];
   });

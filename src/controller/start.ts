@@ -216,16 +216,16 @@ function transportOf(
   closers: (() => Promise<void>)[],
 ): AgentTransport {
   if ("tls" in agents) {
-    let said = "";
+    let lastLogged = "";
     // Log each problem once, although the client of every pod runs into it.
     const onUnusable = (error: Error): void => {
-      const obstacle = String(error.cause);
-      if (obstacle !== said)
+      const problem = String(error.cause);
+      if (problem !== lastLogged)
         log.warn(
           { event: "tls.reload_failed", err: error },
           "Failed to load new client certificates; keeping the previous ones",
         );
-      said = obstacle;
+      lastLogged = problem;
     };
     return { tls: { ...agents.tls, onUnusable } };
   }

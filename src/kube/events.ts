@@ -51,7 +51,7 @@ const LONGEST_NAME = 253;
  */
 const REMEMBERED = 20_000;
 
-interface Story {
+interface EventSeries {
   readonly name: string;
   count: number;
 }
@@ -59,7 +59,7 @@ interface Story {
 /** Writes Events and remembers them, so that repeats are counted. Rate limiting is left to the caller. */
 export class EventWriter {
   readonly #deps: EventWriterDeps;
-  readonly #stories = new Map<string, Story>();
+  readonly #series = new Map<string, EventSeries>();
 
   constructor(deps: EventWriterDeps) {
     this.#deps = deps;
@@ -97,25 +97,25 @@ export class EventWriter {
   }
 
   async #count(target: ResourceTarget, key: string, signal?: AbortSignal): Promise<EventOutcome | undefined> {
-    const story = this.#stories.get(key);
-    if (story === undefined) return undefined;
-    const count = story.count + 1;
+    const series = this.#series.get(key);
+    if (series === undefined) return undefined;
+    const count = series.count + 1;
     try {
       await this.#deps.client.mergePatch(
         target,
-        story.name,
+        series.name,
         { count, lastTimestamp: seconds(this.#deps.now()) },
         signal === undefined ? {} : { signal },
       );
     } catch (error) {
       // A 404 means that the Event has expired (after an hour), so create a new one.
       if (!(error instanceof KubeError && error.status === 404)) throw error;
-      this.#stories.delete(key);
+      this.#series.delete(key);
       return undefined;
     }
-    story.count = count;
-    this.#remember(key, story);
-    return { written: "counted", namespace: target.namespace!, name: story.name, count };
+    series.count = count;
+    this.#remember(key, series);
+    return { written: "counted", namespace: target.namespace!, name: series.name, count };
   }
 
   async #create(target: ResourceTarget, key: string, record: EventRecord, signal?: AbortSignal): Promise<EventOutcome> {
@@ -152,10 +152,10 @@ export class EventWriter {
     return { written: "created", namespace: target.namespace!, name, count: 1 };
   }
 
-  #remember(key: string, story: Story): void {
-    this.#stories.delete(key);
-    this.#stories.set(key, story);
-    if (this.#stories.size > REMEMBERED) this.#stories.delete(this.#stories.keys().next().value!);
+  #remember(key: string, series: EventSeries): void {
+    this.#series.delete(key);
+    this.#series.set(key, series);
+    if (this.#series.size > REMEMBERED) this.#series.delete(this.#series.keys().next().value!);
   }
 }
 

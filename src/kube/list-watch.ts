@@ -79,7 +79,7 @@ class ListWatchSession {
   #version: string | undefined;
   #reason: RelistReason = "start";
   /** True after a failed or idle attempt. The server may have been replaced, so probe it before resuming. */
-  #doubtful = false;
+  #needsProbe = false;
   /** True after a FAULT. Recovery is then signaled even if no object changes. */
   #faulted = false;
   /** True if the last attempt ended in a relist. */
@@ -108,12 +108,12 @@ class ListWatchSession {
       let failure: unknown;
       try {
         if (this.#version === undefined) await this.#list();
-        else if (this.#doubtful) await this.#probe(this.#version);
-        this.#doubtful = !(await this.#watch());
+        else if (this.#needsProbe) await this.#probe(this.#version);
+        this.#needsProbe = !(await this.#watch());
       } catch (error) {
         if (this.#dropUnsupportedSelector(error)) continue;
         failure = error;
-        this.#doubtful = true;
+        this.#needsProbe = true;
       }
       if (this.stopped) return;
       await this.#pause(failure, this.#deps.clock.now() - started);
@@ -187,7 +187,7 @@ class ListWatchSession {
     );
     const first = await pages.next();
     await pages.return();
-    if (!first.done && goesBack(version, first.value.resourceVersion)) throw new Relist("stale");
+    if (!first.done && versionDecreased(version, first.value.resourceVersion)) throw new Relist("stale");
   }
 
   /** Watches until the stream ends. Returns false if it was aborted for being idle. */
@@ -237,7 +237,7 @@ class ListWatchSession {
           this.#take(line, what);
           if (this.stopped) return true;
           if (clock.now() - sliceStart >= SLICE_MS) {
-            await breathe();
+            await yieldToEventLoop();
             if (this.stopped) return true;
             sliceStart = clock.now();
           }
@@ -267,7 +267,7 @@ class ListWatchSession {
     const version = event.object?.metadata?.resourceVersion;
     if (version === undefined)
       throw new KubeError("HAPTIC_E_KUBE_PROTOCOL", `${what}: an event has no resourceVersion`);
-    if (goesBack(this.#version, version)) throw new Relist("stale");
+    if (versionDecreased(this.#version, version)) throw new Relist("stale");
     if (event.type === "BOOKMARK") this.#emit({ type: "BOOKMARK", resourceVersion: version });
     else this.#emit({ type: event.type, object: event.object });
     this.#version = version;
@@ -288,12 +288,12 @@ function isBroken(failure: unknown): boolean {
 }
 
 /** Lets timers, sockets and other work of the process run. */
-function breathe(): Promise<void> {
+function yieldToEventLoop(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
 /** Whether the resourceVersion decreased, which indicates a different or restored server. */
-function goesBack(from: string | undefined, to: string): boolean {
+function versionDecreased(from: string | undefined, to: string): boolean {
   if (from === undefined || !/^\d+$/.test(from) || !/^\d+$/.test(to)) return false;
   return to.length === from.length ? to < from : to.length < from.length;
 }

@@ -78,10 +78,10 @@ export function watchNamespaces(
       if (signal.type !== "RELIST") state.fault = signal.type === "FAULT" ? signal : undefined;
       const signals = translate(state, signal);
       // Consumers treat any other signal as a recovery, so repeat another namespace's unresolved fault.
-      const standing = states.find((other) => other !== state && other.fault !== undefined)?.fault;
-      if (standing === undefined || signal.type === "FAULT") return signals;
+      const otherFault = states.find((other) => other !== state && other.fault !== undefined)?.fault;
+      if (otherFault === undefined || signal.type === "FAULT") return signals;
       const changes = signals.filter(({ type }) => type !== "BOOKMARK");
-      return changes.length === 0 ? [] : [...changes, standing];
+      return changes.length === 0 ? [] : [...changes, otherFault];
     }
 
     const streams = namespaces.map((namespace, index) =>

@@ -38,8 +38,8 @@ export class FaultRegistry {
     const alreadyReported = new Set(before.map((old) => `${keyOf(old)}\u0000${old.message}`));
     for (const fault of after)
       if (!alreadyReported.has(`${keyOf(fault)}\u0000${fault.message}`)) this.#onChange(fault, "began");
-    const stands = new Set(after.map(keyOf));
-    for (const old of before) if (!stands.has(keyOf(old))) this.#onChange(old, "ended");
+    const activeKeys = new Set(after.map(keyOf));
+    for (const old of before) if (!activeKeys.has(keyOf(old))) this.#onChange(old, "ended");
   }
 
   /** The number of active faults of one source. */

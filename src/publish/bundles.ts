@@ -51,9 +51,9 @@ export function bundleFiles(
   const bundles: Bundle[] = [];
   for (const group of Map.groupBy(files, ({ carrier }) => `${carrier.list} ${carrier.kind}`).values()) {
     const { kind, list, prefix } = group[0]!.carrier;
-    const isCrowded = group.length > (kind === "Secret" ? MAX_SINGLE.secrets : MAX_SINGLE.others);
+    const exceedsLimit = group.length > (kind === "Secret" ? MAX_SINGLE.secrets : MAX_SINGLE.others);
     const { packed, single = [] } = Object.groupBy(group, ({ file }) =>
-      isCrowded && file.kind !== "config" && file.size <= MAX_BYTES ? "packed" : "single",
+      exceedsLimit && file.kind !== "config" && file.size <= MAX_BYTES ? "packed" : "single",
     );
     singles.push(...single);
     const carrier = secretCarrier(list, prefix);

@@ -56,7 +56,7 @@ const keyOf = (pods: readonly FileOnPod[], ready: Ready | undefined): string =>
   ]);
 
 /** Returns the comparison key of a file's published status. */
-export function toldBy({ checksum, status }: ReportedFile): string {
+export function statusKeyOf({ checksum, status }: ReportedFile): string {
   if (status?.observedGeneration !== GENERATION) return "";
   const pods = (status.deployedToPods ?? [])
     .map((entry) => (entry.checksum === checksum ? { ...entry, checksum: OWN } : entry))
@@ -78,20 +78,22 @@ function readyOf(having: number, running: number, pods: number): Ready {
 
 /** Compares the published files with the pods' plans. Each comparison uses a new instance. */
 class FilesOnPods {
-  readonly #news: FileUpdate;
+  readonly #update: FileUpdate;
   readonly #published: RenderPlan | undefined;
   /** Every plan that a pod has applied or runs, by id. */
   readonly #others: ReadonlyMap<string, RenderPlan | undefined>;
   /** Caches the status that files share when they are present in the same plans. */
-  readonly #alike = new Map<string, Reported>();
+  readonly #sharedStatuses = new Map<string, Reported>();
 
-  constructor(news: FileUpdate) {
-    this.#news = news;
-    this.#published = news.plan(news.planId);
+  constructor(update: FileUpdate) {
+    this.#update = update;
+    this.#published = update.plan(update.planId);
     const ids = new Set(
-      news.pods.flatMap(({ appliedPlanID = "", runningPlanID = "" }) => [appliedPlanID, runningPlanID]),
+      update.pods.flatMap(({ appliedPlanID = "", runningPlanID = "" }) => [appliedPlanID, runningPlanID]),
     );
-    this.#others = new Map([...ids].map((id) => [id, id === news.planId ? this.#published : news.plan(id)] as const));
+    this.#others = new Map(
+      [...ids].map((id) => [id, id === update.planId ? this.#published : update.plan(id)] as const),
+    );
   }
 
   /** Returns the status to write, or undefined if the published one is up to date. */
@@ -99,7 +101,7 @@ class FilesOnPods {
     if (this.#published !== undefined) {
       // Skip an object with outdated content for this path. It is about to be deleted.
       const own = this.#published.files.get(file.path);
-      const checksum = own === undefined ? "" : this.#news.checksum(own);
+      const checksum = own === undefined ? "" : this.#update.checksum(own);
       if (checksum !== undefined && checksum !== file.checksum) return undefined;
     }
     const { pods, ready, key } = this.#reportedOf(file);
@@ -125,11 +127,11 @@ class FilesOnPods {
     for (const [id, plan] of this.#others) had.set(id, this.#inPlan(id, plan, own, file.path));
     const pattern = [...had.values()].join("\n");
     // If a plan is unknown, the result depends on the file's previous status and cannot be shared.
-    const isAlike = !pattern.split("\n").includes("?");
-    const known = isAlike ? this.#alike.get(pattern) : undefined;
+    const isShareable = !pattern.split("\n").includes("?");
+    const known = isShareable ? this.#sharedStatuses.get(pattern) : undefined;
     if (known !== undefined) return known;
     const made = this.#make(file, had);
-    if (isAlike) this.#alike.set(pattern, made);
+    if (isShareable) this.#sharedStatuses.set(pattern, made);
     return made;
   }
 
@@ -138,23 +140,23 @@ class FilesOnPods {
    * plan's file at this path, or "" if there is no known one.
    */
   #inPlan(id: string, plan: RenderPlan | undefined, own: PlanFile | undefined, path: string): string {
-    if (id === this.#news.planId) return OWN;
+    if (id === this.#update.planId) return OWN;
     if (id === "") return "";
     if (plan === undefined || own === undefined) return "?";
-    const there = plan.files.get(path);
-    if (there === undefined) return "";
-    return there.digest === own.digest && there.size === own.size ? OWN : (this.#news.checksum(there) ?? "");
+    const planFile = plan.files.get(path);
+    if (planFile === undefined) return "";
+    return planFile.digest === own.digest && planFile.size === own.size ? OWN : (this.#update.checksum(planFile) ?? "");
   }
 
   #make(file: ReportedFile, had: ReadonlyMap<string, string>): Reported {
     const former = new Map((file.status?.deployedToPods ?? []).map((entry) => [entry.podName, entry]));
     let having = 0;
     let running = 0;
-    let pods = this.#news.pods.map((pod): FileOnPod => {
+    let pods = this.#update.pods.map((pod): FileOnPod => {
       const { podName, appliedPlanID = "", runningPlanID = "", lastError, consecutiveErrors = 0 } = pod;
       const before = former.get(podName)?.checksum;
       const formerly = before === file.checksum ? OWN : (before ?? "");
-      const resolve = (said: string): string => (said === "?" ? formerly : said);
+      const resolve = (checksumOrUnknown: string): string => (checksumOrUnknown === "?" ? formerly : checksumOrUnknown);
       const checksum = resolve(had.get(appliedPlanID) ?? "");
       const hasIt = checksum === OWN;
       if (hasIt) having += 1;
@@ -180,10 +182,10 @@ class FilesOnPods {
 /** Returns the new status of each file whose published status is out of date, by object key. */
 export function lackingStatuses(
   files: Iterable<readonly [string, { readonly reported: (ReportedFile & { readonly key: string }) | undefined }]>,
-  news: FileUpdate,
+  update: FileUpdate,
   now: string,
 ): ReadonlyMap<string, FileStatus> {
-  const onPods = new FilesOnPods(news);
+  const onPods = new FilesOnPods(update);
   const lacking = new Map<string, FileStatus>();
   for (const [key, { reported }] of files) {
     const status = reported === undefined ? undefined : onPods.lacking(reported, reported.key, now);

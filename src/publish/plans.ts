@@ -37,7 +37,7 @@ export class PlanTracker {
   readonly #wallTime: () => string;
   readonly #renderedAt = new Map<string, string>();
   #accepted: Accepted = { planId: "", at: "", since: 0 };
-  #judging = "";
+  #validating = "";
   #refused = "";
   #refusal: string | undefined;
   #isPinned: boolean | undefined;
@@ -50,7 +50,7 @@ export class PlanTracker {
   /** Clears the validation results when this replica gains or loses leadership. */
   begin(): void {
     this.#accepted = { planId: "", at: "", since: 0 };
-    this.#judging = "";
+    this.#validating = "";
     this.#refused = "";
     this.#refusal = undefined;
     this.#isPinned = undefined;
@@ -60,23 +60,23 @@ export class PlanTracker {
     switch (event.type) {
       case "PLAN.RENDERED":
         // The plan that was rejected last is not validated again, so do not wait for a result.
-        this.#judging = event.planId === this.#refused ? "" : event.planId;
+        this.#validating = event.planId === this.#refused ? "" : event.planId;
         return remember(this.#renderedAt, event.planId, this.#wallTime());
       case "PLAN.PASSED":
-        this.#judged(event.planId);
+        this.#finishValidation(event.planId);
         this.#refusal = "";
         this.#isPinned = false;
         if (this.#accepted.planId !== event.planId)
           this.#accepted = { planId: event.planId, at: this.#wallTime(), since: this.#now() };
         return;
       case "PLAN.REFUSED":
-        this.#judged(event.planId);
+        this.#finishValidation(event.planId);
         this.#refused = event.planId;
         this.#refusal = event.message;
         this.#isPinned ??= false;
         return;
       case "PLAN.UNPROVEN":
-        return this.#judged(event.planId);
+        return this.#finishValidation(event.planId);
       case "GATE.PINNED":
         this.#isPinned = true;
         return;
@@ -84,8 +84,8 @@ export class PlanTracker {
     }
   }
 
-  #judged(planId: string): void {
-    if (this.#judging === planId) this.#judging = "";
+  #finishValidation(planId: string): void {
+    if (this.#validating === planId) this.#validating = "";
   }
 
   get accepted(): Accepted {
@@ -93,8 +93,8 @@ export class PlanTracker {
   }
 
   /** Whether the newest render is waiting for its validation result. */
-  get isJudging(): boolean {
-    return this.#judging !== "";
+  get isValidating(): boolean {
+    return this.#validating !== "";
   }
 
   get gate(): GateUpdate {

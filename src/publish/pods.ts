@@ -45,7 +45,7 @@ interface Outcome {
   lastErrorAt: string | undefined;
   consecutiveErrors: number;
   /** The pod applied a change or reloaded in this term, so its published entry is out of date. */
-  took: boolean;
+  hasApplied: boolean;
 }
 
 /** CRD limits. */
@@ -80,7 +80,7 @@ const fresh = (): Outcome => ({
   lastError: undefined,
   lastErrorAt: undefined,
   consecutiveErrors: 0,
-  took: false,
+  hasApplied: false,
 });
 
 const uidOf = (id: string): string => id.split("@")[0] ?? id;
@@ -133,7 +133,7 @@ export class PodTracker {
       outcome.reasons = answer?.planId === planId ? answer.reasons : [];
       outcome.deployedAt = now;
       if (mode === "reload") outcome.lastReloadAt = now;
-      outcome.took = true;
+      outcome.hasApplied = true;
     }
     outcome.appliedPlanID = planId;
     outcome.lastError = undefined;
@@ -148,7 +148,7 @@ export class PodTracker {
     outcome.mode = mode;
     outcome.reasons = reasons;
     outcome.lastReloadAt = this.#now();
-    outcome.took = true;
+    outcome.hasApplied = true;
   }
 
   failed(pod: string, message: string): void {
@@ -220,7 +220,7 @@ function entryOf(
   const runningPlanID = plans.running !== "" ? plans.running : former?.runningPlanID;
   const isFormer = former?.appliedPlanID === appliedPlanID;
   // If the pod already had the plan, keep the published mode, reasons and time of its original deployment.
-  const kept = outcome?.took === true || !isFormer ? undefined : former;
+  const kept = outcome?.hasApplied === true || !isFormer ? undefined : former;
   const sum = checksum(appliedPlanID) ?? (isFormer ? former?.checksum : undefined);
   const mode = kept?.mode ?? (outcome?.mode || (reportedPlanId === "" ? "" : "noop"));
   const deployedAt = kept?.deployedAt ?? outcome?.deployedAt ?? (isFormer ? former?.deployedAt : undefined);

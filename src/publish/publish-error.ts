@@ -2,7 +2,7 @@
 import { KubeError, messageOf, PublishError, type PublishFailure } from "../common/errors.ts";
 
 /** Returns a one-word reason and the message for an error. */
-export function troubleOf(error: unknown): { readonly reason: PublishFailure; readonly message: string } {
+export function toPublishProblem(error: unknown): { readonly reason: PublishFailure; readonly message: string } {
   const message = messageOf(error);
   if (error instanceof PublishError) return { reason: error.reason, message };
   if (!(error instanceof KubeError)) return { reason: "Failed", message };

@@ -13,7 +13,7 @@ import { PodTracker, type PodApply, type PodUpdate, type PodPlans } from "./pods
 import { Checksums, describeSet, factsOf, mainFile, type PublishedSet } from "./published-set.ts";
 import { type FileStatus, lackingStatuses } from "./file-status.ts";
 import { sameStatus, statusOf, type PublishProblem } from "./status.ts";
-import { troubleOf } from "./publish-error.ts";
+import { toPublishProblem } from "./publish-error.ts";
 import { type Found, type Owner, PublishedObjects } from "./writes.ts";
 
 export type PublishUpdate = PlanUpdate | PodUpdate | { readonly type: "TERM.BEGAN" | "TERM.ENDED" };
@@ -49,7 +49,7 @@ export class Publisher {
   #published = "";
   /** The plan that cannot be published, and why. */
   #unpublishable = "";
-  #trouble: PublishProblem | undefined;
+  #problem: PublishProblem | undefined;
 
   constructor(deps: PublisherOptions) {
     this.#deps = deps;
@@ -68,7 +68,7 @@ export class Publisher {
         this.#found = undefined;
         this.#published = "";
         this.#unpublishable = "";
-        this.#trouble = undefined;
+        this.#problem = undefined;
         return;
       case "PODS.CHANGED":
         return this.#pods.admit(event.pods);
@@ -108,7 +108,7 @@ export class Publisher {
     if (this.#found === undefined) return false;
     if (this.waiting !== "") return true;
     const { cfg } = this.#found;
-    if (cfg === undefined || this.#plans.isJudging) return false;
+    if (cfg === undefined || this.#plans.isValidating) return false;
     return !sameStatus(cfg.status, this.#status(undefined)) || this.#lacking(this.#found).size > 0;
   }
 
@@ -141,11 +141,11 @@ export class Publisher {
         writes += done.writes;
         if (done.wroteCfg || before !== set.setId) setStatus = factsOf(set, this.#deps.namespace, this.#plans);
       }
-      this.#trouble = this.#unpublishable === "" ? undefined : this.#trouble;
+      this.#problem = this.#unpublishable === "" ? undefined : this.#problem;
     } catch (error) {
       signal.throwIfAborted();
       failure = toError(error);
-      this.#trouble = troubleOf(error);
+      this.#problem = toPublishProblem(error);
       if (error instanceof PublishError && (error.reason === "TooLarge" || error.reason === "Invalid")) {
         this.#unpublishable = planId;
         failure = undefined;
@@ -155,7 +155,7 @@ export class Publisher {
     if (set !== undefined) {
       this.#published = planId;
       this.#unpublishable = "";
-      this.#trouble = undefined;
+      this.#problem = undefined;
     }
     try {
       if (failure === undefined) {
@@ -164,7 +164,7 @@ export class Publisher {
     } catch (error) {
       signal.throwIfAborted();
       failure = toError(error);
-      this.#trouble = troubleOf(error);
+      this.#problem = toPublishProblem(error);
     }
     if (found.cfg !== undefined) {
       const status = this.#status(setStatus);
@@ -175,7 +175,7 @@ export class Publisher {
     }
     if (set !== undefined) writes += await this.#objects.prune(found, set, signal);
     if (failure !== undefined) throw failure;
-    return { planId: this.#published, writes, tookMs: this.#deps.now() - started, trouble: this.#trouble ?? null };
+    return { planId: this.#published, writes, tookMs: this.#deps.now() - started, problem: this.#problem ?? null };
   }
 
   async #describe(found: Found, planId: string, signal: AbortSignal): Promise<PublishedSet> {
@@ -235,13 +235,13 @@ export class Publisher {
 
   #lacking({ files }: Found): ReadonlyMap<string, FileStatus> {
     if (this.#published === "") return new Map();
-    const news = {
+    const update = {
       pods: this.#entries(),
       planId: this.#published,
       plan: this.#deps.plan,
       checksum: (file: PlanFile) => this.#checksums.known(file),
     };
-    return lackingStatuses(files, news, this.#now());
+    return lackingStatuses(files, update, this.#now());
   }
 
   #status(set: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined): HAProxyCfgStatus {
@@ -251,7 +251,7 @@ export class Publisher {
       cfg,
       {
         gate: this.#plans.gate,
-        trouble: this.#trouble,
+        problem: this.#problem,
         planId: this.#published,
         pods: this.#entries(),
         set,
@@ -279,7 +279,7 @@ export class Publisher {
       planId: this.#published,
       acceptedPlanId: this.#plans.accepted.planId,
       lagMs: Math.round(this.lagMs),
-      trouble: this.#trouble ?? null,
+      trouble: this.#problem ?? null,
       checksum: cfg?.spec.checksum ?? null,
       compressed: cfg?.spec.compressed ?? null,
       files: cfg?.status?.auxiliaryFiles ?? null,
@@ -291,7 +291,7 @@ export class Publisher {
 
   /** `nothing`, `waiting`, `published`, or the one-word reason why publishing fails. */
   get state(): string {
-    if (this.#trouble !== undefined) return this.#trouble.reason;
+    if (this.#problem !== undefined) return this.#problem.reason;
     if (this.waiting !== "") return "waiting";
     return this.#published === "" ? "nothing" : "published";
   }

@@ -18,7 +18,7 @@ export interface PublishProblem {
 export interface StatusParts {
   readonly gate: GateUpdate;
   /** Why the newest accepted plan is not published. */
-  readonly trouble: PublishProblem | undefined;
+  readonly problem: PublishProblem | undefined;
   /** The plan that is published. */
   readonly planId: string;
   readonly pods: readonly DeployedToPod[];
@@ -40,26 +40,26 @@ const cut = (text: string): string =>
  */
 const PASSING: ReadonlySet<string> = new Set<PublishFailure>(["Conflict", "Outdated", "Unavailable", "Unreachable"]);
 
-type Said = Pick<Condition, "status" | "reason"> & { readonly message: string };
+type ConditionState = Pick<Condition, "status" | "reason"> & { readonly message: string };
 
-const yes = (reason: string, message: string): Said => ({ status: "True", reason, message });
-const no = (reason: string, message: string): Said => ({ status: "False", reason, message });
+const yes = (reason: string, message: string): ConditionState => ({ status: "True", reason, message });
+const no = (reason: string, message: string): ConditionState => ({ status: "False", reason, message });
 
-function validated({ refusal }: GateUpdate): Said | undefined {
+function validated({ refusal }: GateUpdate): ConditionState | undefined {
   if (refusal === undefined) return undefined;
   return refusal === ""
     ? yes("HAProxyAccepted", "HAProxy accepts the newest render")
     : no("HAProxyRefused", `HAProxy rejected the newest render; the last accepted one stays: ${refusal}`);
 }
 
-function pinned({ isPinned }: GateUpdate): Said | undefined {
+function pinned({ isPinned }: GateUpdate): ConditionState | undefined {
   if (isPinned === undefined) return undefined;
   return isPinned
     ? yes("RefusedRepeatedly", "HAProxy rejected two renders in a row: nothing new is deployed until it accepts one")
     : no("NotPinned", "new renders are deployed");
 }
 
-function ready(planId: string, pods: readonly DeployedToPod[]): Said {
+function ready(planId: string, pods: readonly DeployedToPod[]): ConditionState {
   if (pods.length === 0) return no("NoPods", "no HAProxy pod is known");
   const others = pods.filter(
     ({ appliedPlanID, runningPlanID, consecutiveErrors = 0 }) =>
@@ -84,29 +84,29 @@ export function statusOf(
   parts: StatusParts,
   now: string,
 ): HAProxyCfgStatus {
-  const { gate, trouble, planId, pods, set } = parts;
+  const { gate, problem, planId, pods, set } = parts;
   const generation = cfg.metadata.generation ?? 1;
   const before = cfg.status;
-  const condition = (type: string, said: Said | undefined): readonly Condition[] => {
+  const condition = (type: string, state: ConditionState | undefined): readonly Condition[] => {
     const live = before?.conditions?.find((each) => each.type === type);
-    if (said === undefined) return live === undefined ? [] : [live];
-    const { status, reason } = said;
+    if (state === undefined) return live === undefined ? [] : [live];
+    const { status, reason } = state;
     const isAlreadyReported = type === "Synced" && PASSING.has(reason) && live?.reason === reason;
     return [
       {
         type,
         status,
         reason,
-        message: isAlreadyReported ? (live?.message ?? "") : cut(said.message),
+        message: isAlreadyReported ? (live?.message ?? "") : cut(state.message),
         observedGeneration: generation,
         lastTransitionTime: live?.status === status ? live.lastTransitionTime : now,
       },
     ];
   };
   const synced =
-    trouble === undefined
+    problem === undefined
       ? yes("Published", "the published configuration is deployed")
-      : no(trouble.reason, trouble.message);
+      : no(problem.reason, problem.message);
   const { auxiliaryFiles, metadata } = set ?? before ?? {};
   return {
     observedGeneration: generation,

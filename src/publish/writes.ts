@@ -18,7 +18,7 @@ import {
   SET_ANNOTATION,
   TYPE_LABEL,
 } from "./names.ts";
-import { type FileStatus, toldBy, type ReportedFile } from "./file-status.ts";
+import { type FileStatus, statusKeyOf, type ReportedFile } from "./file-status.ts";
 import type { FileObject, PublishedSet } from "./published-set.ts";
 
 /** The metadata of one published file's object. */
@@ -35,7 +35,7 @@ export interface Held {
 }
 
 export interface Reported extends ReportedFile {
-  /** The comparison key of the status, from `toldBy`. */
+  /** The comparison key of the status, from `statusKeyOf`. */
   readonly key: string;
 }
 
@@ -63,7 +63,7 @@ function withoutContent(object: KubeObject): HAProxyCfg {
   return { ...cfg, spec: { ...cfg.spec, content: "" } };
 }
 
-const reportedOf = (file: ReportedFile): Reported => ({ ...file, key: toldBy(file) });
+const reportedOf = (file: ReportedFile): Reported => ({ ...file, key: statusKeyOf(file) });
 
 const WITHHELD = {
   content:

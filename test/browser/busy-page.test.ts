@@ -73,7 +73,7 @@ test("the page holds at a thousand events a second: it draws, it keeps count, an
         const event = { type: "RESOURCES.CHANGED", watch: "w", alias: "things", count: 1, revision: number } as const;
         history.add(Date.now(), event, "watcher:things", `c-${number}`);
         traces.note(event, `c-${number}`);
-        if (number % 5 === 0) traces.renderBegan(`c-${number}`, []);
+        if (number % 5 === 0) traces.renderStarted(`c-${number}`, []);
         actor.send({ type: "FLIP" });
       }
       await new Promise((wake) => setTimeout(wake, 5));

@@ -78,7 +78,7 @@ modelTests({
         done("fold", "more"),
         done("fold", "diverged"),
         done("fold", "whole"),
-        done("fold", "owed"),
+        done("fold", "reloadPending"),
         failed("fold"),
         { type: "xstate.after.foldRetry.agent.ready.files.unfoldable" },
       ],
@@ -214,9 +214,9 @@ test("a reload that is owed while nobody is at it is wanted again, one that some
   assert.equal(pacing(...reload, refused, foldAgain), content);
   assert.equal(pacing(...reload, refused, foldAgain, done("fold", "whole")), content);
   const pending = { quiet: { wish: "pending", wait: "least" } };
-  assert.equal(pacing(...reload, refused, foldAgain, done("fold", "owed")), pending);
+  assert.equal(pacing(...reload, refused, foldAgain, done("fold", "reloadPending")), pending);
   // The reload is under way when the fold ends.
-  assert.equal(pacing(...folding, ...reload, done("fold", "owed")), content);
+  assert.equal(pacing(...folding, ...reload, done("fold", "reloadPending")), content);
 });
 
 test("a step of nobody's that fails is logged by its name", () => {

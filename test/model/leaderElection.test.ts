@@ -24,17 +24,17 @@ const input = {
 const key = (context: Record<string, unknown>) => ({
   enabled: (context["settings"] as typeof settings).enabled,
   name: (context["settings"] as typeof settings).leaseName,
-  judged: context["judged"],
+  isConfigChecked: context["isConfigChecked"],
   isServing: context["isServing"],
   stopping: context["stopping"],
-  looked: context["looked"],
+  hasReadLease: context["hasReadLease"],
   lease: context["lease"],
   expired: context["expired"],
   epoch: context["epoch"],
   tookMs: context["tookMs"],
   highest: context["highest"],
   attempt: Math.min(context["attempt"] as number, 2),
-  deposals: Math.min(context["deposals"] as number, 2),
+  lostTerms: Math.min(context["lostTerms"] as number, 2),
 });
 const configured = { type: "ELECTION.CONFIGURED", settings, judged: false };
 const joined = { type: "ELECTION.CONFIGURED", settings, judged: true };
@@ -99,7 +99,7 @@ modelTests({
       ],
     },
     leading: {
-      skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
+      skip: ({ context }: { context: unknown }): boolean => (context as { lostTerms: number }).lostTerms > 2,
       events: [
         joined,
         taken("7"),
@@ -134,7 +134,7 @@ modelTests({
         after("renewDeadline", "electing.leading.held"),
         after("contestBackoff", "electing.standingDown"),
       ],
-      skip: ({ context }: { context: unknown }): boolean => (context as { deposals: number }).deposals > 2,
+      skip: ({ context }: { context: unknown }): boolean => (context as { lostTerms: number }).lostTerms > 2,
     },
     ending: {
       events: [
@@ -149,7 +149,7 @@ modelTests({
         after("releaseLimit", "releasing"),
       ],
       skip: ({ context }: { context: unknown }): boolean =>
-        (context as { deposals: number }).deposals > 1 || (context as { highest: number }).highest > 12,
+        (context as { lostTerms: number }).lostTerms > 1 || (context as { highest: number }).highest > 12,
     },
   },
   invariants: {
@@ -177,7 +177,7 @@ modelTests({
     ),
     "a verdict on the configuration is remembered": whenever(
       anyOf("on ITERATION.ACCEPTED", "on ITERATION.REFUSED"),
-      ({ after }) => after.context.judged,
+      ({ after }) => after.context.isConfigChecked,
     ),
     "new settings take effect": whenever(
       "on ELECTION.CONFIGURED",

@@ -18,7 +18,7 @@ const input = { pod: "a", backoffMs: (attempt: number) => 100 * attempt };
 const key = ({
   wanted,
   verify,
-  owed,
+  isReportPending,
   known: state,
   inFlight,
   form,
@@ -29,7 +29,7 @@ const key = ({
 }: Record<string, unknown>) => ({
   wanted,
   verify,
-  owed,
+  isReportPending,
   known: state,
   inFlight,
   form,

@@ -5,13 +5,13 @@ import { publisherMachine, publisherReads } from "../../machines/controller/lead
 import type { PublicationReport, PublisherInput } from "../../machines/controller/leader/publisher.ts";
 import { anyOf, done, exactlyWhen, modelTests, not, whenever } from "./harness.ts";
 
-const report: PublicationReport = { planId: "p1", writes: 2, tookMs: 5, trouble: null };
+const report: PublicationReport = { planId: "p1", writes: 2, tookMs: 5, problem: null };
 const events = [
   ...publisherReads.map((type) => ({ type })),
   { type: "xstate.done.actor.read" },
   { type: "xstate.error.actor.read", error: new Error("no answer") },
   { type: "xstate.done.actor.publish", output: report },
-  { type: "xstate.done.actor.publish", output: { ...report, trouble: { reason: "TooLarge", message: "too large" } } },
+  { type: "xstate.done.actor.publish", output: { ...report, problem: { reason: "TooLarge", message: "too large" } } },
   { type: "xstate.error.actor.publish", error: "refused" },
   { type: "xstate.after.settle.publisher.waiting.settling" },
   { type: "xstate.after.maxSettle.publisher.waiting" },
@@ -46,7 +46,7 @@ modelTests({
     ]),
     "an unpublishable plan is reported": exactlyWhen("emits PUBLICATION.REFUSED reason=TooLarge", [
       "done publish",
-      not("done publish trouble=null"),
+      not("done publish problem=null"),
     ]),
     "failures are reported and retried": whenever("failed", ["emits PUBLICATION.FAILED", "in backingOff"]),
     "audits and retries read the objects again": whenever(anyOf("after audit", "after backoff"), "starts read"),

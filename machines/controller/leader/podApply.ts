@@ -80,7 +80,7 @@ interface PodApplyContext extends PodApplyInput {
   readonly seq: number;
   readonly verify: boolean;
   /** The parent waits for a report about `wanted`. */
-  readonly owed: boolean;
+  readonly isReportPending: boolean;
   readonly known: KnownState | undefined;
   /** Plan that is being sent. */
   readonly inFlight: string;
@@ -135,13 +135,13 @@ export const podApplyMachine = setup({
       wanted: params.planId,
       seq: params.seq,
       verify: context.verify || params.verify,
-      owed: true,
+      isReportPending: true,
     })),
     storeValidatedPlan: assign((_, params: { planId: string }) => ({ validated: params.planId })),
     storeRejectedPlan: assign(({ context }, params: { planId: string }) => ({
       refused: params.planId,
       wanted: context.wanted === params.planId ? "" : context.wanted,
-      owed: context.wanted === params.planId ? false : context.owed,
+      isReportPending: context.wanted === params.planId ? false : context.isReportPending,
     })),
     storePodState: enqueueActions(({ context, enqueue }, params: { known: KnownState }) => {
       enqueue.assign({
@@ -206,8 +206,8 @@ export const podApplyMachine = setup({
       pod: context.pod,
       epoch: params.epoch,
     })),
-    markSentPlanReported: assign(({ context }) => ({ owed: context.wanted !== context.inFlight })),
-    markDesiredPlanReported: assign({ owed: false }),
+    markSentPlanReported: assign(({ context }) => ({ isReportPending: context.wanted !== context.inFlight })),
+    markDesiredPlanReported: assign({ isReportPending: false }),
     storeUploadDuration: assign((_, { tookMs }: BlobReport) => ({ lastBlobMs: tookMs })),
     clearRejectedPlan: assign({ refused: "" }),
     storeLastGoodPlan: assign(({ context: { known } }, { reply }: { reply: ApplyReply }) => ({
@@ -226,7 +226,7 @@ export const podApplyMachine = setup({
     canPromoteAppliedPlan: ({ context: { known, validated } }) =>
       validated !== "" && known !== undefined && known.applied === validated && known.lastGood !== validated,
     isUpToDateButUnreported: ({ context }) =>
-      context.form === "delta" && context.known?.applied === context.wanted && context.owed,
+      context.form === "delta" && context.known?.applied === context.wanted && context.isReportPending,
     wasPlanApplied: (_, params: { reply: ApplyReply }) => params.reply.kind === "applied",
     hasNewerLeader: (_, params: { reply: ApplyReply }) => params.reply.kind === "deposed",
     isCachedPodStateStaleAndCanRetry: ({ context }, params: { reply: ApplyReply }) =>
@@ -248,7 +248,7 @@ export const podApplyMachine = setup({
     wanted: "",
     seq: 0,
     verify: false,
-    owed: false,
+    isReportPending: false,
     known: undefined,
     inFlight: "",
     form: "delta",

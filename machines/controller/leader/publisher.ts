@@ -28,7 +28,7 @@ export interface PublicationReport {
   readonly writes: number;
   readonly tookMs: number;
   /** Why the newest accepted plan cannot be published as it is; trying again would not help. */
-  readonly trouble: { readonly reason: string; readonly message: string } | null;
+  readonly problem: { readonly reason: string; readonly message: string } | null;
 }
 
 export type PublisherEvent =
@@ -97,8 +97,8 @@ export const publisherMachine = setup({
     })),
     announceRefused: emit((_, params: { report: PublicationReport }) => ({
       type: "PUBLICATION.REFUSED",
-      reason: params.report.trouble?.reason ?? "",
-      message: params.report.trouble?.message ?? "",
+      reason: params.report.problem?.reason ?? "",
+      message: params.report.problem?.message ?? "",
     })),
     announceRecovered: emit({ type: "PUBLICATION.RECOVERED" }),
     announceFailed: emit((_, params: { reason: string; message: string }) => ({
@@ -109,7 +109,7 @@ export const publisherMachine = setup({
   guards: {
     isPublicationOutdated: ({ context }) => context.differs(),
     didLastAttemptFail: ({ context }) => context.attempt > 0,
-    isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.trouble !== null,
+    isPlanUnpublishable: (_, params: { report: PublicationReport }) => params.report.problem !== null,
   },
   delays: {
     settle: 1_000,

@@ -156,7 +156,7 @@ const learn = {
   type: "storeCheckResult",
   params: ({ event }: { event: { output: CheckVerdict } }) => ({ verdict: event.output }),
 } as const;
-const unproven = {
+const announceCheckError = {
   type: "announceCheckError",
   params: ({ event }: { event: { error: unknown } }) => ({ message: String(event.error) }),
 } as const;
@@ -177,7 +177,7 @@ const hasPassed = {
 } as const;
 
 /** For the `open` state: releases a new plan at once, unless it must be checked first or already has a result. */
-const releaseBeside = [
+const releaseUnchecked = [
   {
     guard: { type: "isNewPlanConfigChangeOrCrashRisk", params: ({ event }: { event: Rendered }) => event },
     target: "deciding",
@@ -202,7 +202,7 @@ const checkFirst = {
     invoke: {
       ...check,
       onDone: { target: "judged", actions: learn },
-      onError: { target: "retrying", actions: unproven },
+      onError: { target: "retrying", actions: announceCheckError },
     },
     on: { "PLAN.RENDERED": replaceUnlessStarving },
   },
@@ -268,18 +268,18 @@ export const renderGateMachine = gate.createMachine({
           ],
         },
         idle: {},
-        settling: { on: { "PLAN.RENDERED": releaseBeside }, after: { settle: "checking" } },
+        settling: { on: { "PLAN.RENDERED": releaseUnchecked }, after: { settle: "checking" } },
         checking: {
           entry: "selectCandidateForCheck",
           invoke: {
             ...check,
             onDone: { target: "judged", actions: learn },
-            onError: { target: "settling", actions: [unproven, "postponeNextCheck"] },
+            onError: { target: "settling", actions: [announceCheckError, "postponeNextCheck"] },
           },
           on: {
             // Release a plan that has already passed, but keep the running check. Otherwise a plan that alternates with
             // a valid one would never be checked.
-            "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "releaseCandidate"] }, ...releaseBeside],
+            "PLAN.RENDERED": [{ ...hasPassed, actions: [propose, "releaseCandidate"] }, ...releaseUnchecked],
           },
         },
         judged: {
@@ -293,7 +293,7 @@ export const renderGateMachine = gate.createMachine({
           on: {
             "PLAN.RENDERED": [
               { ...hasPassed, actions: [propose, "selectCandidateForCheck", "releaseCandidate", "announcePassed"] },
-              ...releaseBeside,
+              ...releaseUnchecked,
             ],
           },
           after: { rest: [{ guard: "hasNewerCandidate", target: "checking" }, { target: "idle" }] },

@@ -76,15 +76,15 @@ export function admit(model: Model, manifest: Manifest, view: FenceView): FenceV
     return reject("prev_mismatch", "the pod's plan was applied with another token");
   if (manifest.mode === "reload") {
     // The controller read the state during a reload that has since finished. A new diff may need no reload.
-    const believed = manifest.expected_worker_ops_plan_id ?? current;
-    if (!full && settled && believed !== current)
-      return reject("worker_ops_mismatch", `the worker runs ${name(current)} by now, not ${name(believed)}`);
+    const expectedPlanId = manifest.expected_worker_ops_plan_id ?? current;
+    if (!full && settled && expectedPlanId !== current)
+      return reject("worker_ops_mismatch", `the worker runs ${name(current)} by now, not ${name(expectedPlanId)}`);
     return { ok: true, way: "reload" };
   }
   const hasOps = [manifest.ops, manifest.in_place_ops, ...(manifest.op_batches ?? [])].some((ops) => ops.length > 0);
   const baseline = manifest.expected_worker_ops_plan_id ?? (hasOps ? current : undefined);
-  const baselineProof = checksumOf(model, model.workerOpsPlanId);
-  if (baseline !== undefined && isOther(manifest.expected_worker_ops_plan_proof, baselineProof))
+  const baselineChecksum = checksumOf(model, model.workerOpsPlanId);
+  if (baseline !== undefined && isOther(manifest.expected_worker_ops_plan_proof, baselineChecksum))
     return reject("worker_ops_mismatch", `the worker's runtime state does not match ${name(model.workerOpsPlanId)}`);
   if (baseline !== undefined && baseline !== model.workerOpsPlanId) {
     return reject(

@@ -235,13 +235,13 @@ export class ApplyHandler {
   }
 
   async load(id: number | undefined): Promise<boolean> {
-    const began = this.#options.monotonic();
+    const startedAt = this.#options.monotonic();
     const verdict = await changes.reloadMaster(this.#store, this.#options.reloadTimeoutMs);
     const { knownBad, model } = this.#store;
     if (!verdict.ok && this.#verdict === undefined)
       knownBad.remember(checksumOf(model, model.planId), verdict.output, this.#options.now());
     // A rejection may be followed by a reload of the restored set. Report the first result.
-    this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - began };
+    this.#verdict ??= { ...verdict, tookMs: this.#options.monotonic() - startedAt };
     const context = id === undefined ? undefined : this.#contexts.get(id);
     if (context !== undefined) {
       context.verdict = this.#verdict;
@@ -334,14 +334,14 @@ export async function storePlan(
   plan: { readonly id: string; readonly proof: string },
   blob: AsyncIterable<Uint8Array>,
 ): Promise<AgentResponse> {
-  const proof = (): string => checksumOf(store.model, store.model.planId);
-  const isHeld = (): boolean => plan.id === store.model.planId && (plan.proof === "" || plan.proof === proof());
+  const checksum = (): string => checksumOf(store.model, store.model.planId);
+  const isHeld = (): boolean => plan.id === store.model.planId && (plan.proof === "" || plan.proof === checksum());
   if (plan.id === "" || !isHeld()) {
     // Drain the body without storing it, so that the size and time limits still produce their errors.
     for await (const _ of blob);
     if (plan.id === "") throw new AgentRequestError("plan_id is missing");
   } else if (await plans.store(plan.id, blob, isHeld)) {
-    return { status: 200, body: { plan_id: plan.id, proof: proof() } };
+    return { status: 200, body: { plan_id: plan.id, proof: checksum() } };
   }
-  return { status: 409, body: { applied_plan_id: store.model.planId, applied_plan_proof: proof() } };
+  return { status: 409, body: { applied_plan_id: store.model.planId, applied_plan_proof: checksum() } };
 }

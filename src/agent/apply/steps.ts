@@ -57,13 +57,13 @@ export async function stageApply(
   const outcome = await stage(store.model.files, manifest, parts);
   if (!outcome.ok) return { kind: "missing", missing: outcome.missing };
   const { set } = outcome;
-  const proof = checksumOfFiles(store.model.files, set.changes);
-  if ((manifest.plan_proof ?? "") !== "" && manifest.plan_proof !== proof) {
+  const checksum = checksumOfFiles(store.model.files, set.changes);
+  if ((manifest.plan_proof ?? "") !== "" && manifest.plan_proof !== checksum) {
     if (manifest.files !== undefined) throw new AgentRequestError("manifest: plan_proof does not match its files");
     const message = "the delta does not produce the plan's files: send the full set with mode reload";
     return { kind: "conflict", conflict: conflictOf(store.model, store.tree, "unknown_baseline", message) };
   }
-  const rejection = store.knownBad.find(proof, store.options.now());
+  const rejection = store.knownBad.find(checksum, store.options.now());
   if (rejection !== undefined) return { kind: "known_bad", rejection };
   const way = verdict.way !== "reload" && needsReload(store, set) ? "reload" : verdict.way;
   return { kind: "change", way, set };
@@ -73,8 +73,8 @@ export async function stageApply(
 async function promoteIfValidated(store: StateStore, manifest: Manifest): Promise<void> {
   const plan = manifest.validated_plan_id;
   if (plan === undefined || plan === "" || plan !== store.model.planId || plan === store.tree.lkgPlanId) return;
-  const { validated_plan_proof: proof } = manifest;
-  if ((proof ?? "") !== "" && proof !== checksumOf(store.model, plan)) return;
+  const { validated_plan_proof: checksum } = manifest;
+  if ((checksum ?? "") !== "" && checksum !== checksumOf(store.model, plan)) return;
   if (manifest.token.leader_epoch < store.model.maxEpoch) return;
   await store.checkpoint();
   if (store.tree.lastCheckpoint?.planId === plan) store.tree.promote();
@@ -113,11 +113,11 @@ function differenceTo(store: StateStore, files: ReadonlyMap<string, StoredFile>)
 
 /** Whether the worker's runtime state is the one that the in-place operations were computed against. */
 export function fitsWorker(store: StateStore, manifest: Manifest): boolean {
-  const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: proof } = manifest;
+  const { expected_worker_ops_plan_id: expected, expected_worker_ops_plan_proof: checksum } = manifest;
   const { model } = store;
   if (expected !== undefined && expected !== model.workerOpsPlanId) return false;
   const held = checksumOf(model, model.workerOpsPlanId);
-  return proof === undefined || proof === "" || held === "" || proof === held;
+  return checksum === undefined || checksum === "" || held === "" || checksum === held;
 }
 
 /** The journal entry for a staged change. */
@@ -132,7 +132,8 @@ export function entryOf(
   const inPlace = scheduled && !fitsWorker(store, manifest) ? [] : manifest.in_place_ops;
   const ops = scheduled ? inPlace : [...manifest.ops, ...inPlace, ...(manifest.op_batches ?? []).flat()];
   const partial = inPlace.length > 0 ? (manifest.worker_ops_plan_id ?? "") : store.model.workerOpsPlanId;
-  const partialProof = scheduled && partial !== "" && inPlace.length > 0 ? manifest.worker_ops_plan_proof : undefined;
+  const partialChecksum =
+    scheduled && partial !== "" && inPlace.length > 0 ? manifest.worker_ops_plan_proof : undefined;
   return {
     type: "entry",
     seq: store.nextSeq(),
@@ -141,7 +142,7 @@ export function entryOf(
     token: manifest.token,
     worker: store.session === undefined ? null : { pid: store.worker.pid, startMicros: store.worker.startMicros },
     worker_ops_plan_id: scheduled ? partial : planId,
-    ...(partialProof !== undefined && { worker_ops_plan_proof: partialProof }),
+    ...(partialChecksum !== undefined && { worker_ops_plan_proof: partialChecksum }),
     ops,
     scheduled,
     staged: set.large,

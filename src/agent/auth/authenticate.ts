@@ -33,14 +33,14 @@ export function certificateGate(clientName: string): Gate {
   return ({ socket }) => {
     let verdict = decisions.get(socket as TLSSocket);
     if (verdict === undefined) {
-      verdict = peerObstacle(socket as TLSSocket, clientName) ?? "trusted";
+      verdict = checkPeer(socket as TLSSocket, clientName) ?? "trusted";
       decisions.set(socket as TLSSocket, verdict);
     }
     return verdict === "trusted" ? undefined : verdict;
   };
 }
 
-function peerObstacle(socket: TLSSocket, clientName: string): AgentResponse | undefined {
+function checkPeer(socket: TLSSocket, clientName: string): AgentResponse | undefined {
   if (!socket.authorized) {
     const reason = String(socket.authorizationError ?? "no client certificate");
     return { status: 401, body: { error: `the client's certificate is not trusted: ${reason}` } };
@@ -50,7 +50,7 @@ function peerObstacle(socket: TLSSocket, clientName: string): AgentResponse | un
   return { status: 403, body: { error: `the client's certificate does not carry the DNS name ${clientName}` } };
 }
 
-const ASKS: AgentResponse = {
+const UNAUTHORIZED: AgentResponse = {
   status: 401,
   body: { error: "username and password of HTTP Basic are missing or wrong" },
   headers: { "www-authenticate": 'Basic realm="haptic agent", charset="UTF-8"' },
@@ -65,7 +65,7 @@ export function basicGate({ username, password }: BasicCredentials): Gate {
   const wanted = digest(Buffer.from(`${username}:${password}`));
   return ({ headers }) => {
     const given = /^Basic +([A-Za-z0-9+/]+=*) *$/i.exec(headers.authorization ?? "")?.[1] ?? "";
-    return timingSafeEqual(digest(Buffer.from(given, "base64")), wanted) ? undefined : ASKS;
+    return timingSafeEqual(digest(Buffer.from(given, "base64")), wanted) ? undefined : UNAUTHORIZED;
   };
 }
 

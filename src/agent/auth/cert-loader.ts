@@ -20,7 +20,7 @@ export class CredentialDirectory {
   #revision = "";
   #credentials: Credentials | undefined;
   /** The last load error, so that it is reported only once; "" if there is none. */
-  #obstacle = "";
+  #lastError = "";
 
   /**
    * `onUnusable` is called once when updated files cannot be used.
@@ -53,7 +53,7 @@ export class CredentialDirectory {
       if (isTorn && this.#credentials !== undefined) return false;
       this.#credentials = { cert, key, ca };
       this.#revision = isTorn ? "" : revision;
-      this.#obstacle = "";
+      this.#lastError = "";
       return true;
     } catch (cause) {
       const error = new AgentTreeError(`certificates in ${this.#dir} cannot be used`, {
@@ -61,9 +61,9 @@ export class CredentialDirectory {
         hint: "it must contain matching tls.crt, tls.key and ca.crt files",
       });
       if (this.#credentials === undefined) throw error;
-      const obstacle = String(cause);
-      if (obstacle !== this.#obstacle) this.#onUnusable(error);
-      this.#obstacle = obstacle;
+      const problem = String(cause);
+      if (problem !== this.#lastError) this.#onUnusable(error);
+      this.#lastError = problem;
       return false;
     }
   }

@@ -133,13 +133,13 @@ export interface DrainServer {
 /** Serves `GET /drain` on a Unix socket. Concurrent requests wait for the same drain. */
 export async function serveDrain(path: string, options: DrainOptions, letGo: () => void): Promise<DrainServer> {
   rmSync(path, { force: true });
-  const begun = new Set<Drain>();
+  const activeDrains = new Set<Drain>();
   let running: Drain | undefined;
   const handleRequest = async (method: string, target: string): Promise<{ status: number; body: object }> => {
     if (method !== "GET" || target !== "/drain")
       return { status: 404, body: { error: "only GET /drain is supported" } };
     running ??= startDrain(options, letGo);
-    begun.add(running);
+    activeDrains.add(running);
     const body = await running.over;
     running = undefined;
     return { status: 200, body };
@@ -157,7 +157,7 @@ export async function serveDrain(path: string, options: DrainOptions, letGo: () 
   chmodSync(path, 0o660);
   return {
     close: () => {
-      for (const each of begun) each.stop();
+      for (const each of activeDrains) each.stop();
       return server.close();
     },
   };

@@ -34,8 +34,8 @@ export interface Prepared {
 export async function prepareStart(options: PrepareOptions): Promise<Prepared> {
   mkdirSync(options.baseDir, { recursive: true });
   for (;;) {
-    const living = await requestAgent(options.localSocket, "POST", "/start");
-    if (living !== undefined)
+    const agentResponse = await requestAgent(options.localSocket, "POST", "/start");
+    if (agentResponse !== undefined)
       return checked(options, () =>
         requestAgent(options.localSocket, "POST", "/start?fallback=1").then(() => undefined),
       );

@@ -47,7 +47,7 @@ export function checkManifest(manifest: Manifest, reserved: ReadonlySet<string>)
       : LIMITS.opsPerBatch;
   need(manifest.ops.length + manifest.in_place_ops.length <= maxOps, `more than ${maxOps} operations`);
   checkBatches(manifest.op_batches);
-  checkProofs(manifest);
+  checkChecksums(manifest);
   const { definitions = {}, linger_ms: lingerMs = 0 } = manifest;
   need(
     isCount(lingerMs) && lingerMs <= LIMITS.waitBudgetMs,
@@ -85,7 +85,7 @@ function checkBatches(batches: Manifest["op_batches"]): void {
   );
 }
 
-const PROOFS = [
+const CHECKSUM_FIELDS = [
   "plan_proof",
   "expected_prev_plan_proof",
   "expected_worker_ops_plan_proof",
@@ -93,11 +93,11 @@ const PROOFS = [
   "validated_plan_proof",
 ] as const;
 
-function checkProofs(manifest: Manifest): void {
-  for (const field of PROOFS) {
-    const proof = manifest[field];
+function checkChecksums(manifest: Manifest): void {
+  for (const field of CHECKSUM_FIELDS) {
+    const checksum = manifest[field];
     // "" means that the controller does not know the checksum.
-    need(proof === undefined || proof === "" || HEX64.test(proof), `${field} is not 64 hex digits`);
+    need(checksum === undefined || checksum === "" || HEX64.test(checksum), `${field} is not 64 hex digits`);
   }
 }
 

@@ -18,20 +18,20 @@ export interface Rejection {
 export class RejectionCache {
   readonly #rejections = new Map<string, Rejection>();
 
-  /** `proof` is the file set's checksum. */
-  remember(proof: string, output: string, now: number): void {
-    this.#rejections.delete(proof);
-    this.#rejections.set(proof, { output, at: now, until: now + KEPT_MS });
+  /** `checksum` is the file set's checksum. */
+  remember(checksum: string, output: string, now: number): void {
+    this.#rejections.delete(checksum);
+    this.#rejections.set(checksum, { output, at: now, until: now + KEPT_MS });
     for (const oldest of this.#rejections.keys()) {
       if (this.#rejections.size <= KEPT_SETS) break;
       this.#rejections.delete(oldest);
     }
   }
 
-  find(proof: string, now: number): Rejection | undefined {
-    const rejection = this.#rejections.get(proof);
+  find(checksum: string, now: number): Rejection | undefined {
+    const rejection = this.#rejections.get(checksum);
     if (rejection === undefined || rejection.until > now) return rejection;
-    this.#rejections.delete(proof);
+    this.#rejections.delete(checksum);
     return undefined;
   }
 }

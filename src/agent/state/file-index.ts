@@ -1,5 +1,5 @@
 /** Checksum and directories of a file set, updated with each change so that an apply never walks all files. */
-import { formatProof, checksumTerm, type ChecksumFile } from "../../plan/index.ts";
+import { formatChecksum, checksumTerm, type ChecksumFile } from "../../plan/index.ts";
 
 export interface IndexedFile extends ChecksumFile {
   readonly reload_on_change: boolean;
@@ -56,7 +56,7 @@ export function changeFiles<F extends IndexedFile>(files: Map<string, F>, change
 export function checksumOfFiles(files: Files, changes: Changes<IndexedFile> = []): string {
   let { sum } = indexOf(files);
   for (const [path, file] of changes) sum += termOf(file) - termOf(files.get(path));
-  return formatProof(sum);
+  return formatChecksum(sum);
 }
 
 /** False if a new file at `path` certainly is neither a directory of the set nor below one of its files. */

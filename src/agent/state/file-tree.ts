@@ -36,7 +36,7 @@ const SLICE = 128;
 const REUSE_FROM = 256;
 const COPY_BYTES = 512 * 1024;
 
-const breathe = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export interface TreeOptions {
   readonly baseDir: string;
@@ -57,7 +57,7 @@ export class Tree {
   readonly baseDir: string;
   readonly #now: () => number;
   #lastCheckpoint: Checkpoint | undefined;
-  #lkg: { name: string; planId: string; proof: string } | undefined;
+  #lkg: { name: string; planId: string; checksum: string } | undefined;
   /** The sets that HAProxy may be reading, which must not be pruned; undefined outside a reload. */
   #read: Set<string | undefined> | undefined;
   /** Contents of the large sets that this process wrote, by name. */
@@ -86,7 +86,7 @@ export class Tree {
   }
 
   get lkgChecksum(): string {
-    return this.#lkg?.proof ?? "";
+    return this.#lkg?.checksum ?? "";
   }
 
   get lkgName(): string | undefined {
@@ -114,10 +114,10 @@ export class Tree {
 
   /**
    * Loads the set that `current` points to, or else the last known good one, and verifies every block against the state
-   * file. Returns undefined if there is no set. `damaged` lists the files that do not match. `strange` is true if the
-   * set may be outdated: the tree was copied, or the active set is gone.
+   * file. Returns undefined if there is no set. `damaged` lists the files that do not match. `mayBeOutdated` is true
+   * if the set may be outdated: the tree was copied, or the active set is gone.
    */
-  async load(): Promise<{ model: Model; damaged: string[]; strange: boolean } | undefined> {
+  async load(): Promise<{ model: Model; damaged: string[]; mayBeOutdated: boolean } | undefined> {
     rmSync(this.#private("staging"), { recursive: true, force: true });
     mkdirSync(this.#private("staging"), { recursive: true, mode: 0o700 });
     this.#counter = Math.max(0, ...readdirSync(this.#private("sets")).map((name) => Number(name) || 0));
@@ -147,7 +147,7 @@ export class Tree {
     };
     this.#prune(model.rollbackSet);
     const isCopied = document.folder !== undefined && document.folder !== statSync(this.#setDir(name)).ino;
-    return { model, damaged: await this.damaged(), strange: isLost || isCopied };
+    return { model, damaged: await this.damaged(), mayBeOutdated: isLost || isCopied };
   }
 
   /** Hashes the last checkpoint's files, and returns the paths that do not match its state file. */
@@ -237,7 +237,7 @@ export class Tree {
     for (const file of files.values()) {
       if (wanted.get(file.path) === file) continue;
       rmSync(join(dir, file.path), { force: true });
-      if (++deleted % SLICE === 0) await breathe();
+      if (++deleted % SLICE === 0) await yieldToEventLoop();
     }
     return files;
   }
@@ -269,7 +269,7 @@ export class Tree {
         await this.#compose(target, file, base, before);
       }
       turn += 1;
-      if (turn % SLICE === 0) await breathe();
+      if (turn % SLICE === 0) await yieldToEventLoop();
     }
     const text = encodeState(snapshot, createdAt, statSync(dir).ino);
     await writeFile(join(dir, STATE_FILE), text, { mode: 0o600 });
@@ -438,8 +438,8 @@ function describeSet(
   name: string,
   planId: string,
   files: ReadonlyMap<string, StoredFile>,
-): { name: string; planId: string; proof: string } {
-  return { name, planId, proof: checksumOfFiles(files) };
+): { name: string; planId: string; checksum: string } {
+  return { name, planId, checksum: checksumOfFiles(files) };
 }
 
 /** First components of paths. */

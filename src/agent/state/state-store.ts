@@ -148,7 +148,7 @@ export class StateStore {
       return { intact: true };
     }
     this.model = loaded.model;
-    let intact = !loaded.strange && loaded.damaged.length === 0;
+    let intact = !loaded.mayBeOutdated && loaded.damaged.length === 0;
     for (const read of records) {
       if (!intact) break;
       const fresh = read.record.seq > (this.tree.lastCheckpoint?.seq ?? 0);
@@ -157,7 +157,7 @@ export class StateStore {
       if (read.record.type === "entry" && !read.record.staged) this.#pendingEntries.push(read.record);
       if (read.record.type === "done") this.#done.set(read.record.entry, read.record.worker);
     }
-    if (!intact) this.#distrust(loaded.damaged);
+    if (!intact) this.#discardDamaged(loaded.damaged);
     // The agent crashed between the last checkpoint and the journal's truncation.
     else if (this.model.seq === this.tree.lastCheckpoint?.seq && records.length > 0) this.#cutJournal(this.#last);
     return { intact };
@@ -185,10 +185,10 @@ export class StateStore {
     if (!this.suspect) return;
     const damaged = await this.tree.damaged();
     this.suspect = false;
-    if (damaged.length > 0) this.#distrust(damaged);
+    if (damaged.length > 0) this.#discardDamaged(damaged);
   }
 
-  #distrust(damaged: readonly string[]): void {
+  #discardDamaged(damaged: readonly string[]): void {
     this.tree.forget(damaged);
     changeFiles(
       this.model.files,

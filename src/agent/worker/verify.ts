@@ -91,9 +91,8 @@ async function backendDifference(
     // A deleted backend may still be draining.
     if (!isWanted && store.model.pendingBackends.has(name)) continue;
     // Query by name, because `show backend` lists every backend.
-    const isThere = (await readServers(session, name)) !== undefined;
-    if (isThere !== isWanted)
-      return { object: "backend", text: `backend ${name} is ${isThere ? "there" : "not there"}` };
+    const exists = (await readServers(session, name)) !== undefined;
+    if (exists !== isWanted) return { object: "backend", text: `backend ${name} is ${exists ? "there" : "not there"}` };
   }
   return undefined;
 }

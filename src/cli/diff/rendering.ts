@@ -70,7 +70,7 @@ export class RenderedSide implements Side {
     external: Record<string, ExternalSource>,
     former?: Side,
   ): Promise<RenderPlan | undefined> => {
-    const shared = former instanceof RenderedSide ? former.#begun(haproxy, this.#configuration) : undefined;
+    const shared = former instanceof RenderedSide ? former.#reusableRendering(haproxy, this.#configuration) : undefined;
     const rendering = shared ?? (await this.#begin(haproxy));
     if (shared === undefined) this.#rendering = rendering;
     for (const [alias, store] of rendering.stores) this.#fill(alias, store, rendering.set);
@@ -92,7 +92,7 @@ export class RenderedSide implements Side {
   };
 
   /** This side's last render state, if the other side can reuse it. */
-  #begun(haproxy: string, configuration: string): Rendering | undefined {
+  #reusableRendering(haproxy: string, configuration: string): Rendering | undefined {
     return this.#configuration === configuration && this.#rendering?.haproxy === haproxy ? this.#rendering : undefined;
   }
 

@@ -24,14 +24,14 @@ export function fromFiles(files: LoadedFiles, { subject, references }: Rules, na
   const misspelled = files.objects.flatMap((loaded) => {
     const { apiVersion, kind } = loaded.object;
     // An API version has other valid kinds too, so only a near miss counts as a typo.
-    const isMeant = (other: Rules["subject"]): boolean =>
+    const isCloseMatch = (other: Rules["subject"]): boolean =>
       other.kind !== kind &&
       (other.kind.toLowerCase() === kind.toLowerCase() ||
         (other.apiVersion === apiVersion && editDistance(other.kind.toLowerCase(), kind.toLowerCase()) <= 2));
-    const meant = known.find(isMeant);
-    if (meant === undefined) return [];
+    const suggestion = known.find(isCloseMatch);
+    if (suggestion === undefined) return [];
     const { file, line } = loaded.locate("kind");
-    return ofFile(file, `unknown kind ${JSON.stringify(kind)}. Did you mean ${meant.kind}?`, line);
+    return ofFile(file, `unknown kind ${JSON.stringify(kind)}. Did you mean ${suggestion.kind}?`, line);
   });
   if (misspelled.length > 0) throw new InputError(misspelled);
   const ids = new Set<string>();

@@ -22,7 +22,7 @@ export function wireDiscovery(connect: AgentConnect, term: Term, bus: Bus, regis
               { verify: false, plan: false },
               AbortSignal.any([signal, AbortSignal.timeout(PROBE_TIMEOUT_MS)]),
             );
-            term.saw(state.applied_token.leader_epoch);
+            term.observeEpoch(state.applied_token.leader_epoch);
             return { version: state.haproxy?.version ?? "" };
           } finally {
             await port.close();

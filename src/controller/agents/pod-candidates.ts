@@ -51,8 +51,8 @@ export function candidatesOf(pods: readonly KubeObject[], agentPort: number): re
     const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
     const state = statuses.find(({ name }) => name === container?.name);
     if (!runs(state)) continue;
-    const going = metadata["deletionTimestamp"] !== undefined;
-    if (going && (state?.ready === false || status?.containerStatuses?.every(runs) !== true)) continue;
+    const isTerminating = metadata["deletionTimestamp"] !== undefined;
+    if (isTerminating && (state?.ready === false || status?.containerStatuses?.every(runs) !== true)) continue;
     candidates.push({
       id: [metadata.uid ?? `${metadata.namespace ?? ""}/${metadata.name}`, state?.containerID]
         .filter((part) => part !== undefined)

@@ -78,8 +78,8 @@ export class Iteration {
     this.service = service;
     this.#watches = watches;
     this.#deployed = mentionsDeployedState(config.assembled.spec) ? deps.deployed : undefined;
-    const stores = watches.flatMap(({ watch: { value }, requests: asked }) =>
-      asked.map((request) => [request.alias, value.store(request)] as const),
+    const stores = watches.flatMap(({ watch: { value }, requests: streamRequests }) =>
+      streamRequests.map((request) => [request.alias, value.store(request)] as const),
     );
     this.#stores = createStoreSet(stores.filter(([alias]) => alias !== PODS_ALIAS));
     this.#pods = createStoreSet(stores.filter(([alias]) => alias === PODS_ALIAS));

@@ -152,9 +152,9 @@ export class ConfigSource {
     if (config === undefined)
       return { kind: "invalid", generation: 0, message: "the configuration object was deleted" };
     const generation = config.metadata.generation ?? 0;
-    const judged = assembleAndCheck(config, [...this.#libraries.values()]);
-    if ("state" in judged) return { kind: "held", generation, message: judged.message };
-    const { assembled, problems, warnings } = judged;
+    const checked = assembleAndCheck(config, [...this.#libraries.values()]);
+    if ("state" in checked) return { kind: "held", generation, message: checked.message };
+    const { assembled, problems, warnings } = checked;
     if (problems.length > 0) return { kind: "invalid", generation, message: problems.map(formatProblem).join("\n") };
     if (warnings.length > 0) this.#options.onWarnings(warnings);
     const version = `${config.metadata.uid ?? ""} ${assembled.members.join(" ")}`;

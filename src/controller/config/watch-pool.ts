@@ -95,7 +95,10 @@ export class WatchPool {
   /** Acquires one watch for each group of requests with the same stream and debounce window, in request order. */
   acquire(requests: readonly WatchRequest[]): readonly Acquired[] {
     const streams = Map.groupBy(requests, (request) => `${streamKey(request)} ${request.windowMs}`);
-    return [...streams].map(([stream, asked]) => ({ watch: this.#acquire(stream, asked), requests: asked }));
+    return [...streams].map(([stream, streamRequests]) => ({
+      watch: this.#acquire(stream, streamRequests),
+      requests: streamRequests,
+    }));
   }
 
   #acquire(stream: string, requests: readonly WatchRequest[]): Shared<Watch> {

@@ -12,7 +12,7 @@ import type { Block, PlanDiff, PlanFile, RenderPlan } from "../../plan/types.ts"
 import type { ApplyPart } from "../agents/port.ts";
 import { definitionsBetween, inPlaceChange, type KnownWorker, partialId } from "./in-place.ts";
 import { loadedFiles, type PodInventory } from "./inventory.ts";
-import { agentReload, tellReasons } from "./reload-reasons.ts";
+import { agentReload, describeReasons } from "./reload-reasons.ts";
 
 /** Maximum number of runtime operations in one deployment. Beyond this, a reload is faster. */
 export const MAX_OPS = LIMITS.opsPerBatch * LIMITS.opBatches;
@@ -35,10 +35,10 @@ export interface PodState {
   readonly workerOps: string;
   readonly lastGood: string;
   /** The checksums of the applied, worker and last good plans; "" if the agent reported none. */
-  readonly proofs: { readonly applied: string; readonly workerOps: string; readonly lastGood: string };
+  readonly checksums: { readonly applied: string; readonly workerOps: string; readonly lastGood: string };
   readonly token: Token;
   /** The reason for a pending reload that the agent itself needs; "" if there is none. */
-  readonly owed: string;
+  readonly pendingReload: string;
   readonly blobStored: boolean;
   readonly haproxyVersion: string;
   readonly agentOps: AgentState["agent_ops"];
@@ -64,7 +64,7 @@ function skewOf({ api_version: version, features }: AgentState): string | undefi
   return features.includes("worker_fence") ? undefined : "the agent does not report the worker's runtime state";
 }
 
-export const proofsOf = (response: AgentState | ApplyResult): PodState["proofs"] => ({
+export const checksumsOf = (response: AgentState | ApplyResult): PodState["checksums"] => ({
   applied: response.applied_plan_proof ?? "",
   workerOps: response.worker_ops_plan_proof ?? "",
   lastGood: response.lkg_plan_proof ?? "",
@@ -78,9 +78,9 @@ export function podStateOf(state: AgentState): PodState {
     running: state.running_plan_id,
     workerOps: state.worker_ops_plan_id,
     lastGood: state.lkg_plan_id,
-    proofs: proofsOf(state),
+    checksums: checksumsOf(state),
     token: state.applied_token,
-    owed: state.reload_owed ?? "",
+    pendingReload: state.reload_owed ?? "",
     blobStored: state.applied_plan_stored,
     haproxyVersion: state.haproxy?.version ?? "",
     agentOps: state.agent_ops,
@@ -109,7 +109,7 @@ const common = (plan: RenderPlan, pod: PodState, token: Token) => ({
   plan_proof: planChecksum(plan),
   token,
   expected_prev_plan_id: pod.applied,
-  expected_prev_plan_proof: pod.proofs.applied,
+  expected_prev_plan_proof: pod.checksums.applied,
   expected_prev_token: pod.token,
   ...(pod.loaded !== undefined && { inventory_generation: pod.loaded.generation }),
   in_place_ops: [],
@@ -186,7 +186,7 @@ export function deltaDelivery(
     parts.push({ path: file.path, bytes: cuts.flatMap(({ insert }) => bytesOf(insert)) });
   }
   // A worker that is behind the applied plan has a pending or rejected reload. Only a reload can bring it up to date.
-  const behind = pod.owed === "" ? WORKER_BEHIND : agentReload(pod.owed);
+  const behind = pod.pendingReload === "" ? WORKER_BEHIND : agentReload(pod.pendingReload);
   const worker = pod.workerOps === pod.applied ? [] : [behind];
   const reload = diff.verdict === "reload" || worker.length > 0;
   const inPlace = reload
@@ -204,7 +204,7 @@ export function deltaDelivery(
       // needless second reload.
       ...((!reload || inPlaceOps.length > 0 || (worker.length > 0 && pod.workerOps !== "")) && {
         expected_worker_ops_plan_id: pod.workerOps,
-        expected_worker_ops_plan_proof: pod.proofs.workerOps,
+        expected_worker_ops_plan_proof: pod.checksums.workerOps,
       }),
       ...(inPlaceOps.length > 0 &&
         pod.workerOps !== "" && { worker_ops_plan_id: partialId(plan), worker_ops_plan_proof: planChecksum(plan) }),
@@ -217,7 +217,7 @@ export function deltaDelivery(
     },
     parts,
     verdict: reload ? "reload" : diff.verdict,
-    reasons: tellReasons([...diff.reloads, ...worker]),
+    reasons: describeReasons([...diff.reloads, ...worker]),
     workers: inPlace?.workers ?? [],
   };
 }
@@ -252,7 +252,7 @@ export function promotion(planId: string, pod: PodState, token: Token): Manifest
     token,
     expected_prev_plan_id: pod.applied,
     validated_plan_id: planId,
-    ...(planId === pod.applied && { validated_plan_proof: pod.proofs.applied }),
+    ...(planId === pod.applied && { validated_plan_proof: pod.checksums.applied }),
     changed: [],
     removed: [],
     ops: [],
@@ -266,11 +266,11 @@ export function reversion(pod: PodState, token: Token): Manifest {
   return {
     identity_version: IDENTITY_VERSION,
     plan_id: pod.lastGood,
-    plan_proof: pod.proofs.lastGood,
+    plan_proof: pod.checksums.lastGood,
     plan_schema_version: PLAN_SCHEMA_VERSION,
     token,
     expected_prev_plan_id: pod.applied,
-    expected_prev_plan_proof: pod.proofs.applied,
+    expected_prev_plan_proof: pod.checksums.applied,
     changed: [],
     removed: [],
     ops: [],

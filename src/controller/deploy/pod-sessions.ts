@@ -26,7 +26,7 @@ import {
   fullDelivery,
   podStateOf,
   promotion,
-  proofsOf,
+  checksumsOf,
   reversion,
 } from "./apply-request.ts";
 import type { Delivery, PodState } from "./apply-request.ts";
@@ -34,7 +34,7 @@ import type { PlanCache } from "../reconcile/plan-cache.ts";
 import type { KnownWorker } from "./in-place.ts";
 import { applyInventoryDelta, loadedFiles } from "./inventory.ts";
 import { refusalOf } from "./apply-error.ts";
-import { agentReasons, agentReload, tellReasons } from "./reload-reasons.ts";
+import { agentReasons, agentReload, describeReasons } from "./reload-reasons.ts";
 
 export interface ApplyRecord {
   readonly pod: string;
@@ -73,7 +73,7 @@ interface Session {
    * The time of the last reload that the agent started; "" if there was none, and undefined before the first state
    * read.
    */
-  heardReload: string | undefined;
+  lastSeenReloadAt: string | undefined;
   /** The possible states of a worker that waits for a reload. */
   workers: readonly KnownWorker[];
 }
@@ -120,7 +120,7 @@ export class PodSessions {
         pod,
         port: this.#deps.connect(pod.address),
         state: undefined,
-        heardReload: undefined,
+        lastSeenReloadAt: undefined,
         workers: [],
       });
     }
@@ -207,11 +207,11 @@ export class PodSessions {
       message: "",
       tookMs: this.#deps.now() - started,
     });
-    const { lastGood } = proofsOf(answer.result);
+    const { lastGood } = checksumsOf(answer.result);
     session.state = {
       ...session.state,
       lastGood: planId,
-      proofs: { ...session.state.proofs, lastGood },
+      checksums: { ...session.state.checksums, lastGood },
       token: answer.result.applied_token,
       loaded: loadedAfter(session.state, answer.result),
     };
@@ -225,7 +225,7 @@ export class PodSessions {
       session,
       reversion(session.state, this.#token(this.#deps.seq())),
       [],
-      tellReasons([REFUSED_PLAN]),
+      describeReasons([REFUSED_PLAN]),
       signal,
     );
     return reply.kind === "missing" ? { kind: "baseline_unknown" } : reply.reply;
@@ -275,10 +275,10 @@ export class PodSessions {
    * an earlier leader.
    */
   #recordOwnReload(session: Session, reload: OwnReload | undefined): readonly string[] {
-    const before = session.heardReload;
-    session.heardReload = reload?.at ?? before ?? "";
+    const before = session.lastSeenReloadAt;
+    session.lastSeenReloadAt = reload?.at ?? before ?? "";
     if (reload === undefined || before === undefined || before === reload.at) return [];
-    const reasons = tellReasons([agentReload(this.#redact(reload.reason, reload.plan_id))]);
+    const reasons = describeReasons([agentReload(this.#redact(reload.reason, reload.plan_id))]);
     this.#deps.onApply({
       pod: session.pod.id,
       planId: reload.plan_id,
@@ -327,10 +327,10 @@ export class PodSessions {
   ): Promise<Delivery> {
     const { state } = session;
     if (state === undefined) throw new ControllerError(`the state of pod ${session.pod.name} is unknown`);
-    if (form === "full") return fullDelivery(plan, state, token, tellReasons([WHOLE_SET]));
-    if (state.skew !== undefined) return fullDelivery(plan, state, token, tellReasons([agentVersion(state.skew)]));
+    if (form === "full") return fullDelivery(plan, state, token, describeReasons([WHOLE_SET]));
+    if (state.skew !== undefined) return fullDelivery(plan, state, token, describeReasons([agentVersion(state.skew)]));
     const baseline = await this.#baseline(session, state, signal);
-    if (baseline === undefined) return fullDelivery(plan, state, token, tellReasons([UNKNOWN_BASELINE]));
+    if (baseline === undefined) return fullDelivery(plan, state, token, describeReasons([UNKNOWN_BASELINE]));
     const delivery = deltaDelivery(plan, baseline, state, token, session.workers);
     session.workers = delivery.workers ?? [];
     return delivery;
@@ -339,9 +339,9 @@ export class PodSessions {
   /** Returns the pod's applied plan, from the cache or else from the pod's stored blob. */
   async #baseline(session: Session, state: PodState, signal: AbortSignal): Promise<RenderPlan | undefined> {
     if (state.applied === "") return undefined;
-    const { applied: proof } = state.proofs;
+    const { applied: checksum } = state.checksums;
     // The id alone is not enough: the pod's checksum must match too.
-    const isOf = (plan: RenderPlan): boolean => proof === "" || planChecksum(plan) === proof;
+    const isOf = (plan: RenderPlan): boolean => checksum === "" || planChecksum(plan) === checksum;
     const held = this.#deps.plans.get(state.applied);
     if (held !== undefined) return isOf(held) ? held : undefined;
     if (!state.blobStored) return undefined;
@@ -397,7 +397,7 @@ export class PodSessions {
       reasons: [
         ...ownReloadReasons,
         ...(reasons.length === 0 && (result.mode === "reload" || result.mode === "scheduled")
-          ? tellReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
+          ? describeReasons(agentReasons(result, operationsOf(manifest), this.#deps.plans.get(manifest.plan_id))).map(
               (reason) => this.#redact(reason, manifest.plan_id),
             )
           : reasons),
@@ -441,9 +441,9 @@ function afterApply(before: PodState | undefined, result: ApplyResult): PodState
     running: result.running_plan_id,
     workerOps: result.worker_ops_plan_id,
     lastGood: result.lkg_plan_id,
-    proofs: proofsOf(result),
+    checksums: checksumsOf(result),
     token: result.applied_token,
-    owed: result.reload_owed ?? "",
+    pendingReload: result.reload_owed ?? "",
     blobStored: before.blobStored && !moved,
     haproxyVersion: result.haproxy?.version ?? before.haproxyVersion,
     files: moved ? undefined : before.files,

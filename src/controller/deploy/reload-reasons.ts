@@ -4,7 +4,7 @@ import { objectName, reloadReason, type ReloadReason, describeReason } from "../
 import type { Op } from "../../plan/ops.ts";
 import type { RenderPlan } from "../../plan/types.ts";
 
-export const tellReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
+export const describeReasons = (reasons: readonly ReloadReason[]): readonly string[] => reasons.map(describeReason);
 
 /** The reason for a reload that the agent needs although no apply requested it. */
 export const agentReload = (reason: string): ReloadReason =>
@@ -12,7 +12,7 @@ export const agentReload = (reason: string): ReloadReason =>
 
 /** Explains why the agent reloaded for an apply that was meant to need no reload. */
 export function agentReasons(
-  { op_results: results, failure, limit, name_in_use: name, reload_owed: owed }: ApplyResult,
+  { op_results: results, failure, limit, name_in_use: name, reload_owed: pendingReload }: ApplyResult,
   ops: readonly Op[],
   plan: RenderPlan | undefined,
 ): readonly ReloadReason[] {
@@ -33,7 +33,7 @@ export function agentReasons(
   if (limit !== undefined) return [reloadReason("many-removals", limit)];
   if (failure !== undefined)
     return [reloadReason("operation-failed", `the agent could not finish without a reload: ${failure}`)];
-  return owed === undefined ? [] : [agentReload(owed)];
+  return pendingReload === undefined ? [] : [agentReload(pendingReload)];
 }
 
 /** Returns the file or backend that an operation changes, and the object that it comes from. */

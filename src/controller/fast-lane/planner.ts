@@ -33,7 +33,7 @@ export class FastLanePlanner {
    * Set after pods rejected an expedited plan. HAProxy then checks each change, until a regular plan is released for
    * deployment again.
    */
-  #isCareful = false;
+  #isConservative = false;
 
   constructor(deps: PlannerDeps) {
     this.#deps = deps;
@@ -47,14 +47,15 @@ export class FastLanePlanner {
       const snapshot = iterations.serving?.inputs.attempted?.snapshot;
       this.#target = snapshot && { snapshot, plan: "planId" in event ? plans.get(event.planId) : undefined };
     } else if (event.type === "PLAN.RELEASED" || event.type === "TERM.ENDED") {
-      [this.#lane, this.#isCareful] = [undefined, false];
+      [this.#lane, this.#isConservative] = [undefined, false];
       this.#failedPods.clear();
       plans.hold("expedited", "");
     } else if (event.type === "POD.APPLIED") this.#failedPods.delete(event.pod);
     else if (event.type === "POD.FAILED" && event.message.includes("[ALERT]") && this.#expedited.has(event.planId)) {
       // React only to a pod's second failure. It reports failures under its newest requested plan, so the first may
       // concern the previous plan.
-      if (this.#failedPods.has(event.pod) && !this.#isCareful) [this.#lane, this.#isCareful] = [undefined, true];
+      if (this.#failedPods.has(event.pod) && !this.#isConservative)
+        [this.#lane, this.#isConservative] = [undefined, true];
       this.#failedPods.add(event.pod);
     }
   }
@@ -96,7 +97,7 @@ export class FastLanePlanner {
   }
 
   async #isDeployable({ validators, checkChange }: Iteration, plan: RenderPlan, signal: AbortSignal): Promise<boolean> {
-    if (this.#isCareful || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
+    if (this.#isConservative || this.#quotes.of(plan)) return (await checkChange(plan, signal)).passed;
     return validators.isEmpty || (await validators.check(plan, signal)).passed;
   }
 

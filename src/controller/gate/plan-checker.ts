@@ -22,7 +22,7 @@ export class PlanChecker {
   readonly #plans: PlanCache;
   readonly #onCheck: (planId: string, verdict: CheckVerdict) => void;
   #running: Promise<void> | undefined;
-  #asked = 0;
+  #requestCount = 0;
 
   constructor(
     { check, checkChange, pause }: CheckPorts,
@@ -60,8 +60,8 @@ export class PlanChecker {
    * check may outlast many renders and the receivers of its result need the plan.
    */
   async checkPlan(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
-    this.#asked += 1;
-    const holder = `judge:${this.#asked}`;
+    this.#requestCount += 1;
+    const holder = `judge:${this.#requestCount}`;
     this.#plans.hold(holder, plan.id);
     try {
       return await this.#runCheck(plan, signal);
@@ -79,7 +79,7 @@ export class PlanChecker {
       if (this.#running === undefined) break;
       await Promise.race([this.#running, aborted(signal)]);
     }
-    const running = this.#ask(plan, signal);
+    const running = this.#checkAndCache(plan, signal);
     this.#running = running
       .then(
         () => {},
@@ -91,7 +91,7 @@ export class PlanChecker {
     return running;
   }
 
-  async #ask(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
+  async #checkAndCache(plan: RenderPlan, signal: AbortSignal): Promise<CheckVerdict> {
     const files = [...plan.files.values()];
     const { accepted, message, ...times } = await this.#check(files, signal);
     const verdict: CheckVerdict = { passed: accepted, message: accepted ? "" : message, ...times };

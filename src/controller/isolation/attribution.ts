@@ -7,7 +7,7 @@ import type { PlanFile, RenderPlan } from "../../plan/types.ts";
 import type { Attribution, RenderTransaction } from "../../render/types.ts";
 import type { KubeObject, ObjectKey, StoreSnapshot } from "../../stores/types.ts";
 import { containsWord, findWord, holdsPem, lineText, quotedWords } from "./evidence.ts";
-import { bySeniority, exclude } from "./inputs.ts";
+import { byPrecedence, exclude } from "./inputs.ts";
 import type { Input, InputCatalog } from "./inputs.ts";
 import { bisect } from "./trials.ts";
 import type { Failure, Trials } from "./trials.ts";
@@ -127,7 +127,7 @@ function findAuthor(
   const latent = [...sources, ...others.filter((key) => catalog.isClosable(key))]
     .flatMap((key) => (changes.has(catalog.key(key)) ? [] : (inputOf(key, scope) ?? [])))
     .filter(({ object }) => [...quoted].some((word) => containsWord(object, word)));
-  const source = changed(sources).sort(bySeniority).at(-1);
+  const source = changed(sources).sort(byPrecedence).at(-1);
   const suspects = [...new Set([...(source === undefined ? [] : [source]), ...changed(others), ...latent])];
   if (suspects.length <= 1) return suspects[0];
   let best = { input: source, score: 0 };
@@ -172,7 +172,7 @@ async function findSupplier(
   const renderWithout = async (inputs: readonly Input[]): Promise<RenderPlan | undefined> =>
     (await trials.render(exclude(snapshot, inputs))).outcome.result?.plan;
   const hasFile = (other: RenderPlan | undefined): boolean => other?.files.get(file.path)?.digest === file.digest;
-  const all = keys.flatMap((key) => catalog.input(key, snapshot) ?? []).sort(bySeniority);
+  const all = keys.flatMap((key) => catalog.input(key, snapshot) ?? []).sort(byPrecedence);
   const suspects =
     all.length <= FEW
       ? all

@@ -47,8 +47,8 @@ const nameOf = ({ input: { object } }: Rejection): string =>
 function describeExcess(rejections: readonly Rejection[], { previous, wasRejected }: FirstRenderOptions): string {
   const names = rejections.slice(0, MAX_NAMED).map(nameOf);
   if (rejections.length > MAX_NAMED) names.push(`${rejections.length - MAX_NAMED} more`);
-  const doubt = previous === undefined && !wasRejected ? `, so ${INCONCLUSIVE}` : "";
-  return `the templates fail on most objects of a kind${doubt}: ${names.join(", ")}. For example:\n${rejections[0]!.message}`;
+  const caveat = previous === undefined && !wasRejected ? `, so ${INCONCLUSIVE}` : "";
+  return `the templates fail on most objects of a kind${caveat}: ${names.join(", ")}. For example:\n${rejections[0]!.message}`;
 }
 
 /** Most objects of one kind are rejected. */

@@ -27,7 +27,7 @@ const createdAt = ({ object }: Input): string => (object.metadata["creationTimes
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
 /** Deletions first, then older objects: of two inputs that fail only together, the later one is rejected. */
-export const bySeniority = (a: Input, b: Input): number =>
+export const byPrecedence = (a: Input, b: Input): number =>
   Number(b.isDeletion) - Number(a.isDeletion) || compare(createdAt(a), createdAt(b)) || compare(a.key, b.key);
 
 export const exclude = (snapshot: StoreSnapshot, inputs: readonly Input[]): StoreSnapshot =>
@@ -104,7 +104,7 @@ export class InputCatalog {
     return { key: this.key(at), object: originalOf(object), isDeletion, fallback };
   }
 
-  /** Returns the objects that differ from `baseline`, or all objects without one, sorted with `bySeniority`. */
+  /** Returns the objects that differ from `baseline`, or all objects without one, sorted with `byPrecedence`. */
   changes(target: StoreSnapshot, baseline: StoreSnapshot | undefined): Input[] {
     const inputs = new Map<string, Input>();
     for (const alias of target.aliases()) {
@@ -113,7 +113,7 @@ export class InputCatalog {
         if (input !== undefined) inputs.set(input.key, input);
       }
     }
-    return [...inputs.values()].sort(bySeniority);
+    return [...inputs.values()].sort(byPrecedence);
   }
 
   #close(snapshot: StoreSnapshot, keys: readonly ObjectKey[]): OverlayEntry[] {

@@ -115,11 +115,11 @@ async function bisectChanges(
     const base = await validateFirst(0);
     if (base === undefined) break;
     if (required === MAX_REQUIRED || isSameMessage(base.message, failure.message)) return [];
-    const cure = await bisect(
+    const firstFix = await bisect(
       changes.length,
       async (count) => !isSameMessage((await validateFirst(count))?.message ?? "", base.message),
     );
-    changes.splice(cure, 1);
+    changes.splice(firstFix, 1);
   }
   let cause = failure;
   const input =

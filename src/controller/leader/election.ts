@@ -67,7 +67,7 @@ export class LeaseLock {
     this.#instance = `${ports.identity}-${Math.floor(ports.random() * 2 ** 48).toString(36)}`;
   }
 
-  sight(): ObservedLease {
+  observedLease(): ObservedLease {
     const lease = this.#seen;
     return {
       name: this.#settings?.leaseName ?? "",
@@ -160,7 +160,7 @@ export class LeaseLock {
   #note(lease: LeaseRecord | undefined): void {
     this.#seen = lease;
     // Remember the epoch, so that a deleted Lease is recreated with a higher one.
-    if (lease !== undefined) this.#term.saw(lease.epoch);
+    if (lease !== undefined) this.#term.observeEpoch(lease.epoch);
   }
 
   #view(lease: LeaseRecord): LeaseView {

@@ -21,7 +21,7 @@ export class Term {
   lastRender: TermRender | undefined;
 
   /** Records an epoch seen on an agent or the Lease. */
-  saw(epoch: number): void {
+  observeEpoch(epoch: number): void {
     this.highestSeen = Math.max(this.highestSeen, epoch);
   }
 

@@ -26,7 +26,7 @@ export interface CoordinatorDeps {
   readonly quarantineStore: QuarantineStore;
   readonly plans: PlanCache;
   readonly faultReporter: FaultReporter;
-  readonly observation: Pick<ControllerObserver, "renderBegan" | "renderMeasured">;
+  readonly observation: Pick<ControllerObserver, "renderStarted" | "renderMeasured">;
   readonly log: Log;
 }
 
@@ -48,7 +48,7 @@ async function restoreQuarantine(deps: CoordinatorDeps, signal: AbortSignal): Pr
 export async function renderServing(deps: CoordinatorDeps, signal: AbortSignal): Promise<RenderReply> {
   const { iterations, term, plans, faultReporter, observation, log } = deps;
   const { serving, count } = iterations;
-  observation.renderBegan();
+  observation.renderStarted();
   if (serving === undefined) throw new ControllerError("no configuration is active");
   if (!term.isRestored) await restoreQuarantine(deps, signal);
   const { result, problems } = await serving.render(signal);

@@ -34,7 +34,7 @@ function toWrite(kind: EventWrite["kind"], event: Warning): EventWrite {
 }
 
 export class EventQueue {
-  readonly #standing = new Map<string, ReadonlyMap<string, Warning>>();
+  readonly #active = new Map<string, ReadonlyMap<string, Warning>>();
   readonly #waiting = new FairQueue<EventWrite>();
   /** Repeats of active warnings. They are written only while nothing else waits. */
   readonly #repeats = new FairQueue<EventWrite>();
@@ -46,11 +46,11 @@ export class EventQueue {
    * `resolvedReason`. A source is any name under which a caller groups its warnings.
    */
   state(source: string, warnings: readonly Warning[], resolvedReason = "Resolved"): void {
-    const before = this.#standing.get(source);
+    const before = this.#active.get(source);
     if (warnings.length === 0 && before === undefined) return;
     const after = new Map(warnings.map((warning) => [warningKey(warning), warning]));
-    if (after.size === 0) this.#standing.delete(source);
-    else this.#standing.set(source, after);
+    if (after.size === 0) this.#active.delete(source);
+    else this.#active.set(source, after);
     for (const [key, warning] of after) if (before?.has(key) !== true) this.#add(toWrite("warning", warning));
     const reasons = new Set(warnings.map(reasonKey));
     for (const [key, warning] of before ?? []) {
@@ -67,8 +67,8 @@ export class EventQueue {
   }
 
   /** Whether the source has an active warning. */
-  stands(source: string): boolean {
-    return this.#standing.has(source);
+  hasActiveWarning(source: string): boolean {
+    return this.#active.has(source);
   }
 
   /** Queues a Normal Event. */
@@ -84,13 +84,13 @@ export class EventQueue {
   beginTerm(keepNotes: boolean): void {
     this.#repeats.clear();
     for (const write of this.#waiting.clear()) if (keepNotes && write.kind === "note") this.#add(write);
-    for (const warning of this.#allStanding()) this.#add(toWrite("warning", warning));
+    for (const warning of this.#allActive()) this.#add(toWrite("warning", warning));
   }
 
   /** Queues every active warning again, unless the previous round is still being written. */
   repeat(): void {
     if (!this.#repeats.isEmpty) return;
-    for (const warning of this.#allStanding()) this.#add(toWrite("repeat", warning));
+    for (const warning of this.#allActive()) this.#add(toWrite("repeat", warning));
   }
 
   get hasWork(): boolean {
@@ -110,8 +110,8 @@ export class EventQueue {
     return kind === "repeat" ? this.#repeats : this.#waiting;
   }
 
-  #allStanding(): Iterable<Warning> {
-    return this.#standing.values().flatMap((warnings) => warnings.values());
+  #allActive(): Iterable<Warning> {
+    return this.#active.values().flatMap((warnings) => warnings.values());
   }
 
   #isFull(namespace: string): boolean {

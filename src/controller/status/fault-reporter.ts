@@ -39,7 +39,7 @@ export interface Counters {
 }
 
 /** Publishing failures that last until the user fixes something. */
-const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
+const PERSISTENT_FAILURES: ReadonlySet<string> = new Set<PublishFailure>([
   "Forbidden",
   "QuotaExceeded",
   "NotServed",
@@ -48,7 +48,7 @@ const LASTING: ReadonlySet<string> = new Set<PublishFailure>([
 ]);
 
 /** Single failures are normal while a pod starts or stops, and get no Event. */
-const LASTING_APPLY_FAILURES = 3;
+const PERSISTENT_APPLY_FAILURES = 3;
 
 /** An agent can be up before its HAProxy. With the backoff, this many failures take about ten seconds. */
 const STARTUP_APPLY_FAILURES = 6;
@@ -116,7 +116,7 @@ export class FaultReporter {
         faults.state("render", []);
         faults.state("gate", []);
         for (const watch of this.#faultedWatches) if (!this.#deps.isWatched(watch)) this.#watchIsWell(watch);
-        if (this.eventQueue.stands("config")) this.eventQueue.state("config", [], "Validated");
+        if (this.eventQueue.hasActiveWarning("config")) this.eventQueue.state("config", [], "Validated");
         else if (this.#deps.observedGeneration() !== event.generation) {
           this.eventQueue.note({
             object: this.#deps.subject(),
@@ -200,7 +200,7 @@ export class FaultReporter {
           { object: `Pod ${event.name}`, reason: "AgentUnreachable", message: event.message },
         ]);
       case "POD.FAILED":
-        if (this.#excuseStartup(event.pod, event.message)) return;
+        if (this.#tolerateStartupFailure(event.pod, event.message)) return;
         this.#applyFailed(event.pod, event.message);
         return faults.state(`pod:${event.pod}`, [
           {
@@ -224,7 +224,7 @@ export class FaultReporter {
       case "PUBLICATION.FAILED":
         faults.state("publication", [{ object: "publisher", reason: "PublishFailed", message: event.message }]);
         // Transient failures get no Event.
-        if (LASTING.has(event.reason))
+        if (PERSISTENT_FAILURES.has(event.reason))
           this.eventQueue.state("publication", [this.#warning("PublishFailed", event.message)], "Published");
         return;
       case "PUBLICATION.REFUSED":
@@ -257,7 +257,7 @@ export class FaultReporter {
   readonly #startupFailures = new Map<string, number>();
 
   /** Whether a failed apply is excused because the pod's HAProxy is still starting. Only a limited number are. */
-  #excuseStartup(pod: string, message: string): boolean {
+  #tolerateStartupFailure(pod: string, message: string): boolean {
     const failures = this.#startupFailures.get(pod) ?? 0;
     if (failures >= STARTUP_APPLY_FAILURES || !message.includes("HAProxy is not running")) return false;
     this.#startupFailures.set(pod, failures + 1);
@@ -270,7 +270,7 @@ export class FaultReporter {
   #applyFailed(pod: string, message: string): void {
     const failures = (this.#applyFailures.get(pod) ?? 0) + 1;
     this.#applyFailures.set(pod, failures);
-    if (failures !== LASTING_APPLY_FAILURES) return;
+    if (failures !== PERSISTENT_APPLY_FAILURES) return;
     const name = this.#podNames.get(pod) ?? `Pod ${pod}`;
     this.eventQueue.state(`pod:${pod}`, [
       this.#warning("ApplyFailed", `${name} does not run the latest configuration: ${message}`),
@@ -289,7 +289,7 @@ export class FaultReporter {
     const { counters } = this;
     if (record.isOwn === true) {
       counters.reloads += 1;
-      if (record.ok) this.#tellReload(record);
+      if (record.ok) this.#reportReload(record);
       return;
     }
     counters.applies += 1;
@@ -297,14 +297,14 @@ export class FaultReporter {
     if (!record.ok) counters.appliesRefused += 1;
     if (record.mode === "reload") counters.reloads += 1;
     if (record.ok && record.reasons.length > 0 && (record.mode === "reload" || record.mode === "scheduled"))
-      this.#tellReload(record);
+      this.#reportReload(record);
     if (record.mode !== "scheduled" || this.#putOff.get(record.pod) === (record.reloadDue ?? "")) return;
     counters.reloads += 1;
     this.#putOff.set(record.pod, record.reloadDue ?? "");
   }
 
   /** Queues one reload Event for a plan, however many pods reload, unless their reasons differ. */
-  #tellReload({ planId, reasons }: ApplyRecord): void {
+  #reportReload({ planId, reasons }: ApplyRecord): void {
     const message = `HAProxy is reloaded: ${joinedReasons(reasons)}`;
     const rejection = `${planId} ${message}`;
     if (this.#reportedRejection === rejection) return;

@@ -4,7 +4,7 @@ import { jitteredBackoff } from "../../common/backoff.ts";
 import { publisherMachine, publisherReads } from "../../../machines/controller/leader/publisher.ts";
 import type { PublicationReport, PublisherInput } from "../../../machines/controller/leader/publisher.ts";
 import { dataplaneTimings } from "../../config/index.ts";
-import { troubleOf } from "../../publish/index.ts";
+import { toPublishProblem } from "../../publish/index.ts";
 import { component } from "../runtime/feature.ts";
 import type { Feature } from "../runtime/feature.ts";
 import type { ControllerServices } from "../services.ts";
@@ -27,7 +27,7 @@ export function publisherFeature({ ports, publishing, iterations, bus, actors }:
     differs: () => publishing.differs(),
     intervalMs: () => dataplaneTimings(iterations.serving?.config.assembled.spec ?? {}).configPublishInterval,
     backoffMs: jitteredBackoff(ports.random, 1_000, 15_000),
-    reasonOf: (error) => troubleOf(error).reason,
+    reasonOf: (error) => toPublishProblem(error).reason,
   });
   return { components: [component("term", machine, input)], variables: { published: () => publishing.view() } };
 }

@@ -73,7 +73,7 @@ export function debugVariables(services: ControllerServices): Readonly<Record<st
       renderSeq: term.seq,
       highestSeen: term.highestSeen,
     }),
-    lease: () => ({ identity: ports.identity, ...lease.sight() }),
+    lease: () => ({ identity: ports.identity, ...lease.observedLease() }),
     uptime: () => ({
       started: new Date(startedAt).toISOString(),
       uptime_seconds: Math.round((ports.wallClock() - startedAt) / 1_000),

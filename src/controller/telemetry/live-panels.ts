@@ -68,7 +68,7 @@ export function livePanels({
         leading: actors.state("coordinator") !== undefined,
         epoch: term.epoch,
         render: term.seq,
-        leader: lease.sight().holder,
+        leader: lease.observedLease().holder,
       },
       gate: gate(),
       published: publishing.state,

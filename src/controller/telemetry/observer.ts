@@ -152,10 +152,10 @@ export class ControllerObserver {
     return this.history.last(limit, ({ correlation }) => ids.has(correlation));
   }
 
-  renderBegan(): void {
+  renderStarted(): void {
     this.#later(() => {
-      const { id, merged } = this.#correlator.renderBegan();
-      this.traces.renderBegan(id, merged);
+      const { id, merged } = this.#correlator.renderStarted();
+      this.traces.renderStarted(id, merged);
     });
   }
 

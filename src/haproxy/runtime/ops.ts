@@ -33,7 +33,7 @@ type ReplyCheck = (
 /** Either commands that are batched with adjacent steps, or an exchange that needs its own round trips. */
 type Step =
   | { readonly lines: readonly string[]; readonly check: ReplyCheck }
-  | { readonly talk: (session: RuntimeSession) => Promise<OpOutcome> };
+  | { readonly execute: (session: RuntimeSession) => Promise<OpOutcome> };
 
 const done: OpOutcome = { ok: true, output: "" };
 const outcome = (ok: boolean, reply: RuntimeReply | undefined): OpOutcome => ({
@@ -43,14 +43,14 @@ const outcome = (ok: boolean, reply: RuntimeReply | undefined): OpOutcome => ({
 
 /** Succeeds if every reply is empty. */
 const silent: ReplyCheck = (replies) => {
-  const spoken = replies.find((reply) => reply.text !== "");
-  return spoken === undefined ? done : outcome(false, spoken);
+  const nonEmpty = replies.find((reply) => reply.text !== "");
+  return nonEmpty === undefined ? done : outcome(false, nonEmpty);
 };
 
 /** Like `silent`, but a missing server or backend also counts as success. */
 const silentOrGone: ReplyCheck = (replies) => {
-  const spoken = replies.find((reply) => reply.text !== "" && !/^No such (server|backend)\./.test(reply.text));
-  return spoken === undefined ? done : outcome(false, spoken);
+  const nonEmpty = replies.find((reply) => reply.text !== "" && !/^No such (server|backend)\./.test(reply.text));
+  return nonEmpty === undefined ? done : outcome(false, nonEmpty);
 };
 
 /** Matches the end of the reply, because warnings may precede the acknowledgement. */
@@ -147,7 +147,7 @@ function addToCrtList(op: Op, context: OpsContext): Step {
   const line = safePayloadText("crt-list line", crtListLine(op, context));
   safeWord("certificate", context.nameOf(op.cert ?? ""));
   return {
-    talk: async (session) => {
+    execute: async (session) => {
       if (context.redo) {
         const shown = await session.command(`show ssl crt-list ${list}`);
         if (shown.text.split("\n").some((known) => known.trim() === line)) return done;
@@ -167,7 +167,7 @@ function replaceInCrtList(op: Op, context: OpsContext): Step {
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
   const line = safePayloadText("crt-list line", crtListLine(op, context));
   return {
-    talk: async (session) => {
+    execute: async (session) => {
       const entries = (): Promise<ListedEntry[]> => listedEntries(session, list, cert);
       // On a replay, the new entry may exist already while the old ones still need deleting.
       const made = context.redo ? (await entries()).filter((entry) => entry.line === line) : [];
@@ -175,9 +175,9 @@ function replaceInCrtList(op: Op, context: OpsContext): Step {
         const reply = await session.command(`add ssl crt-list ${list}`, `${line}\n`);
         if (!reply.text.includes("Success!")) return outcome(false, reply);
       }
-      const there = await entries();
-      const kept = Math.max(...(made.length === 0 ? there : made).map(({ number }) => number));
-      const former = there.filter(({ number }) => number !== kept);
+      const existing = await entries();
+      const kept = Math.max(...(made.length === 0 ? existing : made).map(({ number }) => number));
+      const former = existing.filter(({ number }) => number !== kept);
       return deleteEntries(session, list, cert, former);
     },
   };
@@ -213,7 +213,7 @@ function deleteNamesFromCrtList(op: Op, context: OpsContext): Step {
   const cert = safeWord("certificate", context.nameOf(op.cert ?? ""));
   const names = new Set(op.sni_filters);
   return {
-    talk: async (session) => {
+    execute: async (session) => {
       const entries = (await listedEntries(session, list, cert)).filter(({ line }) => {
         const filters = line
           .replace(/ ?\[.*\]/, "")
@@ -303,7 +303,7 @@ function compile(op: Op, context: OpsContext): Step {
       const key = safeWord("key", op.key);
       const value = safePayloadText("value", op.value);
       return {
-        talk: (session) =>
+        execute: (session) =>
           context.redo ? addMissingEntry(session, name, key, value) : addEntries(session, name, [{ key, value }]),
       };
     }
@@ -322,24 +322,26 @@ function compile(op: Op, context: OpsContext): Step {
     case "map_del": {
       const name = file();
       const key = safeWord("key", op.key);
-      return { talk: (session) => deleteEntry(session, name, key) };
+      return { execute: (session) => deleteEntry(session, name, key) };
     }
     case "map_replace": {
       const name = file();
-      return { talk: async (session) => replaceMap(session, name, await context.content(op.path ?? ""), op.overrides) };
+      return {
+        execute: async (session) => replaceMap(session, name, await context.content(op.path ?? ""), op.overrides),
+      };
     }
     case "acl_add":
       return { lines: [`add acl ${file()} ${escapePattern(op.value)}`], check: silent };
     case "acl_del": {
       const name = file();
       const pattern = escapePattern(op.value);
-      return { talk: (session) => deletePattern(session, name, pattern) };
+      return { execute: (session) => deletePattern(session, name, pattern) };
     }
     case "cert_set":
     case "cert_new": {
       const name = file();
       return {
-        talk: async (session) =>
+        execute: async (session) =>
           setCertificate(session, name, await context.content(op.path ?? ""), op.kind === "cert_new"),
       };
     }
@@ -355,13 +357,14 @@ function compile(op: Op, context: OpsContext): Step {
     case "ca_new": {
       const name = file();
       return {
-        talk: async (session) => setCaFile(session, name, await context.content(op.path ?? ""), op.kind === "ca_new"),
+        execute: async (session) =>
+          setCaFile(session, name, await context.content(op.path ?? ""), op.kind === "ca_new"),
       };
     }
     case "cert_del":
     case "ca_del": {
       const name = file();
-      return { talk: (session) => unload(session, op.kind === "cert_del" ? "cert" : "ca-file", name) };
+      return { execute: (session) => unload(session, op.kind === "cert_del" ? "cert" : "ca-file", name) };
     }
   }
 }
@@ -394,7 +397,7 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
       return ops.map((_, index) => outcomes[index] ?? SKIPPED);
     checked = at;
     const step = steps[at]!;
-    if ("talk" in step) {
+    if ("execute" in step) {
       const entries = context.redo ? [] : adjacentEntries(ops, at, context);
       if (entries.length > 1) {
         const result = await addEntries(session, context.nameOf(ops[at]!.path ?? ""), entries);
@@ -402,7 +405,7 @@ export async function runOps(session: RuntimeSession, ops: readonly Op[], contex
         at += entries.length;
         continue;
       }
-      outcomes.push(await step.talk(session));
+      outcomes.push(await step.execute(session));
       at += 1;
       continue;
     }

@@ -90,7 +90,7 @@ export class Correlator {
   /**
    * Starts a render for all waiting triggers. It takes the first trigger's id, and the other ids are merged into it.
    */
-  renderBegan(): { readonly id: string; readonly merged: readonly string[] } {
+  renderStarted(): { readonly id: string; readonly merged: readonly string[] } {
     const [id = this.#fresh(), ...merged] = this.#waiting;
     this.#waiting.clear();
     this.#rendering = id;

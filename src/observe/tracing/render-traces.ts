@@ -206,7 +206,7 @@ export class RenderTraces {
   }
 
   /** Starts the trace of a render for the triggers of `id` and of the ids merged into it. */
-  renderBegan(id: string, merged: readonly string[]): void {
+  renderStarted(id: string, merged: readonly string[]): void {
     const triggers = [id, ...merged].map((one) => this.#triggers.get(one)).filter((one) => one !== undefined);
     const began = Math.min(this.#times.now(), ...triggers.map((trigger) => trigger.began));
     const changes = new Map<string, number>();

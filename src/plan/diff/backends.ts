@@ -12,14 +12,14 @@ import type { ReloadRuleName } from "../reasons/reload-rules.ts";
 import { loadServerFiles } from "../servers/server-files.ts";
 import { changedKeywords } from "../servers/server-keywords.ts";
 import {
-  addressObstacle,
+  addressReloadCause,
   addServerOps,
   directiveLines,
   isPlainName,
-  type Obstacle,
+  type ReloadCause,
   removeServerOps,
   type ServerOps,
-  balanceObstacle,
+  balanceReloadCause,
 } from "../servers/servers.ts";
 import type { BackendRecord, PlanBackend, RenderPlan, ServerRecord } from "../types.ts";
 
@@ -45,7 +45,7 @@ export function diffBackends(
 
 /** Applies single backend changes to a worker that runs `running`. Each method returns false if it needs a reload. */
 export class BackendEditor {
-  readonly #scene: Scene;
+  readonly #context: DiffContext;
 
   constructor(
     next: RenderPlan,
@@ -53,7 +53,7 @@ export class BackendEditor {
     differences: readonly TreeDifference<PlanBackend>[],
     builder: DiffBuilder,
   ) {
-    this.#scene = {
+    this.#context = {
       next,
       baseline: running,
       notes: new BackendNotes("", () => "", builder),
@@ -62,33 +62,33 @@ export class BackendEditor {
   }
 
   add(record: BackendRecord): boolean {
-    return this.#scene.notes.builder.attempt(() => added(record, this.#scene));
+    return this.#context.notes.builder.attempt(() => added(record, this.#context));
   }
 
   addServer(record: BackendRecord, server: ServerRecord): boolean {
-    const ops = newServer(record, server, this.#profileText(record), this.#scene);
-    if (Array.isArray(ops)) this.#scene.notes.builder.add("servers", ops);
+    const ops = newServer(record, server, this.#profileText(record), this.#context);
+    if (Array.isArray(ops)) this.#context.notes.builder.add("servers", ops);
     return Array.isArray(ops);
   }
 
   changeServer(record: BackendRecord, was: ServerRecord, now: ServerRecord): boolean {
-    const { notes } = this.#scene;
+    const { notes } = this.#context;
     return notes.builder.attempt(() => changedServer(record, was, now, this.#profileText(record), notes));
   }
 
   removeServer(record: BackendRecord, { name }: ServerRecord): boolean {
-    const { builder } = this.#scene.notes;
+    const { builder } = this.#context.notes;
     if (isPlainName(name)) builder.add("remove", removeServerOps(record.name, name, builder.waitMs));
     return isPlainName(name);
   }
 
   #profileText({ profile = "", body = "" }: BackendRecord): string {
-    return `${this.#scene.baseline.profiles.get(profile)?.text ?? ""}\n${body}`;
+    return `${this.#context.baseline.profiles.get(profile)?.text ?? ""}\n${body}`;
   }
 }
 
 /** The context in which one backend's change is evaluated. */
-interface Scene {
+interface DiffContext {
   readonly next: RenderPlan;
   readonly baseline: RenderPlan;
   readonly notes: BackendNotes;
@@ -124,7 +124,7 @@ class BackendNotes {
   }
 
   /** Records that a server change cannot be made at run time. */
-  requireReload(lead: string, server: string, { what, rule, key }: Obstacle): void {
+  requireReload(lead: string, server: string, { what, rule, key }: ReloadCause): void {
     this.reload(rule, `${lead}server ${server}: ${what}`, `servers.${server}.${key}`);
   }
 }
@@ -134,7 +134,7 @@ function newServer(
   record: BackendRecord,
   server: ServerRecord,
   profileText: string,
-  { next, notes, guids }: Scene,
+  { next, notes, guids }: DiffContext,
 ): ServerOps {
   const { builder } = notes;
   const owner = server.guid === undefined ? undefined : guids.get(server.guid);
@@ -145,8 +145,8 @@ function newServer(
   return loadServerFiles(ops, next, builder) ?? ops;
 }
 
-function added(record: BackendRecord, scene: Scene): void {
-  const { next, baseline, notes, guids } = scene;
+function added(record: BackendRecord, context: DiffContext): void {
+  const { next, baseline, notes, guids } = context;
   const { builder } = notes;
   const profile = record.profile === undefined ? undefined : next.profiles.get(record.profile);
   const known = record.profile === undefined ? undefined : baseline.profiles.get(record.profile);
@@ -173,7 +173,7 @@ function added(record: BackendRecord, scene: Scene): void {
   if (record.guid !== undefined) add.guid = record.guid;
   const ops: Op[] = [add];
   for (const server of record.servers) {
-    const result = newServer(record, server, profile.text, scene);
+    const result = newServer(record, server, profile.text, context);
     if (!Array.isArray(result)) return notes.requireReload(" is new, ", server.name, result);
     ops.push(...result);
   }
@@ -224,8 +224,8 @@ const changesOf = (fields: readonly FixedField[], was: BackendRecord, is: Backen
     )
     .join(", ");
 
-function changed(before: PlanBackend, after: PlanBackend, scene: Scene): void {
-  const { next, notes } = scene;
+function changed(before: PlanBackend, after: PlanBackend, context: DiffContext): void {
+  const { next, notes } = context;
   const { builder } = notes;
   const fields = FIELDS.filter((field) => before.record[field] !== after.record[field]);
   const [first] = fields;
@@ -245,7 +245,7 @@ function changed(before: PlanBackend, after: PlanBackend, scene: Scene): void {
     const was = old.get(server.name);
     old.delete(server.name);
     if (was === undefined) {
-      const ops = newServer(after.record, server, profileText, scene);
+      const ops = newServer(after.record, server, profileText, context);
       if (!Array.isArray(ops)) notes.requireReload(", new ", server.name, ops);
       else builder.add("servers", ops);
     } else {
@@ -276,7 +276,7 @@ function changedServer(
   const { builder } = notes;
   const requireReload = (rule: ReloadRuleName, text: string, key: string, change = ""): void =>
     notes.reload(rule, `, server ${now.name}${text}`, `servers.${now.name}.${key}`, change);
-  const obstructed = ({ rule, what, key }: Obstacle): void => requireReload(rule, `: ${what}`, key);
+  const reloadFor = ({ rule, what, key }: ReloadCause): void => requireReload(rule, `: ${what}`, key);
   const target = { backend: record.name, server: now.name };
   if (was.guid !== now.guid)
     return requireReload("server-guid", " changed its guid", "guid", changeOf(was.guid, now.guid));
@@ -285,13 +285,13 @@ function changedServer(
   const ops: Op[] = [];
   const stops: Op[] = [];
   if (was.address !== now.address || was.port !== now.port) {
-    const obstacle = addressObstacle(now);
-    if (obstacle !== undefined) return obstructed(obstacle);
+    const cause = addressReloadCause(now);
+    if (cause !== undefined) return reloadFor(cause);
     ops.push({ kind: "server_set_addr", ...target, address: now.address, port: now.port });
   }
   if (was.weight !== now.weight) {
-    const obstacle = balanceObstacle(record, profileText, "weight");
-    if (obstacle !== undefined) return obstructed(obstacle);
+    const cause = balanceReloadCause(record, profileText, "weight");
+    if (cause !== undefined) return reloadFor(cause);
     const weight = now.weight ?? defaultWeight(record, profileText);
     ops.push({ kind: "server_set_weight", ...target, weight });
   }

@@ -87,8 +87,8 @@ export function changedCrtList(before: PlanFile, after: PlanFile, { next, builde
         `entry ${cert}`,
       );
   }
-  const obstacle = orderObstacle(now, new Set(added), grown, next);
-  if (obstacle !== undefined) return requireReload("crt-list-order", `: ${obstacle}`);
+  const cause = orderReloadCause(now, new Set(added), grown, next);
+  if (cause !== undefined) return requireReload("crt-list-order", `: ${cause}`);
   for (const { cert } of added) {
     // A certificate that the worker has not loaded must be loaded first.
     if (builder.holds("certs", cert) !== false) continue;
@@ -142,7 +142,7 @@ function repeatedCerts(entries: readonly CrtListEntry[]): Set<string> {
 }
 
 /** Why appending the new entries would not be equivalent to the file's order; undefined if it would be. */
-function orderObstacle(
+function orderReloadCause(
   now: readonly CrtListEntry[],
   added: ReadonlySet<CrtListEntry>,
   grown: ReadonlyMap<CrtListEntry, CrtListEntry>,

@@ -64,7 +64,7 @@ export class DiffBuilder {
   readonly #loading = new Set<string>();
   readonly #stopped: Op[] = [];
   #count = 0;
-  #obstacles = 0;
+  #reloadCount = 0;
 
   constructor({ version, supported, loaded, waitMs }: DiffBuilderOptions) {
     this.version = version;
@@ -75,7 +75,7 @@ export class DiffBuilder {
 
   /** Records a reload reason. `text` names a section, backend or file, never content. `details` is evaluated lazily. */
   reload(rule: ReloadRuleName, text: string, details: () => ReasonDetails = () => ({})): void {
-    this.#obstacles += 1;
+    this.#reloadCount += 1;
     if (this.#reasonTexts.has(text)) return;
     this.#reasonTexts.add(text);
     const reasons = this.#reasons.get(rule) ?? [];
@@ -95,9 +95,9 @@ export class DiffBuilder {
   /** Runs a part of the diff. If it needs a reload, its operations are dropped and the result is false. */
   attempt(diff: () => void): boolean {
     const lengths = Array.from(this.#stages.values(), (ops) => [ops, ops.length] as const);
-    const [count, obstacles, loading] = [this.#count, this.#obstacles, this.#loading.size];
+    const [count, reloadCount, loading] = [this.#count, this.#reloadCount, this.#loading.size];
     diff();
-    if (this.#obstacles === obstacles) return true;
+    if (this.#reloadCount === reloadCount) return true;
     for (const [ops, length] of lengths) ops.length = length;
     if (this.#loading.size > loading) for (const path of [...this.#loading].slice(loading)) this.#loading.delete(path);
     this.#count = count;

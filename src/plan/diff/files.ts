@@ -153,8 +153,8 @@ function changedFile(before: PlanFile, after: PlanFile, context: FileContext): v
           `CA file ${after.path} changed, which requires a reload before HAProxy 3.2`,
           details,
         );
-      const deaf = findStaleReference(after.path, next);
-      if (deaf !== undefined)
+      const staleReference = findStaleReference(after.path, next);
+      if (staleReference !== undefined)
         return builder.reload(
           "ca-servers",
           `CA file ${after.path} changed, and its servers read it only at a reload`,

@@ -37,16 +37,16 @@ export function changedText(
     if (isDeferredRemoval({ key, after })) continue;
     const section = sectionOf(key);
     let changes = sections.get(section);
-    if (changes === undefined) sections.set(section, (changes = { keys: [], comes: true, goes: true }));
+    if (changes === undefined) sections.set(section, (changes = { keys: [], isAdded: true, isRemoved: true }));
     changes.keys.push(key);
-    if (before !== undefined) changes.comes = false;
-    if (after !== undefined) changes.goes = false;
+    if (before !== undefined) changes.isAdded = false;
+    if (after !== undefined) changes.isRemoved = false;
   }
   const isHeader = (section: string): boolean => sectionKeyword(section) !== undefined;
-  for (const [section, { keys, comes, goes }] of sections) {
+  for (const [section, { keys, isAdded, isRemoved }] of sections) {
     // Adding or removing a section also changes the order, which needs no reason of its own.
     if (section === SECTION_ORDER && [...sections.keys()].some(isHeader)) continue;
-    const rule = ruleOf(section, comes && !hasSection(section, baseline), goes && !hasSection(section, next));
+    const rule = ruleOf(section, isAdded && !hasSection(section, baseline), isRemoved && !hasSection(section, next));
     const what = rule === "section-new" ? "is new" : rule === "section-gone" ? "is gone" : "changed";
     builder.reload(rule, `${section} ${what}`, () => detailsOf(section, keys, { next, baseline, sources, rule }));
   }
@@ -54,8 +54,8 @@ export function changedText(
 
 interface SectionChange {
   readonly keys: string[];
-  comes: boolean;
-  goes: boolean;
+  isAdded: boolean;
+  isRemoved: boolean;
 }
 
 function ruleOf(section: string, isNew: boolean, isGone: boolean): ReloadRuleName {

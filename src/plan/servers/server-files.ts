@@ -1,7 +1,7 @@
 /** The certificate and CA files that servers refer to. A dynamic server can use only files that are already loaded. */
 import type { DiffBuilder } from "../diff/diff-builder.ts";
 import type { Op } from "../ops.ts";
-import type { Obstacle } from "./servers.ts";
+import type { ReloadCause } from "./servers.ts";
 import type { RenderPlan } from "../types.ts";
 
 const KINDS = { crt: "certs", "ca-file": "caFiles", "crl-file": "crlFiles" } as const;
@@ -10,7 +10,7 @@ type FileKeyword = keyof typeof KINDS;
 const isFileKeyword = (name: string): name is FileKeyword => Object.hasOwn(KINDS, name);
 
 /** Queues the loading of files that these operations need. Returns an obstacle if one cannot be loaded at run time. */
-export function loadServerFiles(ops: readonly Op[], next: RenderPlan, builder: DiffBuilder): Obstacle | undefined {
+export function loadServerFiles(ops: readonly Op[], next: RenderPlan, builder: DiffBuilder): ReloadCause | undefined {
   for (const { name, args } of ops.flatMap((op) => op.keywords ?? [])) {
     const path = args[0];
     // Names that start with @, such as @system-ca, are built into HAProxy.

@@ -11,14 +11,14 @@ import type { BackendRecord, ServerRecord } from "../types.ts";
 export type Keyword = { name: string; args: string[] };
 
 /** A reason why a server change needs a reload. */
-export interface Obstacle {
+export interface ReloadCause {
   readonly what: string;
   readonly rule: ReloadRuleName;
   /** The field of the server record that causes it. */
   readonly key: string;
 }
 
-export type ServerOps = Op[] | Obstacle;
+export type ServerOps = Op[] | ReloadCause;
 
 /** `major.minor` as a comparable number: 3.4 → 3004. */
 export type VersionNumber = number;
@@ -114,11 +114,11 @@ function readDirective(text: string, directive: string): readonly string[] {
 }
 
 /** Why the balancing algorithm forbids adding or reweighting a server at run time; undefined if it allows it. */
-export function balanceObstacle(
+export function balanceReloadCause(
   record: BackendRecord,
   profileText: string,
   what: "server" | "weight" = "server",
-): Obstacle | undefined {
+): ReloadCause | undefined {
   const balance = record.balance ?? directiveLines(profileText, "balance").at(-1) ?? "roundrobin";
   const algorithm = (balance.split(/[\s(]/)[0] ?? "").toLowerCase();
   if (["roundrobin", "leastconn", "random", "first", "sticky"].includes(algorithm)) return undefined;
@@ -130,7 +130,7 @@ export function balanceObstacle(
 }
 
 /** Why the address cannot be given to a running HAProxy; undefined when it can. */
-export function addressObstacle(server: ServerRecord): Obstacle | undefined {
+export function addressReloadCause(server: ServerRecord): ReloadCause | undefined {
   const rule = "server-address";
   if (isIP(server.address) === 0)
     return { what: `address ${JSON.stringify(server.address)} is not a literal IP address`, rule, key: "address" };
@@ -160,8 +160,8 @@ export function addServerOps(
       rule: "backend-name",
       key: "name",
     };
-  const obstacle = balanceObstacle(record, profileText) ?? addressObstacle(server);
-  if (obstacle !== undefined) return obstacle;
+  const cause = balanceReloadCause(record, profileText) ?? addressReloadCause(server);
+  if (cause !== undefined) return cause;
   const defaults = [...directiveLines(profileText, "default-server"), record.defaultServer ?? ""];
   const keywords: Keyword[] = [];
   let weight = server.weight;

@@ -30,7 +30,7 @@ export function checksumTerm(file: ChecksumFile, reloadOnChange: boolean): bigin
 }
 
 /** A sum of terms as 64 hex digits. */
-export const formatProof = (sum: bigint): string => (sum % MODULUS).toString(16).padStart(64, "0");
+export const formatChecksum = (sum: bigint): string => (sum % MODULUS).toString(16).padStart(64, "0");
 
 const chunkSums = new WeakMap<TreeChunk<PlanFile>, bigint>();
 
@@ -45,5 +45,5 @@ export function planChecksum(plan: RenderPlan): string {
     }
     total += sum;
   }
-  return formatProof(total);
+  return formatChecksum(total);
 }

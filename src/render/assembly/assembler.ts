@@ -105,13 +105,13 @@ export class Assembly {
     const structure: StructureChanges = new Map();
 
     await this.#declareAll(changes, slices);
-    const rivals = await this.#settleBackends(stale, slices);
+    const conflicting = await this.#settleBackends(stale, slices);
     if (stale.has(this.#main.id.order)) this.#inheritBase();
     this.#settleProfiles();
     await this.#updateInstanceTexts(stale.values(), structure, slices);
     await this.#mounts.updateFragments(cells, slices);
 
-    const rootChanged = this.#updateRootTexts(stale, rivals);
+    const rootChanged = this.#updateRootTexts(stale, conflicting);
     await this.files.register(changes, slices);
     if (rootChanged) {
       const parts = [...this.files.documents.values()].flatMap((document) => document.parts);
@@ -228,7 +228,7 @@ export class Assembly {
    */
   async #settleBackends(stale: Map<string, NodeId>, slices: Slices): Promise<Set<BackendDeclaration>> {
     const plans = new Map<string, PlanBackend | undefined>();
-    const rivals = new Set<BackendDeclaration>();
+    const conflicting = new Set<BackendDeclaration>();
     const { processing } = this.#main;
     for (const { key: name, before, after } of this.backends.settle()) {
       if (before?.value === after?.value) continue;
@@ -246,12 +246,12 @@ export class Assembly {
       for (const candidate of [before, after]) {
         if (candidate === undefined) continue;
         stale.set(candidate.order, candidate.owner);
-        rivals.add(candidate.value);
+        conflicting.add(candidate.value);
       }
       if (slices.due()) await slices.turn();
     }
     this.#trees = { ...this.#trees, backends: await updateInSlices(this.#trees.backends, plans, slices) };
-    return rivals;
+    return conflicting;
   }
 
   #inheritBase(): void {
@@ -295,13 +295,16 @@ export class Assembly {
   }
 
   /** Resolves the text of the root templates whose output or backends changed. Returns whether there were any. */
-  #updateRootTexts(stale: ReadonlyMap<string, NodeId>, rivals: ReadonlySet<BackendDeclaration>): boolean {
+  #updateRootTexts(stale: ReadonlyMap<string, NodeId>, conflicting: ReadonlySet<BackendDeclaration>): boolean {
     const { roots } = this.#program;
     let changed = false;
     for (const root of roots) {
       // A root template that used a snippet's output as a string contains that snippet's backends.
       const contained = this.files.documents.get(root.path)?.backends;
-      if (!stale.has(root.id.order) && (contained === undefined || ![...rivals].some((each) => contained.has(each))))
+      if (
+        !stale.has(root.id.order) &&
+        (contained === undefined || ![...conflicting].some((each) => contained.has(each)))
+      )
         continue;
       const { segments } = outputOf(this.#graph.node(root.id));
       const backends = segments.flatMap((each) =>

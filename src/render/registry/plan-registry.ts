@@ -169,8 +169,8 @@ export class PlanRecorder {
         `it needs a line "backend ${record.name}"`,
       );
     }
-    const obstacle = record.shape === "dynamic" ? dynamicObstacle(record, text) : undefined;
-    if (obstacle !== undefined) record = { ...record, shape: "structural", shapeReason: obstacle };
+    const reason = record.shape === "dynamic" ? whyNotDynamic(record, text) : undefined;
+    if (reason !== undefined) record = { ...record, shape: "structural", shapeReason: reason };
     const settings = this.#settingsOf?.get(record.name) ?? NO_SETTINGS;
     return this.#declare(new BackendDeclaration(record, text, settings));
   }
@@ -276,7 +276,7 @@ function beginsSection(text: string, header: string): boolean {
  * Returns why a backend declared as dynamic cannot be added through the runtime API, or undefined if it can. Such a
  * backend may have only a profile, a mode, a guid and servers.
  */
-function dynamicObstacle(record: BackendRecord, text: string): string | undefined {
+function whyNotDynamic(record: BackendRecord, text: string): string | undefined {
   if (record.profile === undefined) return "it has no profile";
   for (const key of ["body", "balance", "hashType", "defaultServer"] as const) {
     if (record[key] !== undefined) return `it has a ${key} of its own`;

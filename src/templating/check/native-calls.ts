@@ -24,10 +24,10 @@ import { describeShape } from "../functions/codecs/unmarshal.ts";
 import { IN_PLACE_SUFFIX } from "../functions/define.ts";
 
 /** Whether evaluating the expression has no side effects and cannot fail. */
-function evident(x: Expression): boolean {
-  if (x.kind === "paren") return evident(x.x);
+function isPure(x: Expression): boolean {
+  if (x.kind === "paren") return isPure(x.x);
   if (x.kind === "composite")
-    return x.elements.every(({ key, value }) => (key === undefined || evident(key)) && evident(value));
+    return x.elements.every(({ key, value }) => (key === undefined || isPure(key)) && isPure(value));
   return x.kind === "string" || x.kind === "int" || x.kind === "float" || x.kind === "rune" || x.kind === "name";
 }
 
@@ -68,7 +68,7 @@ export abstract class NativeCalls extends Arguments {
   }
 
   /** Inlines `dig` as optional chaining. Only computed keys and prototype member names need a helper call. */
-  private dug(x: Call, args: readonly Code[]): Code {
+  private inlineDig(x: Call, args: readonly Code[]): Code {
     const [, first] = x.args;
     let code: Code = first?.kind === "string" && plainKey(first.text) ? args[0]! : ["$.plain(", args[0]!, ")"];
     x.args.slice(1).forEach((arg, i) => {
@@ -160,7 +160,7 @@ export abstract class NativeCalls extends Arguments {
       );
     // `??` skips its right operand, so inline fallback() only if that operand has no side effects.
     const passes =
-      (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && evident(x.args[1]!);
+      (name === "fallback" || name === "coalesce") && x.args.length === 2 && !x.spread && isPure(x.args[1]!);
     const [only] = x.args;
     if (name === "on_own_lines" && x.args.length === 1 && only!.kind === "render")
       return { code: [this.site(x.at), "$.ownLines([", commas(this.renderedParts(only)), "])"], type: STRING };
@@ -180,7 +180,7 @@ export abstract class NativeCalls extends Arguments {
       return this.outcome(
         type.results,
         wanted,
-        () => this.dug(x, args),
+        () => this.inlineDig(x, args),
         () => "",
         x.at,
         name,

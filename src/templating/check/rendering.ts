@@ -122,11 +122,11 @@ export abstract class Rendering extends Expressions {
     const name = this.fresh("t");
     const args = this.named(x, { code: name, type: STRING });
     const text = this.convert(this.expression(otherwise, STRING), STRING, otherwise.at, "default");
-    const there: Code = { node: "delegate", code: [this.site(x.at), "$.renderNamed(", args, ")"] };
+    const renderCall: Code = { node: "delegate", code: [this.site(x.at), "$.renderNamed(", args, ")"] };
     const code: Code = [
       {
         node: "capture",
-        body: [`const ${name} = `, path.code, `;\nreturn $.exists(`, args, ") ? ", there, " : ", text, ";\n"],
+        body: [`const ${name} = `, path.code, `;\nreturn $.exists(`, args, ") ? ", renderCall, " : ", text, ";\n"],
       },
     ];
     return { code, type: STRING };

@@ -341,7 +341,7 @@ export abstract class Collections extends Operations {
       for (const other of items) {
         // `includes` has already compared plain numbers.
         if (typeof other === "number" && typeof item === "number") continue;
-        if (other !== null && this.#alike(other, item)) return true;
+        if (other !== null && this.#scalarEqual(other, item)) return true;
       }
       return false;
     }
@@ -350,7 +350,7 @@ export abstract class Collections extends Operations {
   }
 
   /** Like `equal`, but returns false for lists and maps instead of throwing. */
-  #alike(a: unknown, b: unknown): boolean {
+  #scalarEqual(a: unknown, b: unknown): boolean {
     const comparable = typeof a !== "object" || numberIn(a) !== undefined || StructValue.is(a);
     return comparable && this.equal(a, b);
   }

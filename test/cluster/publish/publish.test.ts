@@ -186,12 +186,12 @@ function contract(test: Test, start: () => Promise<Api>): void {
       ["maps/host.map", "map", noise(MAX_STORED_BYTES - 30_000)],
       ["ssl/a.pem", "cert", noise(MAX_SECRET_BYTES)],
     ]);
-    assert.is((await publish(desk, accepted)).trouble, null);
+    assert.is((await publish(desk, accepted)).problem, null);
     const found = await cfg();
     assert.is(found.status?.deployedToPods?.length, 150);
     assert.is(found.status?.metadata?.contentSize, content.length);
-    const { trouble } = await publish(desk, plan([["haproxy.cfg", "config", noise(2 * MAX_STORED_BYTES)]]));
-    assert.is(trouble?.reason, "TooLarge");
+    const { problem } = await publish(desk, plan([["haproxy.cfg", "config", noise(2 * MAX_STORED_BYTES)]]));
+    assert.is(problem?.reason, "TooLarge");
     assert.is((await cfg()).status?.conditions?.find(({ type }) => type === "Synced")?.reason, "TooLarge");
   });
 

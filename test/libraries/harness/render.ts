@@ -76,13 +76,13 @@ export class Libraries {
         templateSnippets: Object.fromEntries(Object.entries(snippets).map(([name, template]) => [name, { template }])),
       },
     });
-    const judged = assembleAndCheck(
+    const checked = assembleAndCheck(
       bundled.config,
       bundled.libraries.map(({ object }) => object as HAProxyTemplateLibrary),
     );
-    if (!("assembled" in judged)) throw new Error(judged.message);
-    assertUsable(judged.problems);
-    const { assembled } = resolveConfig(judged.assembled);
+    if (!("assembled" in checked)) throw new Error(checked.message);
+    assertUsable(checked.problems);
+    const { assembled } = resolveConfig(checked.assembled);
     for (const watch of watchSpecs(assembled.spec)) {
       const store = new ObjectStore(watch, watch.target.apiVersion);
       this.#stores.attach(watch.alias, store);

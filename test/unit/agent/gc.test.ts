@@ -16,7 +16,7 @@ function begin(): { memory: Memory; asked: string[]; world: { resident: number; 
     resident: () => world.resident,
     monotonic: () => world.now,
   });
-  memory.tidy();
+  memory.collectIfNeeded();
   assert.equal(asked.splice(0), ["minor", "major"], "what the start has left behind");
   return { memory, asked, world };
 }
@@ -25,10 +25,10 @@ test("the young generation is collected each time, everything only where the pro
   const { memory, asked, world } = begin();
   world.now = 60_000;
   world.resident = 75 * MIB;
-  memory.tidy();
+  memory.collectIfNeeded();
   assert.equal(asked.splice(0), ["minor"]);
   world.resident = 77 * MIB;
-  memory.tidy();
+  memory.collectIfNeeded();
   assert.equal(asked.splice(0), ["minor", "major"]);
 });
 
@@ -36,10 +36,10 @@ test("not more often than every ten seconds", () => {
   const { memory, asked, world } = begin();
   world.resident = 90 * MIB;
   world.now = 9_000;
-  memory.tidy();
+  memory.collectIfNeeded();
   assert.equal(asked.splice(0), ["minor"]);
   world.now = 10_001;
-  memory.tidy();
+  memory.collectIfNeeded();
   assert.equal(asked, ["minor", "major"]);
 });
 
@@ -47,7 +47,7 @@ test("nothing is measured where V8 does not let us collect", () => {
   const fail = (): never => {
     throw new Error("measured");
   };
-  new Memory({ collect: undefined, resident: fail, monotonic: fail }).tidy();
+  new Memory({ collect: undefined, resident: fail, monotonic: fail }).collectIfNeeded();
 });
 
 test.run();

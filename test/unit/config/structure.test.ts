@@ -30,9 +30,9 @@ function config(overrides: object): HAProxyTemplateConfig {
 }
 
 function fields(overrides: object, libraries: HAProxyTemplateLibrary[] = []): string[] {
-  const judged = assembleAndCheck(config(overrides), libraries);
-  if (!("assembled" in judged)) throw new Error(judged.message);
-  return judged.problems.map((problem) => problem.field);
+  const checked = assembleAndCheck(config(overrides), libraries);
+  if (!("assembled" in checked)) throw new Error(checked.message);
+  return checked.problems.map((problem) => problem.field);
 }
 
 const watch = (entry: object) => ({ watchedResources: { routes: { ...ROUTES, ...entry } } });
@@ -159,11 +159,11 @@ for (const [what, overrides, field] of WRONG) {
 }
 
 test("a debounceInterval that cannot be read is a warning, not an error", () => {
-  const judged = assembleAndCheck(config(watch({ debounceInterval: "soon" })));
-  assert.ok("assembled" in judged);
-  assert.equal(judged.problems, []);
+  const checked = assembleAndCheck(config(watch({ debounceInterval: "soon" })));
+  assert.ok("assembled" in checked);
+  assert.equal(checked.problems, []);
   assert.equal(
-    judged.warnings.map(({ field }) => field),
+    checked.warnings.map(({ field }) => field),
     ["spec.watchedResources.routes.debounceInterval"],
   );
 });
@@ -186,16 +186,16 @@ test("a rule about a library's template names the library", () => {
     metadata: { name: "l", namespace: "demo" },
     spec: { revision: "1", templateSnippets: { s: { template: "x", requires: ["nope"] } } },
   };
-  const judged = assembleAndCheck(config({ libraryRefs: [{ name: "l", revision: "1" }] }), [library]);
-  assert.ok("assembled" in judged);
-  assert.is(judged.problems[0]!.object, "HAProxyTemplateLibrary demo/l");
+  const checked = assembleAndCheck(config({ libraryRefs: [{ name: "l", revision: "1" }] }), [library]);
+  assert.ok("assembled" in checked);
+  assert.is(checked.problems[0]!.object, "HAProxyTemplateLibrary demo/l");
 });
 
 test("assertUsable throws one ConfigError that lists every problem with object and field", () => {
-  const judged = assembleAndCheck(config({ haproxyConfig: undefined, ...watch({ indexBy: [] }) }));
-  assert.ok("assembled" in judged);
+  const checked = assembleAndCheck(config({ haproxyConfig: undefined, ...watch({ indexBy: [] }) }));
+  assert.ok("assembled" in checked);
   try {
-    assertUsable(judged.problems);
+    assertUsable(checked.problems);
     assert.unreachable();
   } catch (error) {
     assert.instance(error, ConfigError);

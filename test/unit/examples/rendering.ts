@@ -61,10 +61,10 @@ export class Example {
     const loaded = loadFiles([examplePath(name)]);
     assertUsable(loaded.problems);
     this.config = loaded.objects[0]!.object as HAProxyTemplateConfig;
-    const judged = assembleAndCheck(this.config);
-    if (!("assembled" in judged)) throw new Error(judged.message);
-    assertUsable(judged.problems);
-    const { spec } = judged.assembled;
+    const checked = assembleAndCheck(this.config);
+    if (!("assembled" in checked)) throw new Error(checked.message);
+    assertUsable(checked.problems);
+    const { spec } = checked.assembled;
     const settings = spec.templatingSettings;
     this.stores = createStoreSet();
     for (const watch of watchSpecs(spec)) {
@@ -78,7 +78,7 @@ export class Example {
         ...spec,
         templatingSettings: { ...settings, extraContext: { ...settings?.extraContext, ...extraContext } },
       },
-      sources: toTemplateSources(judged.assembled, loaded.objects),
+      sources: toTemplateSources(checked.assembled, loaded.objects),
       dataplane: dataplaneOf(spec),
       nonce: "fixed",
     });

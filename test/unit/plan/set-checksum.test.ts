@@ -1,6 +1,6 @@
 import { test } from "uvu";
 import * as assert from "uvu/assert";
-import { formatProof, checksumTerm, type ChecksumFile } from "../../../src/plan/index.ts";
+import { formatChecksum, checksumTerm, type ChecksumFile } from "../../../src/plan/index.ts";
 
 const file = (more: Partial<ChecksumFile & { reloads: boolean }> = {}) => ({
   path: "maps/a.map",
@@ -11,7 +11,7 @@ const file = (more: Partial<ChecksumFile & { reloads: boolean }> = {}) => ({
   ...more,
 });
 const proof = (...files: ReturnType<typeof file>[]): string =>
-  formatProof(files.reduce((sum, each) => sum + checksumTerm(each, each.reloads), 0n));
+  formatChecksum(files.reduce((sum, each) => sum + checksumTerm(each, each.reloads), 0n));
 
 test("a proof is of the set, not of its order", () => {
   const [a, b] = [file(), file({ path: "maps/b.map" })];

@@ -4,7 +4,7 @@ import * as assert from "uvu/assert";
 import type { DeployedToPod } from "../../../src/config/index.ts";
 import { assemblePlan, ChunkedTree, cutBlocks, emptyTrees, fileDigest, planFile } from "../../../src/plan/index.ts";
 import type { RenderPlan } from "../../../src/plan/index.ts";
-import { type FileStatus, lackingStatuses, toldBy, type ReportedFile } from "../../../src/publish/file-status.ts";
+import { type FileStatus, lackingStatuses, statusKeyOf, type ReportedFile } from "../../../src/publish/file-status.ts";
 
 const NOW = "2026-01-02T03:04:05.000Z";
 const LATER = "2026-01-02T04:04:05.000Z";
@@ -34,7 +34,7 @@ const pod = (podName: string, appliedPlanID: string, more: Partial<DeployedToPod
 const file = (status?: FileStatus): ReportedFile => ({ path: PATH, checksum: OWN, status });
 const lacking = (told: ReportedFile, pods: readonly DeployedToPod[], now = NOW): FileStatus | undefined =>
   lackingStatuses(
-    [["k", { reported: { ...told, key: toldBy(told) } }]],
+    [["k", { reported: { ...told, key: statusKeyOf(told) } }]],
     {
       pods,
       planId: "now",
@@ -75,8 +75,8 @@ test("of a plan that is not known any more each file keeps what it says", () => 
 });
 
 test("errors are told of files that the pod lacks alone", () => {
-  const trouble = { lastError: "connection refused", consecutiveErrors: 3 };
-  const status = lacking(file(), [pod("a", "other", trouble), pod("b", "now", trouble)]);
+  const problem = { lastError: "connection refused", consecutiveErrors: 3 };
+  const status = lacking(file(), [pod("a", "other", problem), pod("b", "now", problem)]);
   assert.equal(
     status?.deployedToPods?.map(({ lastError = "", consecutiveErrors }) => `${lastError} ${consecutiveErrors}`),
     ["connection refused 3", " 0"],

@@ -14,7 +14,7 @@ const running = (podName: string, planId = "p1"): DeployedToPod => ({
 });
 const parts = (more: Partial<StatusParts> = {}): StatusParts => ({
   gate: { refusal: "", isPinned: false },
-  trouble: undefined,
+  problem: undefined,
   planId: "p1",
   pods: [running("a")],
   set: { auxiliaryFiles: { setID: "s1" }, metadata: { contentSize: 5, totalSize: 9, validatedAt: NOW } },
@@ -85,11 +85,11 @@ test("a condition's time is that of its last change, and nothing else is news", 
 });
 
 test("trouble that passes is told once, in whatever words it is told again; what is too large is told as it is", () => {
-  const before = made({ trouble: { reason: "Unreachable", message: "no answer after 1 ms" } });
+  const before = made({ problem: { reason: "Unreachable", message: "no answer after 1 ms" } });
   assert.is(said(before, "Synced"), "False Unreachable no answer after 1 ms");
-  assert.ok(sameStatus(before, made({ trouble: { reason: "Unreachable", message: "no answer after 2 ms" } }, before)));
-  const large = made({ trouble: { reason: "TooLarge", message: "a" } });
-  assert.is(said(made({ trouble: { reason: "TooLarge", message: "b" } }, large), "Synced"), "False TooLarge b");
+  assert.ok(sameStatus(before, made({ problem: { reason: "Unreachable", message: "no answer after 2 ms" } }, before)));
+  const large = made({ problem: { reason: "TooLarge", message: "a" } });
+  assert.is(said(made({ problem: { reason: "TooLarge", message: "b" } }, large), "Synced"), "False TooLarge b");
 });
 
 test("what is published of the set stays while another set is not written", () => {

@@ -79,7 +79,7 @@ function date(text: string): Date | undefined {
 const isoText = (at: Date | undefined): string => at?.toISOString().replace(".000Z", "Z") ?? "";
 
 /** Returns why the key is too small for HAProxy, or "". */
-function weakness(key: KeyObject): string {
+function keySizeProblem(key: KeyObject): string {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   const type = key.asymmetricKeyType ?? "";
   if (type.startsWith("rsa") && modulusLength !== undefined && modulusLength < MIN_RSA_BITS)
@@ -168,7 +168,7 @@ function validatePair(certificate: string, keyText: string): PairValidation {
   if (key === undefined) return reject("the private key cannot be read");
   info.matches = attempt(() => leaf!.checkPrivateKey(key)) === true;
   if (!info.matches) return reject("the private key does not belong to the certificate");
-  const weak = attempt(() => weakness(leaf!.publicKey)) ?? "the certificate's public key is of an unknown kind";
+  const weak = attempt(() => keySizeProblem(leaf!.publicKey)) ?? "the certificate's public key is of an unknown kind";
   if (weak !== "") return reject(weak);
   const type = key.asymmetricKeyType ?? "";
   return { info: { ...info, valid: true, keyAlgorithm: ALGORITHMS[type]?.[0] ?? type }, from, to };

@@ -39,13 +39,13 @@ const podAt = (plan: RenderPlan, more: Partial<PodState> = {}): PodState => ({
   workerOps: plan.id,
   lastGood: "",
   token,
-  owed: "",
+  pendingReload: "",
   blobStored: true,
   haproxyVersion: "3.4.7",
   agentOps: [],
   features: ["file_patch", "worker_fence"],
   skew: undefined,
-  proofs: { applied: "", workerOps: "", lastGood: "" },
+  checksums: { applied: "", workerOps: "", lastGood: "" },
   files: Object.fromEntries([...plan.files.entries()].map(([path, { digest }]) => [path, { digest }])),
   loaded: undefined,
   ...more,
@@ -160,8 +160,8 @@ test("operations go in batches of a thousand to agents that take several, in one
 
 test("a manifest proves the plan that it leads to, and names what the pod is believed to hold", () => {
   const [before, after] = [planWith({ "general/a": "old\n" }), planWith({ "general/a": "new\n" })];
-  const proofs = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
-  const { manifest } = deltaDelivery(after, before, podAt(before, { proofs }), token);
+  const checksums = { applied: planChecksum(before), workerOps: planChecksum(before), lastGood: "" };
+  const { manifest } = deltaDelivery(after, before, podAt(before, { checksums }), token);
   assert.is(manifest.plan_proof, planChecksum(after));
   assert.is.not(planChecksum(after), planChecksum(before));
   assert.equal([manifest.expected_prev_plan_proof, manifest.expected_prev_token], [planChecksum(before), token]);

@@ -42,8 +42,8 @@ test("sources do not answer each other's warnings", () => {
   ledger.state("objects", [bad]);
   ledger.state("gate", []);
   assert.equal(drain(ledger), ["Warning BadPort: port 0"]);
-  assert.is(ledger.stands("objects"), true);
-  assert.is(ledger.stands("gate"), false);
+  assert.is(ledger.hasActiveWarning("objects"), true);
+  assert.is(ledger.hasActiveWarning("gate"), false);
 });
 
 test("a flood of Normal Events is cut off in its own namespace only", () => {

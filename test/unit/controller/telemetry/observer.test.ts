@@ -51,7 +51,7 @@ test("what is seen is told two turns later, with the moment in which it was seen
   change();
   assert.equal(observation.history.last(10), [], "nobody waits for it");
   clock.increment(3);
-  observation.renderBegan();
+  observation.renderStarted();
   clock.increment(5);
   bus.publish(
     { type: "PLAN.RENDERED", planId: "p1", seq: 1, iteration: 1, reasons: ["resource_change"] },

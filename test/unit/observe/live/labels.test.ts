@@ -8,7 +8,7 @@ function causeOf(...changes) {
   const traces = new RenderTraces({ now: () => 0, wallClock: () => 0 });
   const ids = changes.map((_, index) => `c${index}`);
   for (const [index, change] of changes.entries()) traces.note({ type: "RESOURCES.CHANGED", ...change }, ids[index]);
-  traces.renderBegan(ids[0], ids.slice(1));
+  traces.renderStarted(ids[0], ids.slice(1));
   return cause(traces.list()[0]);
 }
 

@@ -20,11 +20,11 @@ test("a render has the id of the trigger that it answers, also when others came 
   const [first, second] = [changed(), changed()];
   correlator.note(first, undefined);
   correlator.note(triggered(), first);
-  assert.equal(correlator.renderBegan(), { id: "t-1", merged: [] });
+  assert.equal(correlator.renderStarted(), { id: "t-1", merged: [] });
   correlator.note(second, undefined);
   correlator.note(triggered(), second);
   assert.is(correlator.note(rendered("p", 1), undefined), "t-1");
-  assert.equal(correlator.renderBegan(), { id: "t-2", merged: [] });
+  assert.equal(correlator.renderStarted(), { id: "t-2", merged: [] });
 });
 
 test("what pods, the gate and deployments say later belongs to the render whose numbers they name", () => {
@@ -32,7 +32,7 @@ test("what pods, the gate and deployments say later belongs to the render whose 
   const first = changed();
   correlator.note(first, undefined);
   correlator.note(triggered(), first);
-  correlator.renderBegan();
+  correlator.renderStarted();
   correlator.note(rendered("p", 1), undefined);
   const other = changed();
   correlator.note(other, undefined);
@@ -44,10 +44,10 @@ test("what pods, the gate and deployments say later belongs to the render whose 
 
 test("a pod's answer belongs to the deployed render, not to a later render of the same plan", () => {
   const correlator = new Correlator("t");
-  const { id } = correlator.renderBegan();
+  const { id } = correlator.renderStarted();
   correlator.note(rendered("p", 1), undefined);
   correlator.note({ type: "DEPLOYMENT.SCHEDULED", deployment: 1, planId: "p", seq: 1, verify: false }, undefined);
-  correlator.renderBegan();
+  correlator.renderStarted();
   correlator.note(rendered("p", 2), undefined);
   assert.is(correlator.note({ type: "POD.APPLIED", pod: "x", planId: "p", mode: "reload" }, undefined), id);
 });
@@ -55,7 +55,7 @@ test("a pod's answer belongs to the deployed render, not to a later render of th
 test("triggers that nothing renders are not kept without end", () => {
   const correlator = new Correlator("t");
   for (let number = 0; number < 5_000; number += 1) correlator.note(triggered(), undefined);
-  const { id, merged } = correlator.renderBegan();
+  const { id, merged } = correlator.renderStarted();
   assert.is(merged.length, 511);
   assert.is(id, "t-4489");
   assert.is(correlator.resolve(merged[0] ?? ""), id);

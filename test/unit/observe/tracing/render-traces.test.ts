@@ -21,7 +21,7 @@ function begin(limit?: number) {
     at(time, id, { type: "RESOURCES.CHANGED", watch: "w", alias: "services", count: 2, revision: seq });
     at(time, id, { type: "RECONCILE.TRIGGERED", reason: "resource_change", coalescible: true });
     now = time + 1;
-    traces.renderBegan(id, []);
+    traces.renderStarted(id, []);
     traces.renderMeasured({ cacheState: "warm", components: 9, executed: 1 });
     const reasons = ["resource_change"] as const;
     at(time + 4, id, { type: "PLAN.RENDERED", planId, seq, iteration: 1, reasons });
