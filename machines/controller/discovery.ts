@@ -33,7 +33,7 @@ interface DiscoveryContext extends DiscoveryInput {
   /** The HAProxy version of each admitted pod (one whose agent has responded), by pod id. */
   readonly admitted: Readonly<Record<string, string>>;
   /** Candidates with at least one finished probe, successful or not. */
-  readonly heard: readonly string[];
+  readonly probed: readonly string[];
 }
 
 const childId = (pod: string): string => `podProbe:${pod}`;
@@ -71,16 +71,16 @@ export const discoveryMachine = setup({
         }
         const admitted = Object.fromEntries(Object.entries(context.admitted).filter(([id]) => stays(id)));
         const { candidates } = params;
-        enqueue.assign({ candidates, admitted, heard: context.heard.filter(stays) });
+        enqueue.assign({ candidates, admitted, probed: context.probed.filter(stays) });
         if (gone) enqueue.emit({ type: "PODS.CHANGED", pods: admittedPods({ candidates, admitted }) });
       },
     ),
     markPodAdmitted: assign(({ context }, params: { pod: string; version: string }) => ({
       admitted: { ...context.admitted, [params.pod]: params.version },
-      heard: [...context.heard.filter((id) => id !== params.pod), params.pod],
+      probed: [...context.probed.filter((id) => id !== params.pod), params.pod],
     })),
     markPodProbed: assign(({ context }, params: { pod: string }) => ({
-      heard: [...context.heard.filter((id) => id !== params.pod), params.pod],
+      probed: [...context.probed.filter((id) => id !== params.pod), params.pod],
     })),
     announcePodsChanged: emit(({ context }) => ({ type: "PODS.CHANGED", pods: admittedPods(context) })),
     announceSettled: emit({ type: "PODS.SETTLED" }),
@@ -101,14 +101,14 @@ export const discoveryMachine = setup({
     }),
   },
   guards: {
-    allCandidatesProbed: ({ context }) => context.candidates.every((pod) => context.heard.includes(pod.id)),
+    allCandidatesProbed: ({ context }) => context.candidates.every((pod) => context.probed.includes(pod.id)),
     isCurrentCandidate: ({ context }, params: { pod: string }) =>
       context.candidates.some((pod) => pod.id === params.pod),
   },
   delays: { settleLimit: 5_000 },
 }).createMachine({
   id: "discovery",
-  context: ({ input }) => ({ ...input, candidates: [], admitted: {}, heard: [] }),
+  context: ({ input }) => ({ ...input, candidates: [], admitted: {}, probed: [] }),
   initial: "listing",
   on: {
     "PODS.LISTED": {

@@ -61,10 +61,10 @@ function checkStateFile({ stateFile, baseDir, config, ...sockets }: AgentPaths):
     join(baseDir, config.split("/", 1)[0]!),
     ...Object.values(sockets).filter((path) => path !== undefined),
   ];
-  const place = taken.find((path) => stateFile === path || stateFile.startsWith(`${path}/`));
-  if (stateFile !== baseDir && place === undefined) return;
+  const reservedPath = taken.find((path) => stateFile === path || stateFile.startsWith(`${path}/`));
+  if (stateFile !== baseDir && reservedPath === undefined) return;
   throw new UsageError(
-    `--state-file: ${stateFile} is reserved by the agent or HAProxy${place === undefined ? "" : ` (${place})`}`,
+    `--state-file: ${stateFile} is reserved by the agent or HAProxy${reservedPath === undefined ? "" : ` (${reservedPath})`}`,
     `name a file of its own, such as ${STATE_FILE}, or "" for none`,
   );
 }

@@ -97,12 +97,12 @@ function readIdentity(flags: FlagValues<typeof flagSpecs>, env: NodeJS.ProcessEn
 }
 
 async function queryAgent(paths: ReturnType<typeof agentPaths>, target: string): Promise<number> {
-  const answer = await requestAgent(paths.localSocket, "GET", target);
-  if (answer === undefined) {
+  const response = await requestAgent(paths.localSocket, "GET", target);
+  if (response === undefined) {
     process.stderr.write(`no agent is listening on ${paths.localSocket}\n`);
     return 1;
   }
-  process.stdout.write(`${JSON.stringify(answer, undefined, 2)}\n`);
+  process.stdout.write(`${JSON.stringify(response, undefined, 2)}\n`);
   return 0;
 }
 

@@ -78,12 +78,12 @@ function createSink(json: boolean): OutputSink {
 async function traffic(cluster: DevCluster): Promise<string> {
   const host = demoRoute(cluster.session)?.host;
   if (host === undefined) return "HAProxy is ready";
-  const answers = cluster.session.pods.map(async ({ spec }) => ({
+  const responses = cluster.session.pods.map(async ({ spec }) => ({
     pod: spec.name,
     backend: await firstResponse(spec, host),
   }));
   try {
-    return describeTraffic(host, await Promise.all(answers));
+    return describeTraffic(host, await Promise.all(responses));
   } catch (error) {
     return `HAProxy is ready, but ${messageOf(error)};`;
   }

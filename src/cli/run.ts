@@ -151,7 +151,7 @@ function logLevel(text: string | undefined): string {
  * default of about 3,400 calls leaves them unoptimized for a long time. Lowering them during startup would make it a
  * third slower and use 40 MiB more.
  */
-function compileSooner(): void {
+function lowerJitThresholds(): void {
   setFlagsFromString("--invocation-count-for-maglev=30");
   setFlagsFromString("--invocation-count-for-turbofan=100");
 }
@@ -227,7 +227,7 @@ export const command = defineCommand({
     });
     const leave = controller.bus.subscribe("V8's thresholds", ["DEPLOYMENT.COMPLETED"], () => {
       leave();
-      compileSooner();
+      lowerJitThresholds();
     });
     const signal = await stop;
     log.info({ event: "controller.stopping", signal }, "Stopping");

@@ -47,13 +47,13 @@ export function toTemplateSources(
     if (origin === undefined) return;
     const templates = onDisk.get(origin.object)?.templates;
     const loaded = templates?.get(field);
-    const places = loaded?.text === text ? positions(templates!, field, processors) : [];
+    const locations = loaded?.text === text ? positions(templates!, field, processors) : [];
     sources.push({
       name,
       text,
       configuration: assembled.object,
       origin: { ...origin, field, ...(loaded !== undefined && loaded.text === text ? loaded.position : {}) },
-      ...(places.length > 0 && { processors: places }),
+      ...(locations.length > 0 && { processors: locations }),
     });
   };
   const { spec } = assembled;

@@ -1,5 +1,6 @@
 /** Starts and stops the local cluster of `haptic dev`, for the command line and for tests. */
 import { createActor, waitFor } from "xstate";
+import { exponentialBackoff } from "../common/backoff.ts";
 import { DevClusterError, HapticError } from "../common/errors.ts";
 import { ConsoleReporter, type OutputSink } from "./console/reporter.ts";
 import { controllerNames } from "./workloads/controller-processes.ts";
@@ -25,7 +26,7 @@ export interface DevCluster {
 
 /** A container's restart delay: none the first time, then 250 ms, 500 ms … up to 10 s. */
 function backoffMs(recent: number): number {
-  return recent === 0 ? 0 : Math.min(10_000, 125 * 2 ** recent);
+  return recent === 0 ? 0 : exponentialBackoff(125, 10_000, recent);
 }
 
 /**

@@ -168,15 +168,15 @@ export async function claimLease(
     if (read !== undefined && !rules.mayTake(read)) return { kind: "held", lease: read };
     const { holder, instance, durationSeconds } = candidate;
     const now = candidate.now();
-    const changesHands = read !== undefined && read.holder !== holder;
+    const holderChanges = read !== undefined && read.holder !== holder;
     const fields: LeaseFields = {
       holder,
       instance,
       durationSeconds,
       isYielding: candidate.isYielding?.() ?? false,
       renewTimeMs: now,
-      acquireTimeMs: read === undefined || changesHands ? now : (read.acquireTimeMs ?? now),
-      transitions: (read?.transitions ?? 0) + (changesHands ? 1 : 0),
+      acquireTimeMs: read === undefined || holderChanges ? now : (read.acquireTimeMs ?? now),
+      transitions: (read?.transitions ?? 0) + (holderChanges ? 1 : 0),
       epoch: Math.max(read?.epoch ?? 0, rules.atLeast) + 1,
     };
     try {

@@ -36,7 +36,7 @@ export interface DebugServer {
   close(): Promise<void>;
 }
 
-type Answer = readonly [status: number, body: unknown];
+type Reply = readonly [status: number, body: unknown];
 
 const isLoopback = (address: string | undefined): boolean =>
   address !== undefined && (address === "::1" || /^(::ffff:)?127\./.test(address));
@@ -72,14 +72,14 @@ async function bodyOf(request: IncomingMessage): Promise<string> {
 export async function startDebugServer(options: DebugServerOptions): Promise<DebugServer> {
   const { variables, live, logLevel } = options;
 
-  const events = (query: URLSearchParams): Answer => {
+  const events = (query: URLSearchParams): Reply => {
     const limit = Number(query.get("limit") ?? 100);
     if (!Number.isInteger(limit) || limit < 1) return [400, { error: "limit must be a positive integer" }];
     const id = query.get("correlation_id") ?? undefined;
     return [200, { events: options.events?.(Math.min(limit, MAX_EVENTS), id) ?? [] }];
   };
 
-  const answer = ({ pathname: path, searchParams }: URL): Answer => {
+  const route = ({ pathname: path, searchParams }: URL): Reply => {
     if (path === "/livez") return [200, { ok: true }];
     if (path === "/readyz") return options.ready() ? [200, { ready: true }] : [503, { ready: false }];
     if (path === "/healthz" || path === "/health") {
@@ -100,7 +100,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
     return [404, { error: `not found: ${path}` }];
   };
 
-  const setLevel = async (request: IncomingMessage, level: LogLevel): Promise<Answer> => {
+  const setLevel = async (request: IncomingMessage, level: LogLevel): Promise<Reply> => {
     const wanted = readLogLevel(await bodyOf(request));
     if (wanted === undefined) return [400, { error: `the level must be one of ${LOG_LEVELS.join(", ")}` }];
     level.set(wanted);
@@ -108,7 +108,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
   };
 
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const send = ([status, body]: Answer): void => {
+    const send = ([status, body]: Reply): void => {
       response.writeHead(status, {
         "content-type": "application/json",
         "cache-control": "no-store",
@@ -133,7 +133,7 @@ export async function startDebugServer(options: DebugServerOptions): Promise<Deb
       return send(await setLevel(request, logLevel));
     if (request.method !== "GET") return send([405, { error: "method not allowed" }]);
     if (live !== undefined && /^\/live(\/|$)/.test(pathname)) return live.answer(pathname, request, response);
-    return send(answer(url));
+    return send(route(url));
   };
 
   const server = createServer((request, response) => {

@@ -133,7 +133,7 @@ export class Publisher {
     let set: PublishedSet | undefined;
     let setStatus: Pick<HAProxyCfgStatus, "auxiliaryFiles" | "metadata"> | undefined;
     try {
-      await this.#learnChecksums();
+      await this.#computeChecksums();
       if (planId !== "") {
         const before = found.cfg?.status?.auxiliaryFiles?.setID;
         const done = await this.#write(found, await this.#describe(found, planId, signal), signal);
@@ -216,7 +216,7 @@ export class Publisher {
   }
 
   /** Computes the haproxy.cfg checksums of the pods' applied plans, for their status entries. */
-  async #learnChecksums(): Promise<void> {
+  async #computeChecksums(): Promise<void> {
     for (const planId of new Set(this.#entries().map(({ appliedPlanID = "" }) => appliedPlanID))) {
       if (planId === "" || this.#checksumOf.has(planId)) continue;
       const plan = this.#deps.plan(planId);

@@ -16,10 +16,10 @@ modelTests({
     failed("podProbe:a"),
     { type: "xstate.after.settleLimit.discovery.meeting" },
   ],
-  key: ({ candidates, admitted, heard }: Record<string, unknown>) => ({
+  key: ({ candidates, admitted, probed }: Record<string, unknown>) => ({
     candidates: (candidates as { address: string }[]).map(({ address }) => address),
     admitted,
-    heard,
+    probed,
   }),
   invariants: {
     "only listed pods are admitted": ({ after: { context } }) =>

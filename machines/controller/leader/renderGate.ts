@@ -152,7 +152,7 @@ const check = {
   src: "check",
   input: ({ context }: { context: RenderGateContext }) => ({ planId: context.checking }),
 } as const;
-const learn = {
+const storeCheckResult = {
   type: "storeCheckResult",
   params: ({ event }: { event: { output: CheckVerdict } }) => ({ verdict: event.output }),
 } as const;
@@ -201,7 +201,7 @@ const checkFirst = {
   checking: {
     invoke: {
       ...check,
-      onDone: { target: "judged", actions: learn },
+      onDone: { target: "judged", actions: storeCheckResult },
       onError: { target: "retrying", actions: announceCheckError },
     },
     on: { "PLAN.RENDERED": replaceUnlessStarving },
@@ -273,7 +273,7 @@ export const renderGateMachine = gate.createMachine({
           entry: "selectCandidateForCheck",
           invoke: {
             ...check,
-            onDone: { target: "judged", actions: learn },
+            onDone: { target: "judged", actions: storeCheckResult },
             onError: { target: "settling", actions: [announceCheckError, "postponeNextCheck"] },
           },
           on: {

@@ -75,14 +75,14 @@ export class BackendHealth {
       else this.#update(server, stats, now, isNewWorker);
     }
     // Restore servers if too many are out. Other servers may have been removed or marked down since the ejections.
-    const excess = Math.max(0, -this.#room);
+    const excess = Math.max(0, -this.#remainingEjections);
     const ejected = [...this.#servers.values()].filter(({ phase }) => phase !== SERVING);
     for (const server of ejected.slice(0, excess)) this.#restore(server);
   }
 
   /** The servers whose probe result `decide` needs. */
   suspects(now: number): ServerStats[] {
-    const canEject = this.#room > 0 && this.#hasHealthyServer;
+    const canEject = this.#remainingEjections > 0 && this.#hasHealthyServer;
     const isSuspect = (server: Server): boolean =>
       server.phase.kind === "ejected"
         ? server.phase.failsProbes && now - server.phase.since >= MIN_EJECTION_MS
@@ -102,7 +102,7 @@ export class BackendHealth {
         // to impatient clients or a retry on a status code.
         server.abandoned = 0;
         if (!server.stats.isHttp) server.errors = 0;
-      } else if (isAlive !== undefined && this.#room > 0) {
+      } else if (isAlive !== undefined && this.#remainingEjections > 0) {
         this.#eject(server, now, !isAlive);
       }
     }
@@ -172,7 +172,7 @@ export class BackendHealth {
   }
 
   /** How many more servers may leave, so that half of the enabled ones stay. */
-  get #room(): number {
+  get #remainingEjections(): number {
     const enabled = [...this.#servers.values()].filter(({ stats }) => stats.isEnabled);
     const out = enabled.filter((server) => !this.#isInRotation(server));
     return Math.floor(enabled.length / 2) - out.length;

@@ -17,7 +17,7 @@ export interface BodyTimeout {
    * Call for each chunk.
    * @throws AgentRequestError (408) if the total timeout has passed.
    */
-  readonly came: () => void;
+  readonly onData: () => void;
   /** Call when the body is complete. */
   readonly over: () => void;
 }
@@ -35,7 +35,7 @@ export function watchBody(
   onIdle: (error: AgentRequestError) => void,
 ): BodyTimeout {
   const { socket } = request;
-  const began = monotonic();
+  const startedAt = monotonic();
   const onTimeout = (): void => {
     const seen = socket.bytesRead;
     setImmediate(() => {
@@ -44,8 +44,8 @@ export function watchBody(
   };
   request.setTimeout(idleMs, onTimeout);
   return {
-    came: () => {
-      if (monotonic() - began > totalMs) throw tooSlow(`more than ${totalMs / 1_000} s in all`);
+    onData: () => {
+      if (monotonic() - startedAt > totalMs) throw tooSlow(`more than ${totalMs / 1_000} s in all`);
     },
     over: () => {
       request.off("timeout", onTimeout);

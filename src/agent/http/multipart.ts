@@ -20,7 +20,7 @@ export interface BodyOptions {
   readonly onManifest: (manifest: Manifest) => void;
   readonly stagingPath: () => string;
   /** Called for each chunk. Throws to reject a body that is too slow. */
-  readonly came?: () => void;
+  readonly onData?: () => void;
 }
 
 /** A part larger than this many bytes goes to disk. */
@@ -201,11 +201,11 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
     const declared = Number(request.headers["content-length"] ?? Number.NaN);
     if (declared > LIMITS.applyBodyBytes) throw new AgentRequestError("the body is too large", 413);
     if (declared <= WHOLE_BYTES) {
-      rest = Buffer.concat([rest, await readWhole(request, declared, options.came)]);
+      rest = Buffer.concat([rest, await readWhole(request, declared, options.onData)]);
       await consume();
     } else {
       for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-        options.came?.();
+        options.onData?.();
         total += chunk.length;
         if (total > LIMITS.applyBodyBytes) throw new AgentRequestError("the body is too large", 413);
         if (closed) continue;
@@ -223,7 +223,7 @@ export async function readApplyBody(request: IncomingMessage, options: BodyOptio
 }
 
 /** Fast path for small bodies, where async iteration of the stream would be the largest cost. */
-function readWhole(request: IncomingMessage, size: number, came: BodyOptions["came"]): Promise<Buffer> {
+function readWhole(request: IncomingMessage, size: number, onData: BodyOptions["onData"]): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let left = size;
@@ -234,7 +234,7 @@ function readWhole(request: IncomingMessage, size: number, came: BodyOptions["ca
       // Do not wait for the `end` event, which comes a few event loop turns later.
       if (left <= 0) return whole();
       try {
-        came?.();
+        onData?.();
       } catch (error) {
         reject(toError(error));
       }

@@ -51,7 +51,7 @@ export class EarlyResponse extends Error {
 
 export async function createAgentServer({ identity, onUnusable, ...options }: ServerOptions): Promise<Server> {
   const { bodyTimes = BODY_TIMES } = options;
-  const answering = (gate: Gate): RequestListener => {
+  const createListener = (gate: Gate): RequestListener => {
     const service: Service = { ...options, bodyTimes, gate };
     return (request, response) => void serve(service, request, response);
   };
@@ -66,7 +66,7 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
   if (identity.basic !== undefined) {
     // Imported lazily to save memory; see plain-server.ts.
     const plain = await import("node:http");
-    return plain.createServer(common, answering(basicGate(identity.basic)));
+    return plain.createServer(common, createListener(basicGate(identity.basic)));
   }
   const directory = new CredentialDirectory(identity.tlsDir, onUnusable);
   const secure = (): object => ({
@@ -77,7 +77,7 @@ export async function createAgentServer({ identity, onUnusable, ...options }: Se
   });
   const server = createServer(
     { ...common, ...secure(), requestCert: true, rejectUnauthorized: false, handshakeTimeout: 10_000 },
-    answering(certificateGate(identity.tlsClientName)),
+    createListener(certificateGate(identity.tlsClientName)),
   );
   // Runs before the handshake, so that each connection uses the current certificates.
   server.prependListener("connection", () => {
@@ -140,8 +140,8 @@ async function route(
   if (request.method === "GET" && url.pathname === "/healthz") return { status: 200, body: { ok: true } };
   if (request.method === "GET" && url.pathname === "/readyz")
     return handlers.isReady() ? { status: 200, body: { ok: true } } : { status: 503, body: { ok: false } };
-  const obstacle = gate(request);
-  if (obstacle !== undefined) return obstacle;
+  const rejection = gate(request);
+  if (rejection !== undefined) return rejection;
   const watch = (): BodyTimeout => watchBody(request, bodyTimes, monotonic, onIdle);
   switch (`${request.method} ${url.pathname}`) {
     case "GET /v1/state":
@@ -150,9 +150,9 @@ async function route(
         plan: url.searchParams.get("plan") !== "0",
       });
     case "POST /v1/apply": {
-      const { came, over } = watch();
+      const { onData, over } = watch();
       const { preview: onManifest, stagingPath } = handlers;
-      const body = await readApplyBody(request, { onManifest, stagingPath, came });
+      const body = await readApplyBody(request, { onManifest, stagingPath, onData });
       over();
       return handlers.apply(body);
     }
@@ -170,10 +170,14 @@ async function route(
  * Yields the body's chunks.
  * @throws AgentRequestError if the body exceeds `limit` bytes or is too slow.
  */
-async function* piecesOf(request: IncomingMessage, limit: number, { came, over }: BodyTimeout): AsyncIterable<Buffer> {
+async function* piecesOf(
+  request: IncomingMessage,
+  limit: number,
+  { onData, over }: BodyTimeout,
+): AsyncIterable<Buffer> {
   let size = 0;
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
-    came();
+    onData();
     size += chunk.length;
     if (size > limit) throw new AgentRequestError(`the body is larger than ${limit} bytes`, 413);
     yield chunk;

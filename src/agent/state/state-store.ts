@@ -207,14 +207,14 @@ export class StateStore {
   async attach(): Promise<WorkerInfo> {
     this.detach();
     this.#attaching += 1;
-    const mine = this.#attaching;
+    const generation = this.#attaching;
     const session = await connectWorker(this.options);
     try {
       if (session.info.stopping) throw new RuntimeError("the worker is stopping");
       await masterProcesses(this.options.masterSocket, 5_000);
       const inventory = await readInventory(session, this.inventory.generation + 1);
       // A later attempt has overtaken this one; a forgotten connection would keep its worker alive.
-      if (mine !== this.#attaching) throw new RuntimeError("another attempt to find the worker has begun");
+      if (generation !== this.#attaching) throw new RuntimeError("another attempt to find the worker has begun");
       this.inventory = inventory;
     } catch (error) {
       session.close();

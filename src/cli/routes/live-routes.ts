@@ -78,7 +78,7 @@ export class LiveRoutes implements RouteSource {
   #building: Promise<Snapshot> | undefined;
   #explaining: Promise<RouteReply> | undefined;
   /** The time at which the rate limit has recovered from all explanations so far. */
-  #repaidAt = 0;
+  #budgetRestoredAt = 0;
 
   constructor(options: LiveRoutesOptions) {
     this.#options = { timeLimitMs: TIME_LIMIT_MS, now: Date.now, ...options };
@@ -101,13 +101,13 @@ export class LiveRoutes implements RouteSource {
       return failure(400, `${error.message.replace(/^t/, "T")}.`, "Use a URL such as https://shop.example.com/cart.");
     }
     if (this.#explaining !== undefined) return failure(429, "Another explanation is running.", "Try again shortly.");
-    const began = now();
-    const waitMs = this.#repaidAt - began - timeLimitMs / EXPLAIN_SHARE;
+    const startedAt = now();
+    const waitMs = this.#budgetRestoredAt - startedAt - timeLimitMs / EXPLAIN_SHARE;
     if (waitMs > 0)
       return failure(429, "Explanations have used up their time.", `Try again in ${Math.ceil(waitMs / 1_000)} s.`);
     this.#explaining = this.#run(probe, signal).finally(() => {
       this.#explaining = undefined;
-      this.#repaidAt = Math.max(this.#repaidAt, began) + (now() - began) / EXPLAIN_SHARE;
+      this.#budgetRestoredAt = Math.max(this.#budgetRestoredAt, startedAt) + (now() - startedAt) / EXPLAIN_SHARE;
     });
     return this.#explaining;
   }
@@ -152,13 +152,13 @@ export class LiveRoutes implements RouteSource {
 
   async #build(render: DeployedRender, key: string): Promise<Snapshot> {
     const { now, timeLimitMs } = this.#options;
-    const began = now();
+    const startedAt = now();
     // If the render's Events, statuses and objects cannot be loaded, the routes are still worth showing.
     const effects = await render
       .loadEffects(AbortSignal.any([this.#closed.signal, AbortSignal.timeout(timeLimitMs)]))
       .catch(() => undefined);
-    const table = await buildTable(render, effects, began);
-    const keptUntil = began + Math.min(MAX_STALE_MS, (now() - began) / TABLE_SHARE);
+    const table = await buildTable(render, effects, startedAt);
+    const keptUntil = startedAt + Math.min(MAX_STALE_MS, (now() - startedAt) / TABLE_SHARE);
     this.#snapshot = { render, effects, table, key, keptUntil };
     return this.#snapshot;
   }

@@ -13,12 +13,12 @@ const SLICE_MS = 4;
 
 /** Calls `visit` for each item, and yields to the event loop after each time slice. */
 export async function forEachSliced<T>(items: Iterable<T>, visit: (item: T) => void): Promise<void> {
-  let began = performance.now();
+  let startedAt = performance.now();
   for (const item of items) {
     visit(item);
-    if (performance.now() - began < SLICE_MS) continue;
+    if (performance.now() - startedAt < SLICE_MS) continue;
     await setImmediate();
-    began = performance.now();
+    startedAt = performance.now();
   }
 }
 

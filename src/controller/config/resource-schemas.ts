@@ -35,12 +35,12 @@ export async function readResourceSchemas(
 ): Promise<ResourceSchemas> {
   const watched = spec.watchedResources ?? {};
   const versions = Object.values(watched).flatMap(({ apiVersion }) => apiVersion ?? []);
-  const answers = versions.length === 0 ? new Map() : await kube.openApi([...new Set(versions)].sort(), signal);
+  const responses = versions.length === 0 ? new Map() : await kube.openApi([...new Set(versions)].sort(), signal);
   const missing = new Map<string, string>();
   const documents: unknown[] = [];
-  for (const [apiVersion, answer] of [...answers].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    if ("missing" in answer) missing.set(apiVersion, answer.missing);
-    else documents.push(answer.document);
+  for (const [apiVersion, response] of [...responses].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    if ("missing" in response) missing.set(apiVersion, response.missing);
+    else documents.push(response.document);
   }
   const schemas = readSchemas(documents);
   const typings = [...resourceTypes(spec, schemas)].map(([alias, type]): ResourceTyping => {

@@ -96,7 +96,7 @@ export class PodSessions {
    * The buffer of the last serialized plan, free for reuse. Allocating one for each change would cause a full V8 heap
    * mark every eighth change.
    */
-  #room: Buffer | undefined;
+  #spareBuffer: Buffer | undefined;
   /** The last epoch in which this process wrote to an agent. */
   #served = 0;
 
@@ -195,9 +195,10 @@ export class PodSessions {
     // outdated.
     const isOurs = token.leader_epoch === this.#deps.epoch();
     const manifest = promotion(planId, session.state, isOurs ? token : this.#token(this.#deps.seq()));
-    const answer = await session.port.apply(manifest, [], signal);
-    if (answer.kind !== "result" || !answer.result.ok || answer.result.lkg_plan_id !== planId) return { kind: "moved" };
-    const { mode } = answer.result;
+    const response = await session.port.apply(manifest, [], signal);
+    if (response.kind !== "result" || !response.result.ok || response.result.lkg_plan_id !== planId)
+      return { kind: "moved" };
+    const { mode } = response.result;
     this.#deps.onApply({
       pod: podId,
       planId,
@@ -207,13 +208,13 @@ export class PodSessions {
       message: "",
       tookMs: this.#deps.now() - started,
     });
-    const { lastGood } = checksumsOf(answer.result);
+    const { lastGood } = checksumsOf(response.result);
     session.state = {
       ...session.state,
       lastGood: planId,
       checksums: { ...session.state.checksums, lastGood },
-      token: answer.result.applied_token,
-      loaded: loadedAfter(session.state, answer.result),
+      token: response.result.applied_token,
+      loaded: loadedAfter(session.state, response.result),
     };
     return { kind: "applied", mode, known: known(session.state, false) };
   }
@@ -245,14 +246,14 @@ export class PodSessions {
     const session = this.#session(podId);
     const plan = this.#deps.plans.get(planId);
     if (plan === undefined) return;
-    const room = this.#room;
-    this.#room = undefined;
-    const blob = await encodePlan(plan, this.#deps.pause, room);
-    if (signal.aborted && blob !== undefined) this.#room = Buffer.from(blob.buffer);
+    const buffer = this.#spareBuffer;
+    this.#spareBuffer = undefined;
+    const blob = await encodePlan(plan, this.#deps.pause, buffer);
+    if (signal.aborted && blob !== undefined) this.#spareBuffer = Buffer.from(blob.buffer);
     signal.throwIfAborted();
     if (blob === undefined) return;
     const stored = await session.port.storePlan(planId, blob, signal);
-    this.#room = Buffer.from(blob.buffer);
+    this.#spareBuffer = Buffer.from(blob.buffer);
     if (stored && session.state?.applied === planId) session.state = { ...session.state, blobStored: true };
   }
 
@@ -265,7 +266,7 @@ export class PodSessions {
   async #read(session: Session, verify: boolean, signal: AbortSignal): Promise<PodState> {
     const agentState = await session.port.state({ verify, plan: false }, signal);
     const state = podStateOf(agentState);
-    this.#learn(session, state);
+    this.#storeState(session, state);
     this.#recordOwnReload(session, agentState.own_reload);
     return state;
   }
@@ -299,7 +300,7 @@ export class PodSessions {
   }
 
   /** Stores the pod's state, and pins its applied plan in the cache as the baseline of the next change. */
-  #learn(session: Session, state: PodState | undefined): void {
+  #storeState(session: Session, state: PodState | undefined): void {
     session.state = state;
     // The old plans need not stay in memory after the reload.
     if (state !== undefined && state.workerOps === state.applied && state.running === state.applied)
@@ -346,7 +347,7 @@ export class PodSessions {
     if (held !== undefined) return isOf(held) ? held : undefined;
     if (!state.blobStored) return undefined;
     const full: AgentState = await session.port.state({ verify: false, plan: true }, signal);
-    this.#learn(session, podStateOf(full));
+    this.#storeState(session, podStateOf(full));
     if (full.applied_plan === undefined || full.applied_plan_id !== state.applied) return undefined;
     try {
       const plan = await decodePlan(Buffer.from(full.applied_plan, "base64"), this.#deps.pause);
@@ -371,10 +372,10 @@ export class PodSessions {
     signal: AbortSignal,
   ): Promise<{ kind: "answer"; reply: ApplyReply } | { kind: "missing" }> {
     const started = this.#deps.now();
-    const answer = await session.port.apply(manifest, parts, signal);
-    if (answer.kind === "missing") return { kind: "missing" };
-    if (answer.kind === "conflict") {
-      const { conflict } = answer;
+    const response = await session.port.apply(manifest, parts, signal);
+    if (response.kind === "missing") return { kind: "missing" };
+    if (response.kind === "conflict") {
+      const { conflict } = response;
       session.state = undefined;
       const { leader_epoch: epoch, render_seq: seq } = conflict.applied_token;
       // The pod has a render of this epoch that this process never made. A restored or deleted Lease has reused the
@@ -384,10 +385,10 @@ export class PodSessions {
         return { kind: "answer", reply: { kind: "deposed", epoch: Math.max(epoch, this.#deps.epoch() + 1) } };
       return { kind: "answer", reply: { kind: conflict.reason === "unknown_baseline" ? "baseline_unknown" : "moved" } };
     }
-    const { result } = answer;
+    const { result } = response;
     const ownReloadReasons = result.own_reload === undefined ? [] : this.#recordOwnReload(session, result.own_reload);
     this.#served = this.#deps.epoch();
-    this.#learn(session, afterApply(session.state, result));
+    this.#storeState(session, afterApply(session.state, result));
     const message = result.ok ? "" : this.#redact(refusalOf(result), manifest.plan_id);
     this.#deps.onApply({
       pod: session.pod.id,

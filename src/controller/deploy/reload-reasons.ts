@@ -48,16 +48,16 @@ function subjectOf(op: Op, plan: RenderPlan | undefined): { readonly section: st
 }
 
 /** Characters available for reasons in an Event's message. The API server rejects more than 1,024 in total. */
-const REASONS_ROOM = 960;
+const MAX_REASONS_LENGTH = 960;
 
 /** Joins as many reasons as fit in an Event, followed by the number omitted. */
 export function joinedReasons(reasons: readonly string[]): string {
   const included: string[] = [];
-  let room = REASONS_ROOM;
+  let remaining = MAX_REASONS_LENGTH;
   for (const reason of reasons) {
-    room -= reason.length + 3;
-    if (room < 0 && included.length > 0) break;
-    included.push(reason.slice(0, REASONS_ROOM));
+    remaining -= reason.length + 3;
+    if (remaining < 0 && included.length > 0) break;
+    included.push(reason.slice(0, MAX_REASONS_LENGTH));
   }
   const last = /^and (\d+) more$/.exec(reasons.at(-1) ?? "");
   const left = reasons.length - included.length + (last === null ? 0 : Number(last[1]) - 1);

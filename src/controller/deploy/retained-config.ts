@@ -70,9 +70,9 @@ async function restorePod(
       true,
     );
     sessions.noteEpochUsed();
-    const answer = await agent.apply(manifest, parts, signal);
-    if (answer.kind !== "result") return false;
-    if (!answer.result.ok) throw new ControllerError(`pod at ${address}: ${refusalOf(answer.result)}`);
+    const response = await agent.apply(manifest, parts, signal);
+    if (response.kind !== "result") return false;
+    if (!response.result.ok) throw new ControllerError(`pod at ${address}: ${refusalOf(response.result)}`);
     return true;
   } finally {
     await agent.close();

@@ -8,10 +8,10 @@ import { asList, getPath } from "./fields.ts";
 /** One missing RBAC rule fails every object of a kind; a few examples are enough. */
 const MAX_EXAMPLES = 20;
 /** The API server rejected the request itself, as with RBAC, a quota, a webhook or validation. */
-const LASTING: ReadonlySet<number | undefined> = new Set([400, 403, 413, 422]);
+const PERSISTENT_STATUSES: ReadonlySet<number | undefined> = new Set([400, 403, 413, 422]);
 
-const isLasting = (error: Error): boolean =>
-  error instanceof ControllerError || (error instanceof KubeError && LASTING.has(error.status));
+const isPersistent = (error: Error): boolean =>
+  error instanceof ControllerError || (error instanceof KubeError && PERSISTENT_STATUSES.has(error.status));
 
 /** The object's controller, or else its first owner. */
 export function ownerOf(object: KubeObject | undefined): EventSubject | undefined {
@@ -57,9 +57,9 @@ export class WriteFailures {
       faultReporter.eventQueue.state(source, []);
     } else {
       this.#errors.set(key, error.message);
-      if (isLasting(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
+      if (isPersistent(error) && owner === undefined && this.#unowned.size < MAX_EXAMPLES) this.#unowned.add(key);
       const object = owner ?? (this.#unowned.has(key) ? faultReporter.configSubject : undefined);
-      if (isLasting(error) && object !== undefined)
+      if (isPersistent(error) && object !== undefined)
         faultReporter.eventQueue.state(source, [{ object, reason, message: `${key}: ${error.message}` }]);
     }
     const examples = this.#errors.entries().take(MAX_EXAMPLES);

@@ -21,6 +21,6 @@ export function resourcePath(target: ResourceTarget, name?: string, subresource?
 /** `ingresses.networking.k8s.io default/web`: how errors and logs name an object. */
 export function objectName(target: ResourceTarget, name?: string, subresource?: string): string {
   const group = target.apiVersion.includes("/") ? `.${target.apiVersion.split("/")[0]}` : "";
-  const place = [target.namespace, name].filter((part) => part !== undefined).join("/");
-  return `${target.resource}${group}${subresource === undefined ? "" : `/${subresource}`}${place === "" ? "" : ` ${place}`}`;
+  const qualifiedName = [target.namespace, name].filter((part) => part !== undefined).join("/");
+  return `${target.resource}${group}${subresource === undefined ? "" : `/${subresource}`}${qualifiedName === "" ? "" : ` ${qualifiedName}`}`;
 }

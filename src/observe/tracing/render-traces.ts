@@ -181,7 +181,7 @@ export class RenderTraces {
         });
       case "POD.APPLIED":
       case "POD.FAILED":
-        return this.#podAnswered(event, id);
+        return this.#recordPodResult(event, id);
       case "DEPLOYMENT.COMPLETED":
         return this.#change(id, (trace, atMs) => {
           if (trace.state !== "deploying") return;
@@ -264,7 +264,7 @@ export class RenderTraces {
    * Records a pod's result. A deployment waits only briefly for its pods, so a late success also counts for earlier
    * traces of the same plan that are still partly deployed.
    */
-  #podAnswered(event: Extract<BusEvent, { type: "POD.APPLIED" | "POD.FAILED" }>, id: string): void {
+  #recordPodResult(event: Extract<BusEvent, { type: "POD.APPLIED" | "POD.FAILED" }>, id: string): void {
     const { pod, planId } = event;
     const apply = this.#take(pod, planId);
     const ok = event.type === "POD.APPLIED";

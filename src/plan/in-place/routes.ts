@@ -76,7 +76,7 @@ export class InPlaceRoutes {
     return replaceNames(planned, this.#isPlanned, (name) => {
       position += 1;
       if (this.#mayServe(name, previous)) return name;
-      return this.#standIn(name, previous, isMoveOnly ? previous[position] : undefined) ?? CLOSED;
+      return this.#substituteBackend(name, previous, isMoveOnly ? previous[position] : undefined) ?? CLOSED;
     });
   }
 
@@ -104,7 +104,7 @@ export class InPlaceRoutes {
    * The route's previous backend (`replaced`) has other endpoints, and qualifies only if nothing else of the route
    * changed too. Otherwise a guard that protected those endpoints may have been removed.
    */
-  #standIn(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
+  #substituteBackend(name: string, previous: readonly string[], replaced: string | undefined): string | undefined {
     const planned = this.#next.backends.get(name)?.record;
     if (planned === undefined) return replaced;
     const covers = (candidate: string): boolean =>
@@ -114,10 +114,10 @@ export class InPlaceRoutes {
       );
     // A stand-in that `followSuccessors` updated earlier still has the previous plan's endpoints.
     const endpoints = new Set([planned, this.#view.base.backends.get(name)?.record].map(endpointsOf).filter(Boolean));
-    const twin = previous.find((each) => endpoints.has(endpointsOf(this.#backends.get(each))) && covers(each));
-    if (twin === undefined) return replaced !== undefined && covers(replaced) ? replaced : undefined;
-    this.#successors.set(twin, [...(this.#successors.get(twin) ?? []), planned]);
-    return twin;
+    const equivalent = previous.find((each) => endpoints.has(endpointsOf(this.#backends.get(each))) && covers(each));
+    if (equivalent === undefined) return replaced !== undefined && covers(replaced) ? replaced : undefined;
+    this.#successors.set(equivalent, [...(this.#successors.get(equivalent) ?? []), planned]);
+    return equivalent;
   }
 
   readonly #isPlanned = (name: string): boolean =>

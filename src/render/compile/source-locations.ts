@@ -55,8 +55,8 @@ export class ConfigurationSource implements PlanConfiguration {
     if (found === undefined && edited.length > 0 && edited.every(({ source }) => source === edited[0]!.source))
       return { ...placeOf(edited[0]!.source, edited[0]!.number), isEdited: true };
     if (found !== undefined) return { ...placeOf(found.source, found.number), isExact: true };
-    const place = own[0] ?? findWriter(snippets, section);
-    return placeOf(place?.source ?? this.#main, place?.number);
+    const location = own[0] ?? findWriter(snippets, section);
+    return placeOf(location?.source ?? this.#main, location?.number);
   }
 
   /** The lines that the other configuration's template of the same name does not have. */
@@ -76,11 +76,11 @@ const linesOf = (source: RenderSource): TemplateLine[] =>
 
 const isHeader = (text: string): boolean => sectionKeyword(text.replace(LEADING_TAGS, "")) !== undefined;
 
-const squeeze = (text: string): string => text.replaceAll(/\s+/g, " ");
+const collapseSpaces = (text: string): string => text.replaceAll(/\s+/g, " ");
 
 /** How many characters of `line` the literal text of a template line accounts for; 0 if it cannot have written it. */
 function overlap(template: string, line: string): number {
-  const parts = squeeze(template).trim().split(TAG);
+  const parts = collapseSpaces(template).trim().split(TAG);
   if (parts.length === 1 && parts[0] === line) return line.length + 1;
   const literals = parts.map((part) => part.trim());
   const first = literals.find((literal) => literal !== "") ?? "";
@@ -105,7 +105,7 @@ function findWriter(
   line: string,
   preferred: readonly TemplateLine[] = [],
 ): TemplateLine | undefined {
-  const wanted = squeeze(line).trim();
+  const wanted = collapseSpaces(line).trim();
   const scores = candidates.map(({ text }) => overlap(text, wanted));
   const best = scores.reduce((most, score) => Math.max(most, score), SHORTEST);
   const winners = candidates.filter((_, index) => scores[index] === best);

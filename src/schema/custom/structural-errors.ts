@@ -25,12 +25,13 @@ class Check {
     this.#rules(schema, path);
     for (const part of ["allOf", "anyOf", "oneOf"] as const) {
       const free = part === "anyOf" && schema["x-kubernetes-int-or-string"] === true;
-      for (const [i, below] of (schema[part] ?? []).entries()) this.#junctor(below, `${path}.${part}[${i}]`, free);
+      for (const [i, subschema] of (schema[part] ?? []).entries())
+        this.#junctor(subschema, `${path}.${part}[${i}]`, free);
     }
     if (schema.not !== undefined) this.#junctor(schema.not, `${path}.not`);
-    for (const [key, below] of Object.entries(schema.properties ?? {})) {
+    for (const [key, subschema] of Object.entries(schema.properties ?? {})) {
       if (root && key === "metadata") continue;
-      this.node(below, child(path, key), false);
+      this.node(subschema, child(path, key), false);
     }
     if (schema.items !== undefined) this.node(schema.items, `${path}.items`, false);
     if (isRecord(schema.additionalProperties)) {
@@ -154,10 +155,10 @@ class Check {
       this.errors.push(fieldForbidden(`${path}.${key}`, `must be ${wanted} to be structural`));
     }
     for (const part of ["allOf", "anyOf", "oneOf"] as const) {
-      for (const [i, below] of (schema[part] ?? []).entries()) this.#junctor(below, `${path}.${part}[${i}]`);
+      for (const [i, subschema] of (schema[part] ?? []).entries()) this.#junctor(subschema, `${path}.${part}[${i}]`);
     }
     if (schema.not !== undefined) this.#junctor(schema.not, `${path}.not`);
-    for (const [key, below] of Object.entries(schema.properties ?? {})) this.#junctor(below, child(path, key));
+    for (const [key, subschema] of Object.entries(schema.properties ?? {})) this.#junctor(subschema, child(path, key));
     if (schema.items !== undefined) this.#junctor(schema.items, `${path}.items`);
   }
 }

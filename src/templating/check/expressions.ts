@@ -5,7 +5,7 @@
  * a global function passed in the same way.
  */
 import { literal, type Code } from "../emit/code.ts";
-import { hostileNames } from "../runtime/guards.ts";
+import { unsafeNames } from "../runtime/guards.ts";
 import { nearestName } from "../../common/spelling.ts";
 import type { Expression, Named, RenderExpression, Statement } from "../syntax/tree.ts";
 import { Composites } from "./composites.ts";
@@ -34,7 +34,7 @@ import {
  * index.
  */
 function plainName(name: string): boolean {
-  return !hostileNames.has(name) && !/^\d/.test(name);
+  return !unsafeNames.has(name) && !/^\d/.test(name);
 }
 
 /** Builtin functions of the language. They can be called, but not used as values. */

@@ -4,7 +4,7 @@
  */
 import { Arguments, type Call } from "./arguments.ts";
 import { commas, literal, type Code } from "../emit/code.ts";
-import { hostileNames } from "../runtime/guards.ts";
+import { unsafeNames } from "../runtime/guards.ts";
 import type { Expression } from "../syntax/tree.ts";
 import { CheckFault } from "./unit.ts";
 import { type Value } from "./scope.ts";
@@ -48,7 +48,7 @@ const TESTS: Readonly<Record<string, string>> = {
 };
 
 /** Whether emitted code can read the key as a plain JavaScript property. */
-const plainKey = (key: string): boolean => !hostileNames.has(key) && !/^\d/.test(key);
+const plainKey = (key: string): boolean => !unsafeNames.has(key) && !/^\d/.test(key);
 
 export abstract class NativeCalls extends Arguments {
   /** Inlines `dig` on a resource with a schema. An empty optional string or object counts as absent. */

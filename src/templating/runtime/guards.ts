@@ -19,7 +19,7 @@ const BUILT_INS = [
 ];
 
 /** Member names of built-in prototypes and thenables. Emitted code reads them only through an own-property check. */
-export const hostileNames: ReadonlySet<string> = new Set(
+export const unsafeNames: ReadonlySet<string> = new Set(
   [
     ...BUILT_INS.flatMap((constructor) => Object.getOwnPropertyNames(constructor.prototype)),
     "then",

@@ -5,7 +5,7 @@ import * as assert from "uvu/assert";
 import { TemplateError } from "../../../src/common/errors.ts";
 import { hostObject } from "../../../src/templating/index.ts";
 import { compileInRealm } from "../../../src/templating/runtime/realm.ts";
-import { hostileNames } from "../../../src/templating/runtime/guards.ts";
+import { unsafeNames } from "../../../src/templating/runtime/guards.ts";
 import { compile, render, run, type Setup } from "./engine.ts";
 import { isFullTier } from "../../support/tier.ts";
 
@@ -75,7 +75,7 @@ const core = [
   "super",
   "null",
 ];
-const words = [...new Set([...core, ...hostileNames])];
+const words = [...new Set([...core, ...unsafeNames])];
 
 const declarations =
   '{% var a = []any{1, 2} %}{% var x any = "k" %}{% var s = "str" %}{% var n any = 5 %}{% var m = map[string]any{"k": 1} %}{% var f = func(q any) any { return q } %}{% var e any %}{% macro Mac(q any) string %}{{ q }}{% end %}';

@@ -61,8 +61,8 @@ export function withoutSubtrees(set: FieldSet, removed: FieldSet): FieldSet {
   if (removed.self) return emptySet;
   const children = new Map<string, FieldSet>();
   for (const [element, child] of set.children) {
-    const below = removed.children.get(element);
-    const kept = below === undefined ? child : withoutSubtrees(child, below);
+    const removedChild = removed.children.get(element);
+    const kept = removedChild === undefined ? child : withoutSubtrees(child, removedChild);
     if (!isEmptySet(kept)) children.set(element, kept);
   }
   return { self: set.self, children };

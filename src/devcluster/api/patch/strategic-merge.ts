@@ -135,11 +135,11 @@ function inOrder(
   named.sort((a, b) => (wanted.get(idOf(a)) ?? 0) - (wanted.get(idOf(b)) ?? 0));
   const serverOnly = list.filter((item) => !wanted.has(idOf(item)));
   const position = new Map(live.map((item, i) => [idOf(item), i]));
-  const place = (item: unknown): number => position.get(idOf(item)) ?? -1;
+  const indexOf = (item: unknown): number => position.get(idOf(item)) ?? -1;
   const result: unknown[] = [];
   let next = 0;
   for (const item of named) {
-    while (next < serverOnly.length && place(item) >= 0 && place(serverOnly[next]) < place(item))
+    while (next < serverOnly.length && indexOf(item) >= 0 && indexOf(serverOnly[next]) < indexOf(item))
       result.push(serverOnly[next++]);
     result.push(item);
   }
