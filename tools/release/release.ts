@@ -1,6 +1,6 @@
 /** `npm run release`: sets the version and builds the package, chart, image, SBOM and checksums. Publishes nothing. */
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readdirSync } from "node:fs";
+import { mkdirSync, readdirSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { buildArtifacts } from "./artifacts.ts";
@@ -15,20 +15,42 @@ interface Flags {
 
 const root = resolve(import.meta.dirname, "../..");
 
+/** The platforms for which package.json has a Node.js runtime. */
+const PLATFORMS = ["linux/amd64", "linux/arm64"];
+
 const collect = (value: string, previous: string[]): string[] => [...previous, value];
 
 function updateVersion(version: string): void {
   for (const file of setVersion(root, version)) process.stderr.write(`Set the version in ${file}\n`);
 }
 
-async function release(version: string, flags: Flags): Promise<void> {
-  if (flags.versionOnly) return updateVersion(version);
+function checkPlatforms(list: string): void {
+  // A platform can end with a variant, as in linux/arm64/v8.
+  const unknown = list.split(",").find((platform) => !PLATFORMS.includes(platform.replace(/\/v\d+$/, "")));
+  if (unknown !== undefined)
+    throw new Error(`--platform: "${unknown}" is not supported. Use ${PLATFORMS.join(" or ")}`);
+}
+
+function checkOutput(output: string): void {
+  const existing = statSync(output, { throwIfNoEntry: false });
+  if (existing === undefined) return;
+  if (!existing.isDirectory()) throw new Error(`${output} is not a folder. Choose another --output`);
+  if (readdirSync(output).length > 0) throw new Error(`${output} is not empty. Remove it, or choose another --output`);
+}
+
+function checkPrograms(): void {
   const missing = ["git", "helm", "buildah"].filter((program) => spawnSync(program, ["version"]).error !== undefined);
   if (missing.length > 0) throw new Error(`Not found on PATH: ${missing.join(", ")}. Install and try again`);
+}
+
+async function release(version: string, flags: Flags): Promise<void> {
+  if (flags.versionOnly) return updateVersion(version);
   const output = resolve(flags.output ?? resolve(root, "release"));
-  mkdirSync(output, { recursive: true });
-  if (readdirSync(output).length > 0) throw new Error(`${output} is not empty. Remove it, or choose another --output`);
+  if (flags.platform !== undefined) checkPlatforms(flags.platform);
+  checkOutput(output);
+  checkPrograms();
   updateVersion(version);
+  mkdirSync(output, { recursive: true });
   const options = { version, output, platforms: flags.platform, buildFlags: flags.buildFlag };
   process.stdout.write(await buildArtifacts(root, options));
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { test } from "uvu";
@@ -39,6 +40,23 @@ test("a file without a version is named, and no file changes", () => {
   writeFileSync(join(copy, "Dockerfile"), "FROM scratch\n");
   assert.throws(() => setVersion(copy, "98.7.6"), /Dockerfile states no version/);
   assert.equal(read("package.json"), read("package.json", root));
+});
+
+test("the command names bad input before it creates anything", () => {
+  const output = join(copy, "new");
+  const cases = [
+    [["--output", output, "--platform", "linux/amd64,linux/sparc"], /"linux\/sparc" is not supported/],
+    [["--output", join(copy, "Dockerfile")], /Dockerfile is not a folder/],
+    [["--output", copy], /is not empty/],
+    [["--output", output, "--platform", "linux/amd64,linux/arm64/v8"], /Not found on PATH: git, helm, buildah/],
+  ];
+  for (const [flags, message] of cases) {
+    const args = [join(root, "tools/release/release.ts"), manifest.version, ...flags];
+    const { status, stderr } = spawnSync(process.execPath, args, { env: { PATH: copy }, encoding: "utf8" });
+    assert.match(stderr, message);
+    assert.equal(status, 1);
+    assert.ok(!existsSync(output));
+  }
 });
 
 test("the image build gets every tool that the bundler runs", () => {
