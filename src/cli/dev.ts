@@ -11,10 +11,11 @@ import {
   type SmokeTestResult,
   runSmokeTest,
   startDevCluster,
+  STARTUP_TIMEOUT_MS,
 } from "../devcluster/index.ts";
 import { HapticError, messageOf, UsageError } from "../common/errors.ts";
 import { packagePath } from "../common/package-path.ts";
-import { haproxyFlag, inspectFlag, integer, libraryFlag } from "./program/flags.ts";
+import { haproxyFlag, inspectFlag, integer, milliseconds, libraryFlag } from "./program/flags.ts";
 import { stopSignal } from "./program/signals.ts";
 import { defineCommand } from "./program/command.ts";
 
@@ -37,6 +38,12 @@ const flagSpecs = {
     default: "8080",
     parse: integer(1, 65_535),
     help: "Frontend port for readiness probes",
+  },
+  "startup-timeout": {
+    value: "duration",
+    default: `${STARTUP_TIMEOUT_MS / 1_000}s`,
+    parse: milliseconds,
+    help: "Time for the controller and the pods to become ready",
   },
   "no-webhook": { help: "Do not register the admission webhook" },
   inspect: inspectFlag,
@@ -139,6 +146,7 @@ export const command = defineCommand({
         haproxy: flags.haproxy,
         apiPort: flags.port,
         httpPort: flags["http-port"],
+        startupTimeoutMs: flags["startup-timeout"],
         inspectorUrl: flags.inspect,
         keep: flags.keep,
         webhook: !flags["no-webhook"],

@@ -8,8 +8,8 @@ import { addSourceLocations } from "./console/error-locations.ts";
 import { type DevOptions, DevSession } from "./session.ts";
 import { wireDevCluster } from "./wiring.ts";
 
-/** The startup timeout, from the first process to live traffic. */
-const STARTUP_TIMEOUT_MS = 40_000;
+/** The default of `DevOptions.startupTimeoutMs`. */
+export const STARTUP_TIMEOUT_MS = 40_000;
 /** A container's restart backoff is reset after it has run this long. */
 const SETTLED_MS = 10_000;
 
@@ -36,7 +36,7 @@ function backoffMs(recent: number): number {
 const CONTROLLER_PAUSE_MS = 10_000;
 
 const readinessHint = ({ httpPort }: DevOptions): string =>
-  `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port`;
+  `a pod is ready once HAProxy accepts connections on port ${httpPort}; if your frontend binds another port, pass it with --http-port. On a slow or busy machine, raise --startup-timeout`;
 
 export function startDevCluster(options: DevOptions, sink: OutputSink, verbose = false): DevCluster {
   const addLocations = (message: string): string => addSourceLocations(message, options.manifests);
@@ -56,7 +56,7 @@ export function startDevCluster(options: DevOptions, sink: OutputSink, verbose =
       controllerBackoffMs: (recent) => Math.max(options.controllers > 1 ? CONTROLLER_PAUSE_MS : 0, backoffMs(recent)),
       backoffMs,
       settledMs: SETTLED_MS,
-      startupTimeoutMs: STARTUP_TIMEOUT_MS,
+      startupTimeoutMs: options.startupTimeoutMs ?? STARTUP_TIMEOUT_MS,
     },
   });
   const live = new Promise<void>((resolve, reject) => {

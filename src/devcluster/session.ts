@@ -39,6 +39,8 @@ export interface DevOptions {
   readonly apiPort: number;
   /** The port of HAProxy's HTTP frontend. A pod is ready when this port accepts connections. */
   readonly httpPort: number;
+  /** The time from the first process to live traffic, after which startup fails. */
+  readonly startupTimeoutMs?: number;
   /** Keeps the working folder and its logs after shutdown. */
   readonly keep: boolean;
   /** Register the admission webhook. */

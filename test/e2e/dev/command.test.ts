@@ -160,4 +160,10 @@ test("manifests that cannot be served are an error that names them", async () =>
   );
 });
 
+test("--startup-timeout limits the start, and the error names the flag", async () => {
+  const running = dev("--pods=1", "--startup-timeout=100ms");
+  assert.is(await running.exit, 1);
+  assert.match(running.errors(), /no live traffic after 0\.1 s: .*\n.*raise --startup-timeout/);
+});
+
 test.run();
