@@ -168,6 +168,7 @@ trafficSuite(
         assert.is((await get(name, basic("apr1"))).status, 503, name);
         assert.match(rendered.events.join("\n"), new RegExp(`default/${name}: .* return 503`));
       }
+      assert.match(rendered.events.join("\n"), /default\/absent-secret: .* under the key "auth"/);
       assert.is((await get("bad-list/public")).outcome, "web");
       assert.is((await get("harmless")).outcome, "web");
       assert.equal(reasons(rendered, "Ingress default/harmless"), ["InvalidAnnotationValue"]);

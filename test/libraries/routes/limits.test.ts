@@ -122,7 +122,7 @@ trafficSuite(
         "13",
         true,
       ]);
-      assert.match((await get("empty")).body, "No endpoint of the service is ready");
+      assert.match((await get("empty")).body, "The service is unavailable");
     });
 
     both("wrong passwords use up only their namespace's budget", async (get, { api }) => {

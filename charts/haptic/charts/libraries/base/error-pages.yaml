@@ -26,7 +26,7 @@ files:
   503.http:
     template: |
       {%- import "util-error-page" for ErrorPage -%}
-      {{- ErrorPage("503 Service Unavailable", "No endpoint of the service is ready.") -}}
+      {{- ErrorPage("503 Service Unavailable", "The service is unavailable.") -}}
   504.http:
     template: |
       {%- import "util-error-page" for ErrorPage -%}

@@ -27,13 +27,15 @@ templateSnippets:
 
         list := Once(a, "auth-secret", func() string {
           users, credentials := readUsers(), CredentialsOf(a, "auth-secret", rank)
+          where := ` under the key "auth"`
           if s["auth-secret-type"] == "auth-map" {
             credentials.Source += " (one key per user)"
+            where = ""
           }
           id, usable := PasswordList(credentials, users)
           formats := "password hash (MD5, SHA-1, SHA-crypt, or bcrypt up to cost 12)"
           if usable == 0 {
-            UnusableSecret(a, "auth-secret", formats)
+            UnusableSecret(a, "auth-secret", formats + where)
           } else if usable < len(users) {
             problem := sprintf("%d of the users in Secret %s cannot sign in.", len(users) - usable, s["auth-secret"])
             recordEvent(ingress, "UnsupportedPasswordHash", problem + " Use a supported " + formats + ".")
