@@ -64,7 +64,9 @@ export async function workerDiffersFromFiles(
     if (/^\S/.test(line)) {
       servers = word === "backend" ? {} : undefined;
       if (servers !== undefined) backends.set(name, servers);
-    } else if (word === "server" && servers !== undefined && !/ disabled( |$)/.test(line)) servers[name] = address;
+    } else if (word === "server" && servers !== undefined && !/ disabled( |$)/.test(line))
+      // HAProxy lists no address for a Unix socket.
+      servers[name] = /^"?unix@/.test(address) ? "-:0" : address;
   }
   for (const [backend, wanted] of backends) {
     const held = await serversHeld(runtime, backend, (address, port) => `${address}:${port}`);

@@ -115,7 +115,8 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
       await healed(host);
     });
     site.unharmed(report);
-    assert.equal(await cluster.workerPids(), pids);
+    const logged = cluster.lines.filter((line) => /reload/i.test(line)).slice(-10);
+    assert.equal(await cluster.workerPids(), pids, `a pod reloaded:\n${logged.join("\n")}`);
     assert.is((await cluster.counters()).reloads, reloads);
   });
 }

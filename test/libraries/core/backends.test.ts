@@ -122,7 +122,7 @@ trafficSuite(
 
     test("a Service without endpoints returns the 503 page", async ({ proxy }) => {
       await assertRoutes(proxy, { "empty.test/": 503, "bare.test/": 503 });
-      assert.match((await proxy.request({ host: "empty.test" })).body, "No endpoint");
+      assert.match((await proxy.request({ host: "empty.test" })).body, "The service is unavailable");
     });
 
     test("an ExternalName for the pod itself gets an Event and no backend", ({ rendered }) => {
