@@ -24,6 +24,7 @@ const CONDA_PACKAGES: Readonly<Record<string, string>> = {
   "valkey-cli": "valkey-server",
   helm: "kubernetes-helm=4",
   "oauth2-proxy": "oauth2-proxy=7",
+  traefik: "traefik=3.7",
   kubectl: `kubernetes-client=${PREBUILT_KUBERNETES}`,
 };
 

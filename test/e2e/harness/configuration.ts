@@ -61,8 +61,11 @@ export async function gatewayObjects(authority: Authority): Promise<object[]> {
   ];
 }
 
-/** Sends the kinds that the configuration validates to one controller. Writes pass while a test has stopped it. */
-export function webhookRegistration(config: TestConfig, url: string, authority: Authority): object {
+/**
+ * Sends the kinds that the configuration validates to one controller. Writes pass while it is stopped, unless `settings`, which
+ * override the webhook's fields, has another `failurePolicy`.
+ */
+export function webhookRegistration(config: TestConfig, url: string, authority: Authority, settings = {}): object {
   const rules = Object.values(config.spec.watchedResources ?? {})
     .filter((watched) => watched.enableValidationWebhook === true)
     .flatMap((watched) =>
@@ -84,6 +87,7 @@ export function webhookRegistration(config: TestConfig, url: string, authority: 
         failurePolicy: "Ignore",
         clientConfig: { url, caBundle: Buffer.from(authority.certificate).toString("base64") },
         rules,
+        ...settings,
       },
     ],
   };

@@ -12,7 +12,8 @@ export interface PodMemory {
   readonly haproxyRss: readonly number[];
 }
 
-function descendants(pid: number): number[] {
+/** The process itself, then its descendants. */
+export function descendants(pid: number): number[] {
   try {
     const children = readdirSync(`/proc/${pid}/task`).flatMap((thread) =>
       readFileSync(`/proc/${pid}/task/${thread}/children`, "utf8").split(" ").filter(Boolean).map(Number),
@@ -23,8 +24,8 @@ function descendants(pid: number): number[] {
   }
 }
 
-/** Kilobytes of a field of the process's totals; 0 when it has just ended. */
-function read(pid: number, field: "Rss" | "Pss"): number {
+/** Bytes of a field of the process's totals; 0 when it has just ended. */
+export function memoryOf(pid: number, field: "Rss" | "Pss"): number {
   try {
     const text = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");
     return Number(new RegExp(`^${field}:\\s+(\\d+) kB`, "m").exec(text)?.[1] ?? 0) * 1024;
@@ -38,10 +39,10 @@ const sum = (values: readonly number[]): number => values.reduce((total, one) =>
 export function podMemory({ pod }: PodKeeper): PodMemory {
   const agent = descendants(pod.pid("agent") ?? 0);
   const haproxy = descendants(pod.pid("haproxy") ?? 0);
-  const rss = (pid: number): number => read(pid, "Rss");
+  const rss = (pid: number): number => memoryOf(pid, "Rss");
   return {
     rss: sum([...agent, ...haproxy].map(rss)),
-    pss: sum([...agent, ...haproxy].map((pid) => read(pid, "Pss"))),
+    pss: sum([...agent, ...haproxy].map((pid) => memoryOf(pid, "Pss"))),
     agentRss: sum(agent.map(rss)),
     haproxyRss: haproxy.map(rss),
   };
