@@ -1,9 +1,11 @@
 /** A minimal client of the benchmark's API server, independent of the client under test. */
 import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
 import { Pool } from "undici";
 import { parse } from "yaml";
 
-const { cluster } = parse(readFileSync(process.env.KUBECONFIG, "utf8")).clusters[0];
+export const kubeconfig = parse(readFileSync(process.env.KUBECONFIG, "utf8"));
+const { cluster } = kubeconfig.clusters[0];
 const pool = new Pool(cluster.server, { allowH2: false, connect: { ca: atob(cluster["certificate-authority-data"]) } });
 
 function collectionPath({ apiVersion, kind, metadata }) {
@@ -13,8 +15,15 @@ function collectionPath({ apiVersion, kind, metadata }) {
 }
 
 async function open(method, path, object) {
-  const headers = { authorization: "Bearer admin-token", "content-type": "application/json" };
-  const { statusCode, body } = await pool.request({ method, path, headers, body: JSON.stringify(object) });
+  const type = method === "PATCH" ? "application/merge-patch+json" : "application/json";
+  const headers = { authorization: "Bearer admin-token", "content-type": type };
+  const { statusCode, body } = await pool.request({
+    method,
+    path,
+    headers,
+    body: JSON.stringify(object),
+    bodyTimeout: 0,
+  });
   if (statusCode >= 300) throw new Error(`${method} ${path}: ${await body.text()}`);
   return body;
 }
@@ -26,15 +35,48 @@ export const create = (object) => send("POST", collectionPath(object), object);
 export const read = (object) => send("GET", objectPath(object));
 export const dryRun = (object) => send("POST", `${collectionPath(object)}?dryRun=All`, object);
 export const replace = (object, subresource = "") => send("PUT", objectPath(object) + subresource, object);
+export const patch = (object, changes, subresource = "") => send("PATCH", objectPath(object) + subresource, changes);
 export const remove = (object) => send("DELETE", objectPath(object));
-/** A stream with one line for each later change of the object's collection. */
-export const watchAfter = (object) =>
-  open("GET", `${collectionPath(object)}?watch=1&resourceVersion=${object.metadata.resourceVersion}`);
 
-export async function createAll(objects) {
-  const queue = objects.values();
+export const createToken = async (account) =>
+  (await send("POST", `${objectPath(account)}/token`, { spec: { expirationSeconds: 86_400 } })).status.token;
+
+/** The object as the API server's watch cache has it, or undefined. */
+export const readCached = async (object) =>
+  (await send("GET", `${collectionPath(object)}?resourceVersion=0&fieldSelector=metadata.name=${object.metadata.name}`))
+    .items[0];
+
+/** Calls `onChange` for each later change in the object's collection, or of the object alone. Returns a function that stops. */
+export async function watch(object, onChange, { alone = false } = {}) {
+  const collection = `${collectionPath(object)}?${alone ? `fieldSelector=metadata.name=${object.metadata.name}` : ""}`;
+  let version = (await send("GET", `${collection}&limit=1`)).metadata.resourceVersion;
+  let body;
+  let isStopped = false;
+  const connect = async () => {
+    body = await open("GET", `${collection}&watch=1&resourceVersion=${version}`);
+    createInterface({ input: body })
+      .on("line", (line) => {
+        const { type, object: changed } = JSON.parse(line);
+        if (type === "ERROR") throw new Error(`watch of ${object.kind}: ${changed.message}`);
+        version = changed.metadata.resourceVersion;
+        onChange(changed);
+      })
+      .on("error", () => {})
+      // The API server ends a watch that falls behind.
+      .on("close", () => isStopped || connect());
+  };
+  await connect();
+  return () => {
+    isStopped = true;
+    body.on("error", () => {}).destroy();
+  };
+}
+
+/** Runs `task` for all items, 32 at a time. */
+export async function forAll(items, task) {
+  const queue = items.values();
   const drain = async () => {
-    for (const object of queue) await create(object);
+    for (const item of queue) await task(item);
   };
   await Promise.all(Array.from({ length: 32 }, drain));
 }

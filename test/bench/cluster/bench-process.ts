@@ -1,38 +1,80 @@
-/** `npm run bench`: starts a real kube-apiserver in a network namespace and runs the measurements inside it. */
+/** `npm run bench`: for each size, starts a kube-apiserver in a network namespace and runs the measurements inside it. */
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
 import { locateHaproxy } from "../../../src/haproxy/index.ts";
 import { crdFiles } from "../../conformance/cluster.ts";
-import { isMissing, programPath, realControlPlane } from "../../parts/index.ts";
-import { options } from "./options.ts";
+import { isMissing, programPath, providePrograms, realControlPlane } from "../../parts/index.ts";
+import { comparesWithTraefik, exitWith, isSelected, options } from "./options.ts";
+import { printFigures, printTargets } from "./report.ts";
 
-const root = join(import.meta.dirname, "../../..");
 const haproxy = await locateHaproxy({ wanted: "3.4", environment: process.env, say: console.error });
-const crds = [join(root, "crds"), ...(options.gateway ? crdFiles() : [])];
-execFileSync(process.execPath, [join(root, "tools/bundle.ts")]);
+const missingHelm = await providePrograms(["helm"]);
+if (missingHelm) exitWith(`The benchmark ${missingHelm.reason}.`);
+const missingTraefik = comparesWithTraefik && (await providePrograms(["traefik"], { compile: false }));
+if (missingTraefik) exitWith(`The benchmark ${missingTraefik.reason}. --no-traefik runs without it.`);
+execFileSync(process.execPath, [join(import.meta.dirname, "../../../tools/bundle.ts")]);
 
-const plane = await realControlPlane({ address: "127.98.51.1", controllers: "" });
-if (isMissing(plane)) {
-  console.error(`The benchmark ${plane.reason}. \`npm run bench:parts\` runs without a cluster.`);
-  process.exit(1);
+const interruption = new AbortController();
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => interruption.abort());
+
+/** Measures the rows in a new cluster, so that no size inherits statuses, Leases or routes from another. */
+async function measureCluster(kind: string, size: number, rows: string[]) {
+  const plane = await realControlPlane({ address: "127.98.51.1", controllers: "" });
+  if (isMissing(plane)) exitWith(`The benchmark ${plane.reason}. \`npm run bench:parts\` runs without a cluster.`);
+  const folder = mkdtempSync(join(tmpdir(), "haptic-bench-"));
+  const logs = resolve(options.logs ?? folder, `${kind}-${size}`);
+  mkdirSync(logs, { recursive: true });
+  const env = { ...process.env, KUBECONFIG: plane.kubeconfig, HAPTIC_HAPROXY: haproxy.path, BENCH_FOLDER: folder };
+  const runInside = async (program: string, ...args: string[]) => {
+    interruption.signal.throwIfAborted();
+    const child = plane.spawn(program, args, { env, stdio: ["ignore", "ignore", "inherit"] });
+    interruption.signal.addEventListener("abort", () => child.kill());
+    const [code] = await once(child, "exit");
+    if (code !== 0) throw new Error(`${program} exited with ${code}`);
+  };
+  try {
+    if (kind === "httproute") {
+      await runInside(programPath("kubectl"), "create", ...crdFiles().map((path) => `--filename=${path}`));
+      await runInside(programPath("kubectl"), "wait", "crd", "--all", "--for=condition=Established");
+    }
+    const output = join(folder, "figures.json");
+    const flags = [
+      `--kind=${kind}`,
+      `--sizes=${size}`,
+      `--only=${rows.join(",")}`,
+      `--logs=${logs}`,
+      `--json=${output}`,
+    ];
+    await runInside(
+      process.execPath,
+      join(import.meta.dirname, "measure-process.ts"),
+      ...process.argv.slice(2),
+      ...flags,
+    );
+    return { kind, size, ...JSON.parse(readFileSync(output, "utf8")) };
+  } finally {
+    await plane.stop();
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  }
 }
 
-async function runInside(program, ...args) {
-  const env = { ...process.env, KUBECONFIG: plane.kubeconfig, HAPTIC_HAPROXY: haproxy.path };
-  const child = plane.spawn(program, args, {
-    env,
-    stdio: ["ignore", program === process.execPath ? "inherit" : "ignore", "inherit"],
-  });
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => child.kill());
-  const [code] = await once(child, "exit");
-  if (code !== 0) throw new Error(`${program} exited with ${code}`);
-}
+const rows = options.only.filter((row) => row !== "httproutes");
+const clusters = rows.length > 0 ? options.sizes.map((size) => [options.kind, size, rows]) : [];
+if (isSelected("httproutes"))
+  for (const size of [Math.round(options.httproutes / 10), options.httproutes])
+    clusters.push(["httproute", size, ["cold-start"]]);
 
+const results = [];
 try {
-  await runInside(programPath("kubectl"), "create", ...crds.map((path) => `--filename=${path}`));
-  await runInside(programPath("kubectl"), "wait", "crd", "--all", "--for=condition=Established");
-  await runInside(process.execPath, join(import.meta.dirname, "measure-process.ts"), ...process.argv.slice(2));
+  for (const cluster of clusters) {
+    results.push(await measureCluster(...cluster));
+    printFigures(results.at(-1));
+  }
 } finally {
-  await plane.stop();
+  if (results.length > 0) printTargets(results);
+  if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, results }, null, 2)}\n`);
 }
+if (results.some(({ failed }) => failed.length > 0)) process.exitCode = 1;

@@ -1,127 +1,79 @@
-/** Runs inside the API server's network namespace. Grows the cluster to each size, then measures one proxy after the other. */
+/** Runs inside the API server's network namespace. Fills the cluster, measures Traefik and then HAPTIC, and writes the figures. */
 import { writeFileSync } from "node:fs";
-import { create, createAll, read, remove, replace } from "./api.ts";
-import { isDenied, probeObjects, routePort, timeBurst, timeChanges, timeDenials, timeWriteToWatch } from "./changes.ts";
-import {
-  hostOf,
-  httpRoute,
-  ingress,
-  installation,
-  loadBalancer,
-  pod,
-  PORTS,
-  routeObjects,
-  webhookConfiguration,
-} from "./objects.ts";
-import { options } from "./options.ts";
-import {
-  cpuMs,
-  isInstalled,
-  memoryMiB,
-  readMetric,
-  startBaselines,
-  startHaptic,
-  startStandbys,
-  startTraefik,
-  stop,
-  untilIdle,
-} from "./processes.ts";
-import { printFigures, printTargets } from "./report.ts";
-import { isServed, requestsPerSecond, timeUntil } from "./traffic.ts";
+import { installChart } from "./chart.ts";
+import { fillCluster } from "./etcd.ts";
+import { Installation } from "./installation.ts";
+import { PORTS } from "./objects.ts";
+import { comparesWithTraefik, isSelected, options } from "./options.ts";
+import { startStaticHaproxy, stopAll } from "./processes.ts";
+import { measureAdmission } from "./rows/admission.ts";
+import { measureChanges } from "./rows/changes.ts";
+import { measureColdStart } from "./rows/cold-start.ts";
+import { measureEndpointBurst } from "./rows/endpoint-burst.ts";
+import { measureEndpoints, measureWriteToWatch } from "./rows/endpoints.ts";
+import { measureFailover } from "./rows/failover.ts";
+import { measureIngressBurst } from "./rows/ingress-burst.ts";
+import { measurePeakMemory, measureSteadyMemory } from "./rows/memory.ts";
+import { measureNewPod } from "./rows/new-pod.ts";
+import { measureRequests } from "./rows/requests.ts";
+import { measureTraefik } from "./rows/traefik.ts";
 
-const median = (samples) => samples.toSorted((a, b) => a - b)[samples.length >> 1];
+/** Rows that add many routes or replace the leader come last. */
+const STEPS = [
+  ["memory", measureSteadyMemory],
+  ["endpoints", measureEndpoints],
+  // The webhook's share of a new route is part of the admission figures too.
+  [isSelected("changes") ? "changes" : "admission", measureChanges],
+  ["admission", measureAdmission],
+  ["requests", measureRequests],
+  ["new-pod", measureNewPod],
+  ["memory", measurePeakMemory],
+  ["endpoint-burst", measureEndpointBurst],
+  ["ingress-burst", measureIngressBurst],
+  ["failover", (haptic) => measureFailover(haptic, "SIGTERM")],
+  ["failover-kill", (haptic) => measureFailover(haptic, "SIGKILL")],
+];
 
-async function measureThroughput() {
-  const [own, minimal] = [[], []];
-  for (let round = 0; round < 3; round++) {
-    own.push(await requestsPerSecond(hostOf(0), routePort));
-    minimal.push(await requestsPerSecond(hostOf(0), PORTS.minimal));
-  }
-  return { "requests/s": median(own), "requests/s, minimal HAProxy": median(minimal) };
-}
-
-/** Status writes are spread over time, so a sample of routes is polled. */
-async function untilStatusIsWritten(size) {
-  const ids = Array.from({ length: 20 }, (_, index) => Math.floor(((index + 1) * size) / 20 - 1)).filter(
-    (id) => id >= 0,
+async function step(name: string, run) {
+  const start = performance.now();
+  const result = await run();
+  console.error(
+    `${options.kind} ${options.sizes[0]}: ${name} took ${((performance.now() - start) / 1000).toFixed(1)} s`,
   );
-  for (const id of ids) {
-    await timeUntil("a route's status", async () => {
-      const { status } = await read(options.gateway ? httpRoute(id) : ingress(id, false));
-      return (status?.parents ?? status?.loadBalancer?.ingress)?.length > 0;
-    });
-  }
+  return result;
 }
 
-async function measureAdmission(controller, created) {
-  const denials = await timeDenials();
-  const cpuBefore = cpuMs(controller);
-  const burst = await timeBurst(created);
-  return {
-    "denied write": median(denials),
-    "burst: admitted": burst.length,
-    "burst: write": median(burst) ?? Number.NaN,
-    "burst: slowest write": Math.max(...burst),
-    "burst: controller CPU per write": (cpuMs(controller) - cpuBefore) / burst.length,
-  };
-}
+const results = { haptic: {}, traefik: {}, failed: [] };
 
-async function measure(size, processes) {
-  const { controller, agent } = processes;
-  const port = options.tls && !options.gateway ? PORTS.https : routePort;
-  const started = performance.now();
-  const figures = { "cold start": await timeUntil("cold start", () => isServed(hostOf(size - 1), port)) };
-  let standbys = {};
-  if (agent) {
-    const written = untilStatusIsWritten(size).then(() => performance.now() - started);
-    [standbys, figures["cold start, with status"]] = await Promise.all([startStandbys(), written]);
-    await create(webhookConfiguration);
-    await timeUntil("the webhook", isDenied);
-  }
-  for (const each of [controller, ...Object.values(standbys)]) await untilIdle(each);
-  const reloads = agent && (await readMetric(9090, "haptic_haproxy_reloads_total"));
-  const created = [];
-  const samples = await timeChanges(created, agent !== undefined);
-  for (const [name, times] of Object.entries(samples)) figures[name] = median(times);
-  figures["slowest change"] = Math.max(...Object.values(samples).flat());
-  figures.rounds = samples["new Ingress"].length;
-  if (agent) Object.assign(figures, await measureAdmission(controller, created));
-  figures["controller MiB"] = memoryMiB(controller, "VmRSS");
-  figures["controller peak MiB"] = memoryMiB(controller, "VmHWM");
-  if (agent) {
-    figures["agent MiB"] = memoryMiB(agent, "VmRSS");
-    figures.reloads = (await readMetric(9090, "haptic_haproxy_reloads_total")) - reloads;
-    figures["published objects"] = await readMetric(9090, "haptic_publish_objects");
-    await remove(webhookConfiguration);
-    // A pending `haproxy -c` would compete with the traffic.
-    await stop({ ...standbys, controller });
-  }
-  if (agent && !options.onlyAdmission) {
-    if (isInstalled("wrk")) Object.assign(figures, await measureThroughput());
-    figures["API write to watch"] = median(await timeWriteToWatch());
-  }
-  await stop(processes);
-  await Promise.all(created.map(remove));
-  return figures;
-}
-
-startBaselines();
-await createAll([...installation(), ...probeObjects()]);
-for (const each of [pod, loadBalancer]) await replace({ ...(await create(each)), status: each.status }, "/status");
-
-const results = {};
-for (const [index, size] of options.sizes.entries()) {
-  const present = options.sizes[index - 1] ?? 0;
-  console.error(`Creating ${size - present} routes`);
-  await createAll(Array.from({ length: size - present }, (_, i) => routeObjects(present + i)).flat());
-  results[size] = { haptic: await measure(size, await startHaptic()) };
+/** A row that fails does not discard the figures of the others. */
+async function record(name: string, figures, measure): Promise<void> {
   try {
-    if (options.traefik && !options.gateway && !options.onlyAdmission && isInstalled("traefik"))
-      results[size].traefik = await measure(size, startTraefik());
-  } finally {
-    printFigures(size, results[size]);
+    Object.assign(figures, await step(name, measure));
+  } catch (error) {
+    console.error(`${name} failed:`, error);
+    results.failed.push(name);
   }
 }
-printTargets(results);
-if (options.json) writeFileSync(options.json, `${JSON.stringify({ options, results }, null, 2)}\n`);
+
+// This HAProxy responds for all endpoints.
+startStaticHaproxy(
+  "endpoints",
+  `frontend all\n bind :${PORTS.backend}\n http-request return status 200 hdr x-served-by %[dst]`,
+);
+const haptic = new Installation(await step("helm install", installChart));
+await step("filling the cluster", fillCluster);
+if (isSelected("endpoints")) await record("write to watch", results.haptic, measureWriteToWatch);
+if (comparesWithTraefik) await record("Traefik", results.traefik, measureTraefik);
+
+const coldStart = await step("cold-start", () => measureColdStart(haptic));
+if (isSelected("cold-start")) Object.assign(results.haptic, coldStart);
+for (const [row, measure] of STEPS.filter(([row]) => isSelected(row))) {
+  await record(row, results.haptic, async () => {
+    await haptic.untilReady();
+    return measure(haptic);
+  });
+}
+// Node.js writes a CPU profile only on a normal exit.
+if (options.profile) await stopAll();
+writeFileSync(options.json, JSON.stringify(results));
 process.exit(0);

@@ -1,17 +1,17 @@
 /** The benchmark's objects. Each route has its own Service, EndpointSlice and, with TLS, Secret. */
 import { X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { parse } from "yaml";
-import { withBundledLibraries } from "../../../src/config/bundled.ts";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
-import { packagePath } from "../../../src/common/package-path.ts";
 import { options } from "./options.ts";
 
-export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000, minimal: 8090, webhook: 9443 };
+export const PORTS = { http: 8080, https: 8443, gateway: 20_080, backend: 9000 };
+/** The address of the proxy under test: the first HAProxy pod, or Traefik. */
 export const POD_IP = "10.123.0.2";
+export const [SIZE] = options.sizes;
+export const routePort = options.gateway ? PORTS.gateway : PORTS.http;
 const GATEWAY_API = "gateway.networking.k8s.io/v1";
 
-const nameOf = (id) => `r${String(id).padStart(6, "0")}`;
+export const range = (count, first = 0) => Array.from({ length: count }, (_, index) => first + index);
+export const nameOf = (id) => `r${String(id).padStart(6, "0")}`;
 export const hostOf = (id) => `${nameOf(id)}.example.com`;
 const object = (apiVersion, kind, name, rest) => ({
   apiVersion,
@@ -27,7 +27,7 @@ const template = await issuer.issue([hostOf(0)], "server");
 const templateDer = new X509Certificate(template.certificate).raw.toString("latin1");
 
 /** Signing 10,000 certificates would take longer than the measurements. No proxy verifies its own, so only the name is replaced. */
-function certificateFor(id) {
+export function certificateFor(id) {
   const body = btoa(templateDer.replaceAll(hostOf(0), hostOf(id)))
     .match(/.{1,64}/g)
     .join("\n");
@@ -43,7 +43,10 @@ export const secret = (id, { certificate, key } = certificateFor(id)) =>
 export const service = (id) =>
   object("v1", "Service", nameOf(id), { spec: { clusterIP: "None", ports: [{ name: "http", port: 80 }] } });
 
-export const endpointSlice = (id, address = `10.123.${1 + (id % 100)}.${1 + (Math.floor(id / 100) % 250)}`) => ({
+/** All addresses have the same length, which etcd.ts relies on. */
+export const addressOf = (number) => `10.123.${100 + (number % 150)}.${100 + (Math.floor(number / 150) % 150)}`;
+
+export const endpointSlice = (id, address = addressOf(id)) => ({
   apiVersion: "discovery.k8s.io/v1",
   kind: "EndpointSlice",
   metadata: { name: nameOf(id), namespace: "default", labels: { "kubernetes.io/service-name": nameOf(id) } },
@@ -65,40 +68,18 @@ export function ingress(id, tls) {
 /** The webhook is not called for such an object. */
 export const unchecked = (route) => ({ ...route, metadata: { ...route.metadata, labels: { unchecked: "true" } } });
 
-/** The chart's registration, with a URL in place of its Service. */
-export const webhookConfiguration = {
-  apiVersion: "admissionregistration.k8s.io/v1",
-  kind: "ValidatingWebhookConfiguration",
-  metadata: { name: "haptic" },
-  webhooks: [
-    {
-      name: "validate.haproxy-haptic.org",
-      admissionReviewVersions: ["v1"],
-      sideEffects: "None",
-      failurePolicy: "Fail",
-      timeoutSeconds: 10,
-      clientConfig: { url: `https://${POD_IP}:${PORTS.webhook}/validate`, caBundle: btoa(authority.certificate) },
-      objectSelector: { matchExpressions: [{ key: "unchecked", operator: "DoesNotExist" }] },
-      rules: [
-        {
-          apiGroups: ["networking.k8s.io", "gateway.networking.k8s.io"],
-          apiVersions: ["v1"],
-          resources: ["ingresses", "httproutes"],
-          operations: ["CREATE", "UPDATE"],
-        },
-      ],
-    },
-  ],
-};
+export const annotated = (route, annotations) => ({ ...route, metadata: { ...route.metadata, annotations } });
 
-/** Routes report its address in their status. */
-export const loadBalancer = {
-  apiVersion: "v1",
-  kind: "Service",
-  metadata: { name: "haproxy", namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
-  spec: { type: "LoadBalancer", ports: [{ name: "http", port: 80 }] },
-  status: { loadBalancer: { ingress: [{ ip: POD_IP }] } },
-};
+/** An Ingress that only HAProxy's check rejects. Each `variant` needs a check of its own. */
+export const invalidIngress = (id, variant) =>
+  annotated(ingress(id, false), {
+    "haproxy-haptic.org/backend-tls": "true",
+    "haproxy-haptic.org/backend-ciphers": `NOSUCH${variant}`,
+  });
+
+export const gateway = object(GATEWAY_API, "Gateway", "bench", {
+  spec: { gatewayClassName: "haptic", listeners: [{ name: "http", protocol: "HTTP", port: PORTS.gateway }] },
+});
 
 export const httpRoute = (id) =>
   object(GATEWAY_API, "HTTPRoute", nameOf(id), {
@@ -109,41 +90,12 @@ export const httpRoute = (id) =>
     },
   });
 
-export function routeObjects(id) {
-  const route = options.gateway ? [httpRoute(id)] : [ingress(id, options.tls), ...(options.tls ? [secret(id)] : [])];
-  return [service(id), endpointSlice(id), ...route];
-}
+/** A route of the kind that fills the cluster. */
+export const route = (id) => (options.gateway ? httpRoute(id) : ingress(id, options.tls));
 
-export const pod = {
-  apiVersion: "v1",
-  kind: "Pod",
-  metadata: { name: "haproxy", namespace: "default", labels: { "app.kubernetes.io/component": "loadbalancer" } },
-  spec: { containers: [{ name: "agent", image: "haptic", ports: [{ containerPort: 5555 }] }] },
-  status: {
-    phase: "Running",
-    podIP: POD_IP,
-    conditions: [{ type: "Ready", status: "True" }],
-    containerStatuses: [{ name: "agent", ready: true, started: true, state: { running: {} } }],
-  },
-};
-
-/** The bundled libraries with their tests, which the load gate runs, and the objects they need. */
-export function installation() {
-  const catalog = parse(readFileSync(packagePath("charts/haptic/charts/libraries/libraries.yaml"), "utf8")).libraries;
-  const names = options.library.includes("all") ? catalog.map(({ name }) => name) : options.library;
-  const spec = { templatingSettings: { extraContext: { gateway: { service: { enabled: false } } } } };
-  const { config, libraries } = withBundledLibraries(
-    names,
-    object("haproxy-haptic.org/v1alpha1", "HAProxyTemplateConfig", "haptic", { spec }),
-  );
-  const listeners = [{ name: "http", protocol: "HTTP", port: PORTS.gateway }];
-  return [
-    config,
-    ...libraries.map(({ object: library }) => library),
-    object("v1", "ServiceAccount", "default"),
-    { ...secret(999_999), metadata: { name: "default-certificate", namespace: "default" } },
-    ...(options.gateway
-      ? [object(GATEWAY_API, "Gateway", "bench", { spec: { gatewayClassName: "haptic", listeners } })]
-      : []),
-  ];
-}
+export const routeObjects = (id) => [
+  service(id),
+  endpointSlice(id),
+  ...(options.tls && !options.gateway ? [secret(id)] : []),
+  route(id),
+];

@@ -1,13 +1,31 @@
+/** The flags, which docs/development/benchmarking.md describes. */
 import { parseArgs } from "node:util";
+
+const ROWS = [
+  "cold-start",
+  "memory",
+  "endpoints",
+  "changes",
+  "admission",
+  "requests",
+  "new-pod",
+  "ingress-burst",
+  "endpoint-burst",
+  "failover",
+  "failover-kill",
+  "httproutes",
+];
 
 const { values } = parseArgs({
   options: {
+    only: { type: "string" },
     sizes: { type: "string", default: "1000,10000" },
+    burst: { type: "string", default: "1000" },
+    httproutes: { type: "string", default: "5000" },
     kind: { type: "string", default: "ingress" },
     library: { type: "string", multiple: true, default: [] },
     rounds: { type: "string", default: "15" },
     replicas: { type: "string", default: "2" },
-    only: { type: "string" },
     expiring: { type: "boolean", default: false },
     tls: { type: "boolean", default: true },
     traefik: { type: "boolean", default: true },
@@ -18,20 +36,36 @@ const { values } = parseArgs({
   allowNegative: true,
 });
 
-/** The flags are described in docs/development/benchmarking.md. */
+export function exitWith(message: string): never {
+  console.error(message);
+  process.exit(1);
+}
+
+function parseCount(flag: string, text = values[flag], minimum = 1): number {
+  if (!/^\d+$/.test(text) || Number(text) < minimum || Number(text) > 100_000)
+    exitWith(`--${flag}: "${text}" must be an integer from ${minimum} to 100000`);
+  return Number(text);
+}
+
 export const options = {
   ...values,
+  only: values.only?.split(",") ?? ROWS.filter((row) => values.replicas !== "1" || !row.startsWith("failover")),
   sizes: values.sizes
     .split(",")
-    .map(Number)
+    .map((size) => parseCount("sizes", size, 2))
     .sort((a, b) => a - b),
-  rounds: Number(values.rounds),
-  replicas: Number(values.replicas),
-  onlyAdmission: values.only === "admission",
+  burst: parseCount("burst", values.burst, 10),
+  httproutes: parseCount("httproutes", values.httproutes, 20),
+  rounds: parseCount("rounds"),
+  replicas: parseCount("replicas"),
   gateway: values.kind === "httproute",
 };
 
-if (!["ingress", "httproute"].includes(options.kind)) throw new Error("--kind must be ingress or httproute");
-if (options.only !== undefined && !options.onlyAdmission) throw new Error("--only must be admission");
-if (![...options.sizes, options.rounds, options.replicas].every((count) => Number.isInteger(count) && count > 0))
-  throw new Error("--sizes, --rounds and --replicas must be positive integers");
+export const isSelected = (...rows: string[]): boolean => rows.some((row) => options.only.includes(row));
+
+export const comparesWithTraefik = options.traefik && !options.gateway && isSelected("cold-start", "memory", "changes");
+
+for (const row of options.only) if (!ROWS.includes(row)) exitWith(`--only: "${row}" is not one of ${ROWS.join(", ")}`);
+if (!["ingress", "httproute"].includes(options.kind)) exitWith("--kind must be ingress or httproute");
+if (options.replicas < 2 && isSelected("failover", "failover-kill")) exitWith("A failover needs --replicas 2 or more");
+if (options.profile && !options.logs) exitWith("--profile needs --logs DIR");

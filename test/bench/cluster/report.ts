@@ -1,42 +1,35 @@
-/** Compares the results with the targets. `results` maps a size to the figures of `haptic` and `traefik`. */
-import { options } from "./options.ts";
+/** Prints the results. Each has a cluster's `kind` and `size`, the figures of `haptic` and `traefik`, and the `failed` rows. */
+import { comparisons } from "./targets.ts";
 
-const CHANGES = ["new Ingress", "new TLS Ingress", "new HTTPRoute", "endpoint change", "certificate renewal"];
-const round = (value) => Number(value.toPrecision(3));
+const round = (value: number): number => (value >= 100 ? Math.round(value) : Number(value.toPrecision(3)));
+const titleOf = ({ kind, size }): string => `${size} ${kind === "ingress" ? "Ingresses" : "HTTPRoutes"}`;
 
-export function printFigures(size, proxies) {
+export function printFigures(result): void {
   const rows = {};
-  for (const [proxy, figures] of Object.entries(proxies))
-    for (const [name, value] of Object.entries(figures)) (rows[name] ??= {})[proxy] = round(value);
-  console.log(`\n${size} routes (${options.kind}); times are medians in ms`);
+  for (const proxy of ["haptic", "traefik"])
+    for (const [name, value] of Object.entries(result[proxy])) (rows[name] ??= {})[proxy] = round(value ?? Number.NaN);
+  console.log(`\n${titleOf(result)}; times are in ms, and the phases of a cold start count from its beginning`);
   console.table(rows);
 }
 
-export function printTargets(results) {
-  const [smallest] = options.sizes;
-  const rows = {};
-  for (const size of options.sizes) {
-    const { haptic, traefik = {} } = results[size];
-    const add = (name, value, limit, isMinimum = false) => {
-      if (Number.isNaN(value)) return;
-      rows[`${size}: ${name}`] = {
+export function printTargets(results): void {
+  for (const result of results) {
+    const [smallest] = results.filter(({ kind }) => kind === result.kind).sort((a, b) => a.size - b.size);
+    const rows = {};
+    for (const { name, value, baseline, atMost, atLeast } of comparisons(result, smallest)) {
+      const compared = value / (baseline ?? 1);
+      if (Number.isNaN(compared)) continue;
+      rows[name] = {
         value: round(value),
-        target: `${isMinimum ? ">=" : "<="} ${limit}`,
-        met: isMinimum ? value >= limit : value <= limit,
+        ...(baseline !== undefined && { baseline: round(baseline), ratio: round(compared) }),
+        ...(atMost !== undefined && { target: `<= ${atMost}`, met: compared <= atMost }),
+        ...(atLeast !== undefined && { target: `>= ${atLeast}`, met: compared >= atLeast }),
       };
-    };
-    for (const name of ["new Ingress", "new TLS Ingress"])
-      add(`${name}, with / without webhook`, haptic[name] / haptic[`${name}, no webhook`], 2.5);
-    add("writes admitted in a burst", haptic["burst: admitted"], 100, true);
-    add("TLS / plain Ingress", haptic["new TLS Ingress"] / haptic["new Ingress"], 2);
-    add("HTTPRoute / Ingress", haptic["new HTTPRoute"] / haptic["new Ingress"], 2);
-    add("endpoint change / write to watch", haptic["endpoint change"] / haptic["API write to watch"], 2);
-    add("cold start / Traefik", haptic["cold start"] / traefik["cold start"], 1.5);
-    add("controller MiB", haptic["controller MiB"], options.gateway ? 400 : 500);
-    add("throughput / minimal HAProxy", haptic["requests/s"] / haptic["requests/s, minimal HAProxy"], 0.8, true);
-    add("reloads", haptic.reloads, 0);
-    if (size > smallest)
-      for (const name of CHANGES) add(`${name} / at ${smallest}`, haptic[name] / results[smallest].haptic[name], 1.5);
+    }
+    if (Object.keys(rows).length > 0) {
+      console.log(`\nTargets at ${titleOf(result)}`);
+      console.table(rows, ["value", "baseline", "ratio", "target", "met"]);
+    }
+    if (result.failed.length > 0) console.log(`Failed at ${titleOf(result)}: ${result.failed.join(", ")}`);
   }
-  console.table(rows);
 }

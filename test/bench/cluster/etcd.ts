@@ -1,0 +1,66 @@
+/**
+ * Writes copies of route 0 directly to the benchmark's etcd, which costs a fraction of a request to the API server. The API server
+ * has stored the originals, so the copies have its defaults and managed fields. Replacements keep their length, and with it the
+ * protobuf encoding.
+ */
+import { Pool } from "undici";
+import { create, kubeconfig, read, readCached } from "./api.ts";
+import { addressOf, certificateFor, gateway, nameOf, range, routeObjects, SIZE } from "./objects.ts";
+import { options } from "./options.ts";
+import { timeUntil } from "./timing.ts";
+
+/** etcd's limit. */
+const PUTS_PER_TRANSACTION = 128;
+const pool = new Pool(`http://${new URL(kubeconfig.clusters[0].cluster.server).hostname}:2379`, { connections: 32 });
+
+async function call(method: string, request: object) {
+  const { statusCode, body } = await pool.request({
+    method: "POST",
+    path: `/v3/kv/${method}`,
+    body: JSON.stringify(request),
+  });
+  if (statusCode !== 200) throw new Error(`etcd ${method}: ${await body.text()}`);
+  return body.json();
+}
+
+/** The stored objects of route 0, by kind. */
+const originals = new Map();
+const originalCertificate = certificateFor(0).certificate;
+
+async function readOriginals(): Promise<void> {
+  const { kvs } = await call("range", { key: btoa("/registry/"), range_end: btoa("/registry0"), keys_only: true });
+  const entries = [];
+  for (const { key } of kvs.filter(({ key }) => atob(key).endsWith(`/${nameOf(0)}`)))
+    entries.push({ key: atob(key), value: atob((await call("range", { key })).kvs[0].value) });
+  for (const object of routeObjects(0)) {
+    const { uid } = (await read(object)).metadata;
+    originals.set(object.kind, { uid, ...entries.find(({ value }) => value.includes(uid)) });
+  }
+}
+
+function copy(kind: string, id: number, address = addressOf(id)) {
+  const { key, value, uid } = originals.get(kind);
+  const changed = value
+    .replace(originalCertificate, () => certificateFor(id).certificate)
+    .replaceAll(nameOf(0), nameOf(id))
+    .replace(addressOf(0), address)
+    .replace(uid, uid.slice(0, -6) + nameOf(id).slice(-6));
+  return { key: btoa(key.replace(nameOf(0), nameOf(id))), value: btoa(changed) };
+}
+
+/** Must run before any proxy watches: the objects of a transaction share a resource version, at which a watch cannot resume. */
+export async function fillCluster(): Promise<void> {
+  if (options.gateway) await create(gateway);
+  await Promise.all(routeObjects(0).map(create));
+  await readOriginals();
+  for (const kind of originals.keys()) {
+    for (let first = 1; first < SIZE; first += PUTS_PER_TRANSACTION) {
+      const ids = range(Math.min(PUTS_PER_TRANSACTION, SIZE - first), first);
+      await call("txn", { success: ids.map((id) => ({ request_put: copy(kind, id) })) });
+    }
+  }
+  for (const object of routeObjects(SIZE - 1)) await timeUntil("the API server's cache", () => readCached(object));
+}
+
+/** Causes one watch event for the EndpointSlice of a route other than 0. */
+export const storeEndpoint = (id: number, address: string) => call("put", copy("EndpointSlice", id, address));
