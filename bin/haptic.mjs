@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Starts HAPTIC under Node 24 or newer, whichever Node started this file. Plain JavaScript that Node 12 parses: this and
-// node-flags.mjs are all that an old Node ever reads, and it must be able to say what is missing.
+// Starts HAPTIC under Node 24 or newer, whichever Node runs this file. This file and node-flags.mjs are plain
+// JavaScript that Node 12 can parse, so that an old Node can report what is missing.
 import { spawn, spawnSync } from "child_process";
 import { existsSync } from "fs";
 import { createRequire } from "module";
@@ -41,7 +41,7 @@ function nodesOnPath() {
   return found;
 }
 
-/** Chooses the Node to run with; what was looked at goes into `seen` for the message. */
+/** Chooses the Node binary to run with. Adds the candidates that it tries to `seen`, for the error message. */
 function chooseNode(seen) {
   const wished = process.env.HAPTIC_NODE;
   if (wished) {
@@ -96,8 +96,8 @@ if (
   ]);
 }
 
-// In the repository the sources run as they are; the npm package and the image hold the bundle (Node refuses to strip
-// types under node_modules).
+// A checkout runs the TypeScript sources directly. The npm package and the image contain a bundle, because Node refuses
+// to strip types under node_modules.
 const source = join(home, "src", "main.ts");
 const bundle = join(home, "dist", "main.mjs");
 const fromSource = existsSync(source) && process.env.HAPTIC_BUNDLE !== "1";
@@ -117,11 +117,11 @@ if (!environment.NODE_COMPILE_CACHE) {
   );
 }
 const args = flags.concat([fromSource ? source : bundle], process.argv.slice(2));
-// In a container the program takes this process over: it hears the signals, and nothing stays in memory beside it.
+// In a container, HAPTIC replaces this process, so it receives signals directly and no launcher stays in memory.
 if (process.env.HAPTIC_EXEC === "1" && node === process.execPath && process.execve)
   process.execve(node, [node].concat(args), environment);
 const child = spawn(node, args, {
-  // The channel carries no messages: its closing tells the child that this process is gone, however it went.
+  // The IPC channel carries no messages. When it closes, the child knows that this launcher has exited or been killed.
   stdio: ["inherit", "inherit", "inherit", "ipc"],
   env: environment,
 });
@@ -132,7 +132,7 @@ const child = spawn(node, args, {
   });
 });
 
-// `haptic dev` is a tree of processes that belongs to whoever started it: when that one is gone, the tree ends too.
+// Stop `haptic dev` and its child processes when the process that started it exits.
 if (process.argv[2] === "dev") {
   const parent = process.ppid;
   setInterval(function () {
@@ -147,7 +147,7 @@ child.on("exit", function (code, signal) {
   if (signal) {
     process.removeAllListeners(signal);
     process.kill(process.pid, signal);
-    // A signal that does not end this process (blocked, or ignored by who started it) still ends in a failure.
+    // Exit with a failure even if the signal is blocked, or was set to be ignored by the parent process.
     setTimeout(function () {
       process.exit(1);
     }, 200);

@@ -1,5 +1,5 @@
-// How Node runs HAPTIC: for bin/haptic.mjs and for whatever starts a part of the program itself. Plain JavaScript that an
-// old Node reads, too.
+// The Node flags and environment for HAPTIC, used by bin/haptic.mjs and by code that starts a HAPTIC process directly.
+// This is plain JavaScript, because an old Node must be able to parse it.
 import os from "os";
 
 function processors() {
@@ -7,48 +7,48 @@ function processors() {
 }
 
 /**
- * No maps of the bundle's sources: of each module with one Node keeps it whole, 18 MiB, and sources without types have the
- * same lines and columns.
+ * Returns the Node flags for a command. Source maps stay off: Node would keep them in memory (18 MiB), and type
+ * stripping preserves lines and columns anyway.
  *
  * @param {string | undefined} command The first argument: `run`, `agent`, …
  * @returns {string[]}
  */
 export function nodeFlags(command) {
-  // The agent stands beside every HAProxy and has little to do: it is kept small, at 10 MiB less.
+  // An agent runs in every HAProxy pod and has little to do, so its flags favor low memory. That saves 10 MiB.
   const isAgent = command === "agent";
   const flags = [
-    // Templates are compiled with vm.compileFunction into a closed realm; nothing else may turn text into code.
+    // Templates are compiled with vm.compileFunction in an isolated context. Nothing else may turn text into code.
     "--disallow-code-generation-from-strings",
     "--disable-proto=throw",
-    // Scavenge pauses of 4 ms instead of 13 ms.
+    // A small young generation shortens scavenge pauses from 13 ms to 4 ms.
     "--max-semi-space-size=" + (isAgent ? 1 : 4),
-    // Node starts four helpers for the garbage collector and the compiler wherever it runs. On two processors they keep
-    // main thread and HAProxy from both of them while the heap is marked (30 ms).
+    // By default, Node starts four threads for garbage collection and compilation. On two processors, they would starve
+    // the main thread and HAProxy while the heap is marked (30 ms).
     "--v8-pool-size=" + Math.max(1, Math.min(4, processors() - 1)),
   ];
-  // Its heap of 12 MiB would grow to 40 under many changes before V8 collects it; a collection takes 5 ms. It collects its young
-  // generation itself while nobody waits for it.
+  // Under many changes, the agent's 12 MiB heap would grow to 40 MiB before V8 collects it, although a collection takes
+  // only 5 ms. With --expose-gc, the agent collects its young generation itself while it is idle.
   if (isAgent) flags.push("--no-turbofan", "--heap-growing-percent=20", "--expose-gc");
-  // V8 would mark the whole heap again whenever it has grown by a tenth: at 10,000 routes every tenth change, step by step between
-  // the work of others. And where little happens for some seconds it would move all that lives together, which stops a change that
-  // comes just then for up to 130 ms.
+  // V8 would mark the whole heap whenever it has grown by a tenth. At 10,000 routes, that is every tenth change, and
+  // the incremental marking delays other work. After a few quiet seconds, V8's memory reducer would compact the heap,
+  // which delays a change that arrives just then by up to 130 ms.
   else {
     flags.push("--heap-growing-percent=40", "--no-memory-reducer");
-    // A function counts as settled when 30 calls, not 500, have told V8 nothing new of it. Else what src/cli/run.ts asks for after
-    // the start comes to nothing before those 500.
+    // Let V8 optimize a function after 30 calls without new type feedback, instead of 500. Otherwise the lower
+    // thresholds that src/cli/run.ts sets after startup would have no effect until those 500 calls.
     flags.push("--minimum-invocations-after-ic-update=30");
   }
   return flags;
 }
 
 /**
- * What glibc is told of memory. It gives each thread a heap of its own, which it seldom gives back: Node's helpers need none.
- * And what lies in a heap between two things that stay is not given back either: buffers that come and go by the thousand (a
- * read's, a block's, a compiler's) left the controller of 10,000 routes with 70 MiB of holes, the agent with 20. From 8 KiB on
- * each has pages of its own, unless there are very many, as the kernel bounds them.
+ * Adds glibc malloc settings that reduce memory use. glibc gives each thread its own arena and rarely releases it, but
+ * Node's worker threads need none. It also cannot release free space between live allocations: short-lived buffers left
+ * 70 MiB of such holes in a controller with 10,000 routes, and 20 MiB in the agent. Allocations of 8 KiB or more
+ * therefore get their own mapping, up to a maximum count, because the kernel limits the number of mappings.
  *
  * @param {Record<string, string | undefined>} environment
- * @returns {Record<string, string | undefined>} the same with what is not set yet
+ * @returns {Record<string, string | undefined>} A copy with the settings added. Existing values take precedence.
  */
 export function withMallocSettings(environment) {
   return Object.assign(

@@ -1,4 +1,4 @@
-/** A real agent process for tests that kill it: argv = base directory, listen address, TLS directory, log file. */
+/** A real agent process for tests that kill it. Arguments: base directory, listen address, TLS directory, log file. */
 import { createWriteStream } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { pino } from "pino";
@@ -16,5 +16,5 @@ await runAgent({
   now: () => performance.timeOrigin + performance.now(),
   monotonic: () => performance.now(),
 });
-// It will be killed, and the next one shall start sooner.
+// Save the compile cache now, because this process will be killed. The next one then starts faster.
 flushCompileCache();

@@ -1,5 +1,8 @@
 // runner: beside
-/** What controller and agent agree on beside the operations: batches, proofs, sets that HAProxy refused, what is read back. */
+/**
+ * Tests the agent's protocol apart from single operations: batches, plan checksums ("proofs"), file sets that HAProxy
+ * rejected, and the check of HAProxy's runtime state after an apply.
+ */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";
@@ -73,7 +76,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
         Array.from({ length: 1_000 }, (_unused, n) => entry(`h${batch}-${n}.example`)),
       );
       for (const op of batches.flat()) hosts[op.key!] = "one";
-      // The last batch takes away what the first one added.
+      // The last batch deletes an entry that the first one added.
       batches[7]![999] = { kind: "map_del", path: "maps/host.map", key: "h0-0.example" };
       delete hosts["h0-0.example"];
       delete hosts["h7-999.example"];
@@ -98,7 +101,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     assert.is(again.error?.stage, "known_bad");
     assert.match(again.error!.message, /rejected these files at 20.* not retried before 20/);
     assert.match(again.error!.message, "[ALERT]");
-    // In whatever form the same bytes come.
+    // The same content is also rejected when it is sent as a delta.
     const delta = await controller.change(files(bad), []);
     assert.is(delta.error?.stage, "known_bad");
     const other = await controller.load(files(`${bad}# something differs\n`));
@@ -182,14 +185,14 @@ check34("the agent proves each plan by what its files amount to, and a controlle
   const { applied_plan_proof: grown, lkg_plan_proof: good, running_plan_proof: running } = result;
   assert.is.not(grown, proof);
   assert.equal([running, good], [grown, proof]);
-  // The blob is stored for the plan that is meant, and promotion likewise.
+  // Storing the plan blob and promoting the plan to last known good both require the matching checksum.
   const blob = Buffer.from("blob");
   assert.is((await pod.client.putPlan(controller.planId, blob, undefined, other)).kind, "moved");
   assert.is((await pod.client.putPlan(controller.planId, blob, undefined, grown)).kind, "stored");
   const promote = { validated_plan_id: controller.planId, ops: [] };
   await controller.change(files(), [], { ...promote, plan_id: controller.planId, validated_plan_proof: other });
   assert.is((await pod.client.state()).lkg_plan_proof, proof);
-  // After a restart the same.
+  // The checksums survive an agent restart.
   await pod.agent().close();
   await pod.startAgent();
   const after = await pod.client.state();
@@ -234,7 +237,7 @@ check34(
 
 check34("what HAProxy does not hold although it took the operations is found, and a reload heals it", async () => {
   const { pod, controller, hosts, files } = await start("3.4", "127.107.16.1");
-  // Of two entries of one key HAProxy answers with the first: adding the right one succeeds and changes nothing.
+  // HAProxy uses the first of two entries with the same key, so adding the correct entry succeeds but has no effect.
   await pod.runtime("add map maps/host.map two.example nobody");
   hosts["two.example"] = "one";
   const worker = (await pod.client.state()).haproxy!.worker_pid;
@@ -249,7 +252,7 @@ check34("what HAProxy does not hold although it took the operations is found, an
     return ops === applied;
   });
   assert.match(await pod.runtime("get map maps/host.map two.example"), 'value="one"');
-  // Log, state and the next answer name the entry; its values are nobody's affair.
+  // The log, the state and the next response report the mismatch, without revealing the entry's values.
   const reason = "the worker was read back: map maps/host.map: an entry has another value";
   const state = await pod.client.state();
   const own = state.own_reload;
@@ -287,7 +290,7 @@ check34("what a worker took is not asked of the one that was loaded after it", a
   hosts["three.example"] = "one";
   const result = await controller.change(files(), [entry("three.example")]);
   assert.is(result.mode, "runtime");
-  // By then it was read back.
+  // Give the agent time to compare HAProxy's runtime state with the files.
   await new Promise((resolve) => setTimeout(resolve, 1_500));
   const { haproxy, worker_ops_plan_id: ops, applied_plan_id: applied } = await pod.client.state();
   assert.is(haproxy?.worker_pid, reload?.worker_pid, "no further reload");

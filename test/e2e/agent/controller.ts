@@ -1,4 +1,4 @@
-/** A controller of few words: it remembers what the pod holds and ships sets to it. */
+/** A minimal controller for tests. It sends file sets to one agent and remembers which set the agent has. */
 import type { AgentClient, ApplyOutcome } from "../../../src/agent/client.ts";
 import type { ApplyResult, Conflict, Manifest } from "../../../src/agent/api.ts";
 import type { Op } from "../../../src/plan/ops.ts";
@@ -16,7 +16,7 @@ export class TestController {
     this.epoch = epoch;
   }
 
-  /** Ships a whole set, to be loaded by a reload. */
+  /** Sends a complete file set and requests a reload. */
   async load(
     files: Readonly<Record<string, string>>,
     extra: Partial<Manifest> = {},
@@ -34,7 +34,7 @@ export class TestController {
     return this.#keep(set, planId, await this.client.apply(manifest, parts, planBlob));
   }
 
-  /** Ships the difference, with operations. */
+  /** Sends only the changed files, with the runtime operations that apply the change. */
   async change(
     files: Readonly<Record<string, string>>,
     ops: Op[],

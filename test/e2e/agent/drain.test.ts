@@ -1,5 +1,5 @@
 // runner: beside
-/** Draining against a real HAProxy: who keeps it from being quiet, and what its readiness path says meanwhile. */
+/** Tests draining with a real HAProxy: which connections delay it, and what the readiness path returns meanwhile. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -67,7 +67,7 @@ test("It says ready until it drains, and is drained once no new connection came 
     },
   );
   await until("it says that it is not ready", async () => (await status(8404)) === 503);
-  // Probes do not count; three clients, each later than the one before by less than the quiet period, do.
+  // Probes do not extend the drain. These three clients do, because each arrives within the quiet period.
   for (let sent = 0; sent < 3; sent += 1) {
     await new Promise((resolve) => setTimeout(resolve, 400));
     assert.is(await status(8080), 200);

@@ -8,7 +8,7 @@ import { testSeed } from "../../support/tier.ts";
 
 const check = needing(test, missingHaproxy("3.4"));
 
-// Another seed each day; `npm run fuzz:agent -- --seed N` does it again.
+// The seed changes daily. Reproduce a failure with `npm run fuzz:agent -- --seed N`.
 const seed = Number(process.env["HAPTIC_FUZZ_SEED"] ?? testSeed(1));
 
 check(

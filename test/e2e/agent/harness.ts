@@ -1,4 +1,4 @@
-/** A pod for tests: a real HAProxy started as the start wrapper does, an agent beside it, certificates, a client. */
+/** A pod for tests: a real HAProxy started as in production, its agent, certificates and a client for the agent. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, createWriteStream } from "node:fs";
 import { createServer, request, type Server } from "node:http";
@@ -25,7 +25,7 @@ export interface Identities {
   readonly controllerDir: string;
 }
 
-/** On tmpfs, where the agent's tree belongs. */
+/** Creates a temporary directory on tmpfs, where the agent keeps its files in production too. */
 export function scratch(name: string): string {
   return mkdtempSync(join("/dev/shm", `haptic-${name}-`));
 }
@@ -64,11 +64,11 @@ export interface PodOptions {
   readonly pacing?: AgentOptions["pacing"];
   readonly bodyTimes?: AgentOptions["bodyTimes"];
   readonly stateFile?: string;
-  /** In place of certificates, without TLS. */
+  /** Uses HTTP Basic authentication without TLS, instead of certificates. */
   readonly basic?: BasicCredentials;
-  /** Of the pod's address; absent = no metrics. */
+  /** The metrics port on the pod's address. Without it, no metrics are served. */
   readonly metricsPort?: number;
-  /** Without the agent: a test starts its own. */
+  /** Starts no agent, for tests that start their own. */
   readonly withoutAgent?: boolean;
   readonly port?: number;
 }
@@ -145,7 +145,7 @@ export async function startPod(options: PodOptions): Promise<Pod> {
       await client.close().catch(() => undefined);
       await agent?.close();
       await pod.killHaproxy();
-      // An old worker may have something to say still.
+      // An old worker may still write output after the log has closed.
       for (const stream of [master?.stdout, master?.stderr]) stream?.unpipe(log).destroy();
       log.end();
     },
@@ -161,7 +161,7 @@ export async function until(
   timeoutMs = 10_000,
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
-  // A process that was stopped for a while finds its time over: it looks a few times more.
+  // Also require a minimum number of attempts, because the deadline may pass while this process is not scheduled.
   const looks = timeoutMs / 50;
   for (let look = 0; ; look++) {
     if (await condition()) return;
@@ -170,7 +170,7 @@ export async function until(
   }
 }
 
-/** A set of files as a controller holds it. */
+/** A file as the controller represents it, split into blocks. */
 export interface TestFile {
   readonly path: string;
   readonly kind: FileKind;
@@ -236,7 +236,7 @@ function base(options: ShipmentOptions): Manifest {
   };
 }
 
-/** Everything, with content. */
+/** Builds an apply request that contains every file with its content. */
 export function fullShipment(set: TestSet, options: ShipmentOptions): Shipment {
   const files = [...set.values()].map((file): ManifestFile =>
     Object.assign(describe(file), { blocks: file.blocks.map(({ digest, size }) => ({ digest, size })) }),
@@ -247,7 +247,7 @@ export function fullShipment(set: TestSet, options: ShipmentOptions): Shipment {
   };
 }
 
-/** Only what changed, as patches. */
+/** Builds an apply request that contains only the changes, as patches. */
 export function deltaShipment(from: TestSet, to: TestSet, options: ShipmentOptions): Shipment {
   const changed: ManifestFile[] = [];
   const parts = new Map<string, Uint8Array[]>();
@@ -283,7 +283,7 @@ export function deltaShipment(from: TestSet, to: TestSet, options: ShipmentOptio
   return { manifest: { ...base(options), changed, removed }, parts };
 }
 
-/** HTTP servers that answer with their name. */
+/** Starts HTTP servers that respond with their port number. */
 export async function startServers(
   address: string,
   ports: readonly number[],
@@ -331,7 +331,7 @@ export interface ConfigOptions {
   readonly upstream: string;
 }
 
-/** Such a configuration with the map of its hosts: `NAME.example` for each backend. */
+/** Returns haproxy.cfg and a host map that routes `NAME.example` to each backend. */
 export function hostFiles(options: ConfigOptions): Record<string, string> {
   return {
     "haproxy.cfg": configText(options),
@@ -341,7 +341,7 @@ export function hostFiles(options: ConfigOptions): Record<string, string> {
   };
 }
 
-/** A small configuration in the form that the renderer gives. */
+/** Returns a small haproxy.cfg with the structure of a rendered one. */
 export function configText(options: ConfigOptions): string {
   const lines = [
     "global",

@@ -1,6 +1,6 @@
 /**
- * The worker's judge in the kill tests. It knows nothing of the agent's code: it asks HAProxy over its socket, and compares with
- * the sets that the test has shipped. Of the files a program of its own judges (test/unit/agent/cuts).
+ * Compares a HAProxy worker's runtime state with a file set, for the tests that kill the agent. It uses no agent code
+ * and queries HAProxy's socket directly. The files on disk are checked separately, by test/unit/agent/cuts.
  */
 
 export interface KnownSet {
@@ -14,7 +14,7 @@ export interface KnownSet {
 type Runtime = (line: string) => Promise<string>;
 const ordered = (names: Readonly<Record<string, unknown>>): string => JSON.stringify(Object.entries(names).toSorted());
 
-/** Servers of a backend that are not in maintenance: those are taken out already, their removal is under way. */
+/** A backend's servers, except those in maintenance: they get no traffic and are waiting to be deleted. */
 async function serversHeld<T>(
   runtime: Runtime,
   backend: string,
@@ -34,7 +34,7 @@ async function mapHeld(runtime: Runtime, path: string): Promise<readonly string[
   return shown.map((line) => line.split(" ").slice(1).join(" ")).toSorted();
 }
 
-/** How the worker differs from a set; [] = it is that set. */
+/** Lists the differences between the worker and a file set. The list is empty if they match. */
 export async function workerDiffers(runtime: Runtime, set: KnownSet): Promise<string[]> {
   const differences: string[] = [];
   for (const [backend, servers] of Object.entries(set.servers)) {
@@ -51,7 +51,10 @@ export async function workerDiffers(runtime: Runtime, set: KnownSet): Promise<st
   return differences;
 }
 
-/** How the worker differs from the files of a set, whoever has made them: its servers and the entries of its maps; [] = it runs them. */
+/**
+ * Lists the differences between the worker's servers and map entries and those in the given files, which may come from
+ * any source. The list is empty if they match.
+ */
 export async function workerDiffersFromFiles(
   runtime: Runtime,
   files: Readonly<Record<string, string>>,

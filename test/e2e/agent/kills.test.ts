@@ -39,7 +39,7 @@ const upstream = "127.95.0.1";
 
 const victims: { pod?: Pod; agent?: ChildProcess } = {};
 const judge = new Judge();
-/** Sets that the judge may find: as many as may wait for a fold. */
+/** How many recent file sets may be found on disk, because the files lag behind the journal until a checkpoint. */
 const JUDGED = 30;
 
 test.after(async () => {
@@ -64,7 +64,7 @@ function know(planId: string, world: World): KnownSet {
   return { planId, files, servers: structuredClone(world.servers), entries: { ...world.entries } };
 }
 
-/** A random change and the operations that bring it about. */
+/** Changes `world` at random, and returns the runtime operations for that change. */
 function mutate(world: World, random: () => number, turn: number): Op[] {
   const backends = Object.keys(world.servers);
   const backend = backends[Math.floor(random() * backends.length)]!;
@@ -121,9 +121,9 @@ check(
       await until(
         "the agent is back and has brought the worker to the claimed set",
         async () => {
-          // Who looks at the files in the midst of a start changes nothing.
+          // Verifying the files during startup must have no side effects.
           await requestAgent(localSocket, "GET", "/state?verify=1").catch(() => undefined);
-          // It answers while it still brings the worker what it may lack; ready it is afterwards.
+          // The agent responds while it is still updating the worker, and becomes ready only afterwards.
           const health = (await requestAgent(localSocket, "GET", "/health").catch(() => undefined)) as
             | { ready?: boolean }
             | undefined;
@@ -176,7 +176,7 @@ check(
     };
     const tree = async (): Promise<string> => (await judge.judge(pod.baseDir)).current;
     remember(known);
-    // How long an apply takes on this machine now: the kills are to fall into it.
+    // Measure how long an apply takes on this machine, so that the kills can be timed to hit one.
     const began = performance.now();
     for (let turn = 0; turn < 5; turn++) {
       const ops = mutate(world, random, 1_000 + turn);
@@ -250,7 +250,7 @@ check(
       }
       tally[known === next ? "new" : "old"] += 1;
       if (acknowledged) tally.acknowledged += 1;
-      // A reload may be owed to the worker still.
+      // A reload may still be pending, so wait for the worker to match.
       let differences: string[] = [];
       const isClaim = async (): Promise<boolean> => {
         differences = await workerDiffers((line) => pod.runtime(line), known).catch((error: unknown) => [

@@ -1,5 +1,5 @@
 // runner: beside
-/** What an agent does where something goes on for too long, or is too much: reloads that fail to come, removals, bodies. */
+/** Tests how the agent handles timeouts and limits of reloads, server removals and request bodies. */
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import { once } from "node:events";
@@ -45,7 +45,7 @@ const upstream = "127.124.0.1";
 const pods: Pod[] = [];
 let address = 0;
 
-/** Requests that an upstream holds until it is told to answer. */
+/** The responses that the upstream holds back until a test ends them. */
 const held: ServerResponse[] = [];
 const holding = createServer((_, response) => held.push(response));
 holding.listen(9301, upstream);
@@ -111,7 +111,7 @@ check34("a reload that is owed comes, also where the files could not be made rea
   assert.is.not(applied, before.plan_id);
 });
 
-/** A request on a connection of its own; the promise is its status. */
+/** Sends a request on a new connection and resolves with its status. */
 function ask(pod: Pod, host: string): Promise<number> {
   return new Promise((resolve, reject) => {
     const outgoing = request({ host: pod.address, port: 8080, headers: { host }, agent: false }, (response) => {
@@ -125,7 +125,7 @@ function ask(pod: Pod, host: string): Promise<number> {
 
 const names = (count: number, letter: string): string[] => Array.from({ length: count }, (_, n) => `${letter}${n}`);
 
-/** Operations of an apply in batches. */
+/** Splits the operations of an apply request into batches. */
 function inBatches(ops: readonly Op[]): { readonly ops: Op[]; readonly extra: { readonly op_batches?: Op[][] } } {
   const batches: Op[][] = [];
   for (let at = 0; at < ops.length; at += 1_000) batches.push(ops.slice(at, at + 1_000));
@@ -214,7 +214,10 @@ interface Trickle {
   readonly tookMs: number;
 }
 
-/** Sends `head` of a body of a large part, then a byte each `everyMs`; what the agent answered until it ended the connection. */
+/**
+ * Sends `head` as the start of a body of `declared` bytes, then one byte every `everyMs`. Resolves with the agent's
+ * response once the agent has closed the connection.
+ */
 function trickle(pod: Pod, path: string, head: Buffer, everyMs: number, declared: number): Promise<Trickle> {
   const { cert, key, ca } = credentials;
   const began = performance.now();
@@ -272,7 +275,7 @@ check34(
     });
     const field = (head: string): string => `\r\n--b\r\ncontent-disposition: form-data; ${head}\r\n\r\n`;
     const start1 = `${field('name="manifest"').slice(2)}${said}${field('name="file"; filename="general/big"')}`;
-    // So large a part is on the disk by then.
+    // A part of this size is staged on disk.
     const large = Buffer.concat([Buffer.from(start1), Buffer.alloc(2 * 1024 * 1024, "y")]);
     const slow = [
       trickle(pod, "/v1/apply", large, 0, 4 * 1024 * 1024),
@@ -412,7 +415,7 @@ check34("the agent's state can be read where the flag says, and stays what it is
   ]);
   await until("it was folded", () => planIn(stateFile) === controller.planId);
   await pod.agent().close();
-  // An agent with the default finds what the one before has left.
+  // An agent with the default state file path recovers the previous agent's state.
   const agent = await runAgent({
     baseDir: pod.baseDir,
     listen: `${pod.address}:5555`,

@@ -1,6 +1,6 @@
 // runner: tier fast
 // runner: beside
-/** No template can cut the agent off: without a usable stats socket it works through the master socket. */
+/** A template cannot disconnect the agent from HAProxy: without a usable stats socket, it uses the master socket. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { agentPaths, drain } from "../../../src/agent/index.ts";

@@ -70,7 +70,7 @@ check("what an agent does is counted: applies, refusals, reloads, roll backs, op
     const gone = (await figures()).get('haptic_agent_deferred_deletes_total{kind="server",outcome="done"}');
     return gone === 1;
   });
-  // Of a server that is not there HAProxy wants to know nothing: the set is loaded instead.
+  // HAProxy rejects an operation on an unknown server, so the agent falls back to a reload.
   const healed = await controller.change(filesOf({ one: { s1: 9002 } }), [
     { kind: "server_set_addr", backend: "one", server: "s9", address: upstream, port: 9002 },
   ]);
@@ -127,14 +127,14 @@ check("old workers that hold connections stretch the time between reloads; when 
     socket.on("error", () => undefined);
     held.push(socket);
     await new Promise((resolve) => socket.once("connect", resolve));
-    // Half a request: the worker waits for the rest of it.
+    // Send an incomplete request, so that the worker keeps the connection open.
     socket.write("GET / HTTP/1.1\r\nhost: a.example\r\n");
     await until("HAProxy has taken it", async () => {
       const [, count] = /^CurrConns: (\d+)$/m.exec(await pod.runtime("show info")) ?? [];
       return Number(count) >= 1;
     });
   };
-  // However slow the machine is, the old worker must live until it is weighed.
+  // Use long timeouts, so that the old worker lives until its memory is measured, even on a slow machine.
   const patient = (backends: Backends): Record<string, string> => {
     const files = filesOf(backends);
     const config = files["haproxy.cfg"]!.replaceAll("hard-stop-after 5s", "hard-stop-after 10m");

@@ -35,7 +35,7 @@ test.after(async () => {
 
 async function pem(name: string): Promise<string> {
   const { certificate, key } = await authority.issue([name], "server");
-  // A blank line between the parts is what Secrets often hold; on the command line it would end the payload.
+  // Secrets often have a blank line between the parts. In a runtime API command, it would end the payload.
   return `${certificate}\n\n${key}\n`;
 }
 
@@ -177,7 +177,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     world.hosts["spaced.example"] = "a value with blanks";
     await run([{ kind: "map_add", path, key: "spaced.example", value: "a value with blanks" }]);
     assert.ok((await shown()).includes("spaced.example a value with blanks"));
-    // One word each, which goes on the command line; a payload takes what does not.
+    // The key and the value are single words, so they are sent on the command line instead of as a payload.
     for (const [key, value] of [
       ["odd'.example/\"#?", `it's"odd"#[x]{y}%$&,|`],
       ["#4.example", "-"],
@@ -193,7 +193,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     delete world.hosts["two.example"];
     await run([{ kind: "map_del", path, key: "two.example" }]);
     assert.is((await get(pod.address, "two.example")).status, 503);
-    // Duplicates that somebody made: HAProxy 3.4 deletes one a call, the agent all.
+    // Add duplicates behind the agent's back. HAProxy 3.4 deletes one per command, and the agent must delete them all.
     await pod.runtime(`add map ${path} twice.example one`);
     await pod.runtime(`add map ${path} twice.example two`);
     await pod.runtime(`add map ${path} twice.example one`);
@@ -243,7 +243,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
     await run([{ kind: "cert_set", path: "ssl/new.pem" }]);
     const second = await serial(pod.address, "new.example");
     assert.is.not(second, first);
-    // The entry gets other names and options while clients come for a name that stays.
+    // Change the crt-list entry's names and options while clients keep connecting to a name that it retains.
     const answers = new Set<string>();
     let isOver = false;
     const clients = (async () => {
@@ -412,7 +412,7 @@ check34("a request that does not end is ended after its grace, although more is 
   ]);
   let ended = false;
   void running.then(() => (ended = true));
-  // Each of these begins the removals anew.
+  // Each further removal restarts the agent's processing of pending removals.
   const deadline = Date.now() + 20_000;
   for (let turn = 0; !ended; turn++) {
     assert.ok(Date.now() < deadline, `the request still runs after ${turn} removals`);

@@ -1,5 +1,5 @@
 // runner: beside
-/** Mutual TLS while its certificates are exchanged, as Kubernetes does it: a new folder, and the link `..data` turned to it. */
+/** Tests mutual TLS while certificates rotate as in a mounted Secret: the `..data` link is switched to a new folder. */
 import { X509Certificate } from "node:crypto";
 import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -48,14 +48,16 @@ class Mount {
   }
 }
 
-/** 200 = trusted. The tree may not be read yet (503): what matters is who may ask. */
+/**
+ * Returns 200 if the agent trusts the client. 503 counts too: it only means that the agent has not read its files yet.
+ */
 const statusOf = async (client: AgentClient): Promise<number> =>
   client.state().then(
     () => 200,
     ({ status }: AgentClientError) => (status === 503 ? 200 : status),
   );
 
-/** Who signed the certificate that a new connection is shown. */
+/** The issuer of the certificate that the agent presents on a new connection. */
 function issuerShown(): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host: address, port: 5555, servername: SERVER_NAME, rejectUnauthorized: false }, () => {
@@ -87,7 +89,7 @@ test("certificates and authorities are exchanged under way: both are taken while
   });
   const clientOf = ({ dir }: Mount): AgentClient =>
     createAgentClient({ url: agent.url, tls: { dir, serverName: SERVER_NAME } });
-  // Its connections stay open from step to step; the others begin each step with a new one.
+  // This client keeps its connections across steps, whereas `fresh` opens a new one each time.
   const lasting = clientOf(formerController);
   const fresh = async (mount: Mount): Promise<number> => {
     const client = clientOf(mount);
@@ -115,7 +117,7 @@ test("certificates and authorities are exchanged under way: both are taken while
       [200, 200, 200],
     );
 
-    // The controller's own Secret is exchanged, too: a client that runs takes it up with its next request.
+    // The controller's Secret rotates too. A running client picks it up with its next request.
     const exchanged = new Mount("exchanged-controller");
     exchanged.turn(await former.issue([CLIENT_NAME], "client"), [former, next]);
     const running = clientOf(exchanged);

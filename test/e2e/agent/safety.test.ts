@@ -443,7 +443,7 @@ check("HAProxy killed: the agent notices, and a new HAProxy has every acknowledg
 check("the start wrapper passes over a set that HAProxy refuses and starts the last known good one", async () => {
   const { pod, controller } = await start();
   const good = await controller.load(one);
-  // A change without HAProxy's verdict: files only, and the gate has not spoken.
+  // Nothing has validated this change: it only writes files, and the controller has not run `haproxy -c`.
   const bad = await controller.change(broken, []);
   assert.is(bad.mode, "file_only");
   await pod.killHaproxy();
@@ -474,7 +474,7 @@ check(
     await pod.killHaproxy();
     const paths = agentPaths({ baseDir: pod.baseDir });
     const prepared = await prepareStart({ ...paths, haproxy: binary!, now: Date.now });
-    // The file is one inode with the last known good set's: both are spoilt.
+    // The file is a hard link to that of the last known good set, so both sets are corrupt.
     assert.is(prepared.set, "bootstrap");
     await pod.startHaproxy();
     await pod.startAgent();

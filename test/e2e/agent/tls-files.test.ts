@@ -1,5 +1,5 @@
 // runner: beside
-/** Certificates and CA files that a running HAProxy is given and rid of; the worker's own lists tell what it holds. */
+/** Adds and removes certificates and CA files in a running HAProxy, and checks the result in the worker's listings. */
 import "reflect-metadata";
 import { connect, type TLSSocket } from "node:tls";
 import { X509CertificateGenerator, PemConverter } from "@peculiar/x509";
@@ -29,11 +29,11 @@ async function pem(name: string, usage: "server" | "client" = "server"): Promise
   return `${certificate}\n${key}\n`;
 }
 
-/** HAProxy is its own upstream: what comes by TLS is answered, what comes without goes there. */
+/** A HAProxy that is its own upstream: it responds to TLS requests itself, and proxies plain ones to its TLS port. */
 class Site {
   readonly files: Record<string, string> = {};
   readonly list = ["ssl/base.pem"];
-  /** Further sections, and lines of the map. */
+  /** Additional sections of haproxy.cfg. */
   more = "";
   hosts = "one.example one\n";
   readonly pod: Pod;
@@ -74,7 +74,7 @@ class Site {
     };
   }
 
-  /** The change goes without a reload and every operation is taken. */
+  /** Applies the change, and asserts that every operation succeeds without a reload. */
   async run(ops: Op[]): Promise<ApplyResult> {
     const result = await this.controller.change(this.set(), ops);
     assert.is(result.mode, "runtime", JSON.stringify(result));
@@ -126,7 +126,7 @@ const server = (name: string, address: string, ca: string): Op[] => [
       { name: "ca-file", args: [ca] },
       { name: "sni", args: ["str(base.example)"] },
       { name: "verifyhost", args: ["base.example"] },
-      // Each request shakes hands anew.
+      // Without connection reuse, each request needs a new TLS handshake.
       { name: "pool-max-conn", args: ["0"] },
     ],
   },
@@ -266,7 +266,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
       ]);
       assert.equal(await site.certificates(), ["ssl/base.pem"]);
       assert.equal((await pod.client.state()).runtime_inventory!.certs, ["ssl/base.pem"]);
-      // Its name may be used again, also where it was never loaded or is loaded still.
+      // Deleting a certificate that is not loaded, or adding one that is, must succeed too.
       await site.run([{ kind: "cert_del", path: "ssl/new.pem" }]);
       files["ssl/new.pem"] = await pem("new.example");
       await site.run([{ kind: "cert_new", path: "ssl/new.pem" }]);
@@ -283,7 +283,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
       const { certificate, key } = await bulky;
       const chain: string[] = [];
       while ([certificate, ...chain, links[0]!].join("").length < 12 * 1024 - 100) chain.push(links[chain.length]!);
-      // What stands outside of the blocks is not for HAProxy.
+      // Text outside the PEM blocks must not be sent to HAProxy.
       const remark = `Bag Attributes\n${"    friendlyName: remark\n".repeat(1_000)}`;
       files["ssl/bulky.pem"] = [remark, certificate, key, ...chain].join("\n");
       list.push("ssl/bulky.pem bulky.example");
@@ -299,7 +299,7 @@ for (const [i, version] of (["3.4", "3.2", "3.0"] as const).entries()) {
       const shown = await pod.runtime("show ssl cert ssl/bulky.pem");
       assert.is(shown.split("\n").filter((line) => line.startsWith("Chain Subject:")).length, chain.length);
       assert.is(await chainLength(pod.address, "bulky.example"), 1, "the first one is its own issuer");
-      // One link more than a payload can be: nothing is sent, the set is loaded.
+      // This chain exceeds the runtime API's payload limit, so the agent sends nothing and reloads instead.
       files["ssl/bulky.pem"] = [certificate, key, ...links].join("\n");
       const result = await site.controller.change(site.set(), [{ kind: "cert_set", path: "ssl/bulky.pem" }]);
       assert.is(result.mode, "reload");

@@ -1,4 +1,4 @@
-// What the commands tell the author of a snippet.
+// Tests the messages that the commands give to the author of a snippet.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "uvu";

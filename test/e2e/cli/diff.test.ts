@@ -93,7 +93,7 @@ HAProxy 3.2, 3.0: reloads
   );
 });
 
-/** Line of the main template that holds this text. */
+/** The number of the main template's line that contains this text. */
 function lineOf(text: string): number {
   const lines = config.slice(config.indexOf("  haproxyConfig:\n    template: |\n")).split("\n");
   return lines.findIndex((line) => line.includes(text)) - 1;
@@ -247,7 +247,7 @@ withPod("a running pod, by its agent's URL and by what `haptic agent state --pla
   const dir = scratch("diff");
   const identities = await makeIdentities(dir);
   mkdirSync(join(dir, "pod"), { recursive: true });
-  // The example says where its socket is by the environment, as the start wrapper sets it.
+  // The example reads its socket path from this variable, which is set in a real pod when HAProxy starts.
   process.env["HAPTIC_WORKER_SOCKET"] = join(dir, "pod", "haproxy-worker.sock");
   const pod = await startPod({ binary: testHaproxy("3.4")!, address: "127.91.4.2", identities, name: "pod" });
   try {

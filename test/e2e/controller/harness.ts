@@ -1,4 +1,4 @@
-/** A controller against the embedded API, with real agents and real HAProxies, and the bundled libraries. */
+/** Runs a controller with the bundled libraries against the embedded API server, real agents and real HAProxies. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createServer } from "node:http";
@@ -43,7 +43,9 @@ export interface Counters {
 
 export const CONFIG_NAME = "ingress";
 
-/** Without TLS: what the agents ask for, and the Secret in which the controller looks for it. */
+/**
+ * HTTP Basic authentication without TLS: the agents' credentials, and the Secret that the controller reads them from.
+ */
 export interface Legacy {
   readonly secret: string;
   readonly credentials: BasicCredentials;
@@ -56,7 +58,7 @@ interface StageOptions {
   readonly example?: boolean;
 }
 
-/** `prefix` is a loopback network of the test's own: `127.92.1`. */
+/** `prefix` is a loopback network that only this test uses, such as `127.92.1`. */
 export async function startStage(prefix: string, options: StageOptions = {}): Promise<Stage> {
   const { pods: podCount = 1, legacy, example = false } = options;
   const root = scratch("controller");
@@ -82,7 +84,7 @@ export async function startStage(prefix: string, options: StageOptions = {}): Pr
     const index = pods.length;
     const address = `${prefix}.${11 + index}`;
     const name = `haproxy-${index}`;
-    // The configuration takes the socket's place from the environment, as a pod gives it.
+    // The configuration reads the socket path from the environment, as it does in a pod.
     process.env["HAPTIC_WORKER_SOCKET"] = agentPaths({ baseDir: join(root, name) }).workerSocket;
     pods.push(await startPod({ binary, address, identities, name, ...(legacy && { basic: legacy.credentials }) }));
     addPod(api, `haproxy-${index}`, address);
@@ -138,7 +140,7 @@ function addPod(api: EmbeddedApi, name: string, address: string): void {
   );
 }
 
-/** An ingress class, a service and its endpoints; `host` leads to it. */
+/** Creates the IngressClass, a Service, its endpoints and an Ingress that routes `host` to it. */
 export function addHost(
   api: EmbeddedApi,
   name: string,
@@ -190,7 +192,7 @@ export function setEndpoints(api: EmbeddedApi, name: string, endpoints: readonly
   });
 }
 
-/** Servers that answer with their address. */
+/** Starts servers that respond with their address. */
 export async function startUpstreams(addresses: readonly string[], port: number): Promise<() => Promise<void>> {
   const servers: Server[] = [];
   for (const address of addresses) {

@@ -29,7 +29,7 @@ const settled = (): boolean => {
   );
 };
 
-/** What is in force is published, and that every pod runs it: nothing is left to write. */
+/** Whether the deployed configuration is published with Ready=True, so that no status write is pending. */
 const published = (): boolean => {
   const view = stage.controller().variables["published"]?.() as
     | { lagMs: number; conditions: { type: string; status: string }[] }

@@ -1,5 +1,5 @@
 // runner: beside
-/** Controller and agents without TLS, where that was chosen on both sides. */
+/** Tests the controller and agents when both are configured to use HTTP Basic authentication instead of TLS. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";

@@ -1,5 +1,5 @@
 // runner: beside
-/** What an agent finds when it reads HAProxy back reaches those who look after the cluster. */
+/** If an agent reloads because HAProxy's runtime state differs from the files, operators can see that and why. */
 import { test } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";
@@ -30,12 +30,13 @@ check("a reload that nobody asked for is published with what differed, counted, 
     addHost(stage.api, "web", "web.example", [upstream], 9080);
     await until("the host is served", () => serves("web.example"), 60_000);
     await until("its reload is counted", () => stage.counters().reloads === 1);
-    // Of two entries of one key HAProxy answers with the first: adding the right one succeeds and changes nothing.
+    // HAProxy uses the first of two entries with the same key, so adding the correct entry succeeds but has no effect.
     await pod!.runtime("add map maps/path-prefix.map shop.example/ elsewhere");
     addHost(stage.api, "shop", "shop.example", [upstream], 9080);
     await until("the agent has healed it", () => serves("shop.example"), 30_000);
     await until("it reloaded", async () => (await pod!.client.state({ plan: false })).own_reload !== undefined, 30_000);
-    // One object: a host's three may come by two applies, and only the reasons of the last one are published.
+    // Change a single object. A new host has three, which may take two applies, and only the last one's reasons are
+    // published.
     setEndpoints(stage.api, "web", [], 9080);
     await until("the next change is in force", async () => !(await serves("web.example")), 30_000);
     const reason = /the worker was read back: map maps\/path-prefix.map: an entry has another value/;

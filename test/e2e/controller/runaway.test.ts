@@ -2,8 +2,9 @@
 // runner: beside
 // runner: limit 300 s
 /**
- * Templates that run away, put into a running controller with kubectl: each is refused and named by its place while probes are
- * answered, the Lease is renewed and other objects' changes are served; so is one that an object makes run away.
+ * Applies templates that never finish or use too much memory to a running controller. Each is rejected with its source
+ * location, while the controller responds to probes, renews its Lease and deploys other objects' changes. The same
+ * holds if an object's content makes a template run away.
  */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
@@ -20,7 +21,7 @@ const test = needing(base, network.missing ?? missingHaproxy("3.4"));
 
 const HOST = "app.example";
 const LONG = '{% s := "aaaaaaaa" %}{% for i in seq(20) %}{% s = s + s %}{% end %}';
-/** What is added as the last line of the main template, and where on it the error is: at an `@`. */
+/** Lines to append to the main template. Each `@` marks a position at which the error may be reported. */
 const RUNAWAYS: readonly (readonly [what: string, line: string, message: RegExp])[] = [
   ["an endless loop", "{% @for %}{% end %}", /fuel limit reached/],
   [
@@ -66,7 +67,7 @@ let good: ConfigObject["spec"];
 const config = async (): Promise<ConfigObject> =>
   (await cluster.client.get(CONFIG.target, CONFIG.name)) as unknown as ConfigObject;
 const validated = async () => (await config()).status?.conditions?.find(({ type }) => type === "Validated");
-/** The newest configuration is in force. */
+/** Waits until the controller has accepted the newest configuration. */
 async function accepted(): Promise<void> {
   let seen: Condition | undefined;
   await until(
@@ -81,7 +82,7 @@ async function accepted(): Promise<void> {
     throw new Error(`${String(error)}\n${seen?.message ?? ""}`, { cause: error });
   });
 }
-/** The configuration as a person changes it: the whole object, with `kubectl apply`. */
+/** Changes the configuration as a user would, by applying the whole object with kubectl. */
 async function applyConfig(change: object): Promise<void> {
   const { metadata: _, status: __, ...rest } = (await config()) as unknown as { metadata: object; status: object };
   const spec = { ...(rest as ConfigObject).spec, ...change };
@@ -99,14 +100,14 @@ test.before(async () => {
 });
 test.after(() => cluster.close());
 
-/** Another object's change is served. */
+/** Changes another Service's endpoints and waits until the change is served. */
 async function othersFlow(): Promise<void> {
   const [moved] = await cluster.newEndpoints("other", 1);
   await cluster.setEndpoints("other", [moved!]);
   await served(cluster, "other.example", { by: moved!.pod, limitMs: 10_000 });
 }
 
-/** Times at which the controller renewed its Lease, as the Lease tells them; looked for while templates run away. */
+/** The renewal times that the Lease showed while the runaway templates ran. */
 const renewals: number[] = [];
 async function lookAtLease(): Promise<void> {
   const lease = { apiVersion: "coordination.k8s.io/v1", resource: "leases", namespace: "default" };
@@ -114,10 +115,10 @@ async function lookAtLease(): Promise<void> {
   const at = Date.parse(renewTime ?? "");
   if (at !== renewals.at(-1)) renewals.push(at);
 }
-/** `renewDeadline` of the election: who does not renew for so long has lost its term. */
+/** The election's `renewDeadline`: a leader that does not renew the Lease for this long stops leading. */
 const RENEW_DEADLINE_MS = 20_000;
 
-/** While `during` runs, a kubelet would have found the controller alive each time. */
+/** Runs `during`, and asserts that a kubelet's liveness probe would have succeeded throughout. */
 async function whileProbed(what: string, during: () => Promise<void>): Promise<void> {
   const stop = probe("http://127.0.0.1:6060/healthz");
   const looking = setInterval(() => void lookAtLease().catch(() => undefined), 500);
@@ -152,7 +153,7 @@ for (const [what, marked, message] of RUNAWAYS) {
         },
         60_000,
       );
-      // While it is tried, and afterwards.
+      // Other changes must be served both during validation and after the rejection.
       await othersFlow();
       const { reason, message: told } = await refused;
       assert.is(reason, "ConfigInvalid");
@@ -202,7 +203,7 @@ test("an object that makes its snippet run away harms itself only, and is named"
 });
 
 test("an object that makes the main template run away is quarantined with the template's location", async () => {
-  // Read once: fifty million turns that each read the annotation take a slow processor a minute.
+  // Read the annotation once. Reading it in each of fifty million iterations takes a minute on a slow processor.
   const line = `{%- for _, item := range resources.ingresses.List() -%}{%- work := ${WORK} -%}{%- for i := 0; i < work; i++ -%}{%- end -%}{%- end -%}`;
   const text = good.haproxyConfig.template.replace(/\n*$/, "\n");
   // The previous test's snippet reads the same annotation and would fail first.

@@ -28,7 +28,7 @@ interface Running {
   readonly output: () => string;
   readonly errors: () => string;
   readonly exit: Promise<number | null>;
-  /** Waits for text in the output; the answer is what the pattern captured. */
+  /** Waits until the output matches the pattern, and returns the captured text. */
   readonly said: (pattern: RegExp) => Promise<string>;
 }
 
@@ -58,7 +58,7 @@ function dev(...flags: string[]): Running {
   return { child, output: () => output, errors: () => errors, exit, said: trafficSummary };
 }
 
-/** Command lines of processes that name a folder. */
+/** The command lines of all processes that mention a folder. */
 function processesOf(folder: string): string[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))

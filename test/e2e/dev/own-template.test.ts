@@ -1,6 +1,6 @@
 // runner: tier fast
 // runner: beside
-/** Hand-written templates under `haptic dev`: no stats socket, no plan registry. */
+/** Tests custom templates under `haptic dev` that have no stats socket and do not use `planRegistry`. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";

@@ -6,7 +6,7 @@ import { WebSocketServer } from "ws";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import { endpointSlice, ingress, secret, startBackend, workload } from "../../libraries/harness/index.ts";
 
-/** Takes the place of a public CA, which curl trusts without being told. */
+/** Stands in for a public CA, which curl trusts by default. */
 export const publicAuthority = await createAuthority("public-ca", new Date());
 
 /** Prints its name and the request as whoami does, and accepts WebSockets. */

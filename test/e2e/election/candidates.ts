@@ -1,8 +1,13 @@
-/** The controllers of an election: the cluster's own, and a second one beside it. Each can be asked, frozen, killed and stopped. */
+/**
+ * The controllers of an election: the cluster's own and a second one. Each can be queried, frozen, killed and stopped.
+ */
 import type { RunningProcess } from "../../../src/devcluster/host/process-supervisor.ts";
 import { type Cluster, until } from "../harness/cluster.ts";
 
-/** leaseDuration, renewDeadline, retryPeriod: a hand-over and the end of a Lease can be told apart, and nobody waits for long. */
+/**
+ * leaseDuration, renewDeadline and retryPeriod: long enough to tell a handover from an expired Lease, and short enough
+ * for a quick test.
+ */
 export const LEASE_TIMES = "12s,8s,2s";
 const NAMESPACE = "default";
 const LEASE = { apiVersion: "coordination.k8s.io/v1", resource: "leases", namespace: NAMESPACE } as const;
@@ -26,12 +31,12 @@ export async function leaseOf(cluster: Cluster): Promise<LeaseState> {
 export const deleteLease = (cluster: Cluster): Promise<void> => cluster.client.delete(LEASE, LEASE_NAME);
 
 export abstract class Candidate {
-  /** Lease holder observed while it leads. */
+  /** The Lease's holder identity while this controller leads. */
   abstract readonly name: string;
   abstract readonly port: number;
   abstract get pid(): number;
   abstract start(): void;
-  /** As by SIGTERM; resolves when it has ended. */
+  /** Sends SIGTERM and resolves when the process has exited. */
   abstract stop(): Promise<void>;
 
   async variable<T>(name: string): Promise<T> {
@@ -64,7 +69,7 @@ export abstract class Candidate {
   }
 }
 
-/** The one that the cluster starts. */
+/** The controller that `Cluster` starts. */
 export class FirstCandidate extends Candidate {
   readonly name = "haptic-controller";
   readonly port = 6060;

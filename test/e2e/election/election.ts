@@ -1,4 +1,7 @@
-/** The proof of the election with real parts, for any API server: however a leader goes, another one leads, and traffic notices nothing. */
+/**
+ * Leader election tests with real processes, for either API server. However the leader goes away, another controller
+ * takes over and no request fails.
+ */
 import { join } from "node:path";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
@@ -16,7 +19,7 @@ import { type Candidate, deleteLease, FirstCandidate, LEASE_TIMES, leaseOf, Seco
 
 const HOST = "app.example";
 const NAME = "app";
-/** A Lease that runs out takes 12 s at least. */
+/** A handover must be faster than the Lease's expiry, which takes at least 12 s. */
 const HAND_OVER_MS = 10_000;
 
 export function electionProof(base: Test, network: Network, api: ApiChoice): void {
@@ -42,7 +45,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     await cluster.close();
   });
 
-  /** The other one leads now: what a change of roles costs, and what changes after it. */
+  /** Waits until the follower leads, then swaps `leader` and `follower`. */
   const followed = async (limitMs: number): Promise<void> => {
     await until(`${follower.name} leads`, () => follower.leads(), limitMs).catch((error: unknown) => {
       throw new Error(`${String(error)}\n${cluster.tail()}`, { cause: error });
@@ -50,7 +53,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
     [leader, follower] = [follower, leader];
   };
 
-  /** The backend's only endpoint becomes another one; answers come from it. */
+  /** Adds an endpoint to the Service and returns its pod's name. */
   const move = async (): Promise<string> => {
     const [moved] = await cluster.newEndpoints(NAME, 1);
     await cluster.setEndpoints(NAME, [...cluster.endpointsOf(NAME), moved!]);
@@ -58,7 +61,7 @@ export function electionProof(base: Test, network: Network, api: ApiChoice): voi
   };
   const reloads = (): Promise<number[]> => Promise.all(cluster.pods.map((_, pod) => cluster.reloadsOf(pod)));
 
-  /** `change` under load: no request fails, HAProxy is not reloaded. */
+  /** Runs `change` under load, and asserts that no request fails and HAProxy does not reload. */
   const unnoticed = async (change: () => Promise<void>): Promise<void> => {
     const before = await reloads();
     const report = await underLoad(cluster, { host: HOST }, async (load) => {

@@ -15,10 +15,10 @@ import { Example, objectsOf } from "../../unit/examples/rendering.ts";
 import { haproxyVersions } from "../../support/tier.ts";
 
 const POD_NETWORK = "127.77.20";
-/** Not a port that others bind on every address. */
+/** A port that other tests do not bind on the wildcard address. */
 const POD_PORT = 47_080;
 
-/** A pod that answers with its name, the path, and what HAProxy told it. */
+/** Starts a backend that responds with its name and echoes the Host and X-Forwarded-Proto headers. */
 function pod(name: string, at: number): Promise<Server> {
   const server = createServer({ requireHostHeader: false }, (incoming, outgoing) => {
     incoming.resume();
@@ -61,7 +61,7 @@ function ask(address: string, host: string | undefined, path: string, method = "
   });
 }
 
-/** Name on the certificate that is served for a server name, and the protocol that was agreed on. */
+/** Returns the common name of the certificate that is served for a server name, and the negotiated ALPN protocol. */
 function handshake(address: string, servername: string): Promise<{ subject: string; protocol: string }> {
   return new Promise((resolve, reject) => {
     const socket = connectTls(
@@ -78,7 +78,7 @@ function handshake(address: string, servername: string): Promise<{ subject: stri
 
 const SERVICES = ["five", "ten", "root", "api", "wild", "none-exact", "none-prefix", "web"];
 
-/** Everything the cases below route by: each Service has one pod of its name. */
+/** The objects for the routing cases below. Each Service has one pod with the same name. */
 function cluster(): Example {
   const example = new Example("ingress/config.yaml");
   for (const [index, name] of SERVICES.entries()) {
@@ -126,7 +126,7 @@ const hostLess = (): object =>
     { path: "/", service: "none-prefix" },
   ]);
 
-/** HAProxy with an example's rendered files, until `stop`. */
+/** Starts HAProxy with an example's rendered files. The returned function stops it. */
 async function serve(example: Example, version: HaproxyVersion, address: string): Promise<() => Promise<void>> {
   const base = mkdtempSync(join(tmpdir(), "haptic-example-"));
   for (const [path, text] of (await example.render()).files) {

@@ -1,5 +1,5 @@
 // runner: beside
-/** What an author declares as a setting changes in a HAProxy that runs: no reload, on every version. */
+/** A backend setting that a template declares can change in a running HAProxy without a reload, on every version. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -23,7 +23,7 @@ const VERSIONS: readonly HaproxyVersion[] = ["3.0", "3.2", "3.4"];
 const POD = "127.77.22.9";
 const POD_PORT = 47_081;
 
-/** A pod that answers after as many milliseconds as the path says. */
+/** A backend that delays its response by the number of milliseconds in the path. */
 const slow = createServer((incoming, outgoing) => {
   const timer = setTimeout(() => outgoing.end("late"), Number(incoming.url!.slice(1)));
   outgoing.once("close", () => clearTimeout(timer));
@@ -35,7 +35,7 @@ const timed = (name: string, timeout: string): object => {
 };
 const pods = (name: string): object => slice(name, [{ address: POD, pod: `${name}-1` }], [{ port: POD_PORT }]);
 
-/** HAProxy over the files of a folder. */
+/** Starts HAProxy with the files of a folder. */
 async function start(
   version: HaproxyVersion,
   folder: string,
@@ -62,7 +62,7 @@ async function start(
   };
 }
 
-/** HAProxy with an example's files, and the operations that changes ask for. */
+/** Runs HAProxy with an example's files, and applies changes to it through the runtime API. */
 class Serving {
   readonly #base = mkdtempSync(join(tmpdir(), "haptic-settings-"));
   readonly #version: HaproxyVersion;
@@ -93,7 +93,7 @@ class Serving {
     return this;
   }
 
-  /** Puts objects, and does what the difference says; it is not to be a reload. */
+  /** Stores the objects, renders, and runs the resulting runtime operations. Asserts that no reload is needed. */
   async put(...objects: object[]): Promise<PlanDiff> {
     const next = (await this.#example.put(...objects).render()).outcome.result!.plan;
     const diff = diffPlans(next, this.#plan, {
@@ -111,7 +111,7 @@ class Serving {
     return diff;
   }
 
-  /** Status of the answer to a request for which the pod takes so many milliseconds. */
+  /** Returns the status of a request that takes the backend `ms` milliseconds. */
   ask(host: string, ms: number): Promise<number> {
     return new Promise((resolve, reject) => {
       const outgoing = request({ host: this.#address, port: 8080, path: `/${ms}`, headers: { host }, agent: false });
@@ -182,7 +182,7 @@ newest("a backend that HAProxy 3.4 gets while it runs has its setting from its f
   }
 });
 
-/** A configuration whose one backend has rules of a template's own for headers, a denial and a rewrite. */
+/** A configuration with one backend whose settings have custom rules: for headers, a denial and a path rewrite. */
 function declared(): { readonly cfg: string; readonly maps: readonly string[] } {
   const maps: string[] = [];
   const mapPath = (setting: string): string => {

@@ -1,8 +1,9 @@
 // runner: beside
 // runner: limit 3000 s
 /**
- * The agents of a whole cluster are killed again and again while everything changes: traffic notices nothing, a tree is never anything but a set
- * that the controller has made, and both pods end with the newest. HAPTIC_KILLS says how often (20; 500 with HAPTIC_FAULTS=full).
+ * Kills the agents of a cluster repeatedly while objects change. No request may fail, each pod's files must always be
+ * one complete file set that the controller rendered, and both pods must end with the newest. HAPTIC_KILLS sets the
+ * number of kills (default 20, or 500 with HAPTIC_FAULTS=full).
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { connect } from "node:net";
@@ -33,7 +34,7 @@ const test = needing(base, network.missing ?? missingHaproxy(clusterVersion));
 const KILLS = Number(process.env["HAPTIC_KILLS"] ?? (FULL ? 500 : 20));
 const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
 const HEALED_MS = 60_000;
-/** A change is through after about so long: most kills come within it. */
+/** About how long a change takes to deploy. Most kills happen within this time. */
 const SPAN_MS = 160;
 const LATER_MS = 300;
 const SHIFTED = ["shift-a", "shift-b"] as const;
@@ -79,7 +80,7 @@ const filesBelow = (root: string): Files =>
       .map((path) => [path.slice(root.length + 1), readFileSync(path, "utf8")]),
   );
 
-/** One object's change that reaches haproxy.cfg and a map together: another host, another Service. */
+/** Changes one Ingress's host and Service, which affects haproxy.cfg and a map together. */
 async function shift(turn: number): Promise<void> {
   const object = ingress("shift", `shift-${turn}.example`, [{ service: SHIFTED[turn % 2]! }], {
     ingressClassName: "haptic",
@@ -92,11 +93,11 @@ async function write(apiVersion: string, resource: string, object: KubeObject): 
   await cluster.client.apply(target, { ...object, metadata }, { fieldManager: "e2e", force: true });
 }
 
-/** What a change makes of a set, step after step; the last one is found in the trees when it is through. */
+/** Predicts the file sets that a change passes through. The final set is read from the pods after the change. */
 type Steps = (before: Files) => readonly Files[];
 const oneStep: Steps = () => [];
 
-/** Up to four moves of one endpoint, each before the former is through. */
+/** Moves one endpoint up to four times, without waiting for the previous move to be deployed. */
 async function move(): Promise<Steps> {
   const moves: { readonly from: { address: string; pod: string }; readonly to: { address: string; pod: string } }[] =
     [];
@@ -122,7 +123,7 @@ async function renewCertificate(): Promise<Steps> {
   return oneStep;
 }
 
-/** Needs a reload. */
+/** A change that needs a reload. */
 async function changeTimeout(turn: number): Promise<Steps> {
   await cluster.setSnippet("defaults-settings-900-tarpit", `timeout tarpit ${turn}s\n`);
   return oneStep;
@@ -147,7 +148,7 @@ function change(turn: number): Promise<Steps> {
   return changeTimeout(turn);
 }
 
-/** A copy of what the tree has in force, whoever writes there at the same time. */
+/** Copies a pod's active files. Retries if a concurrent write makes the copy fail. */
 function copyTree(pod: number, name: string): string {
   const copy = join(folder, name);
   for (let left = 5; ; left--) {
@@ -161,7 +162,7 @@ function copyTree(pod: number, name: string): string {
   }
 }
 
-/** Kills the agent and copies its tree before another one is there; undefined = it is down already. */
+/** Kills the agent and copies its files before the next agent starts. Returns undefined if it is already down. */
 async function kill(pod: number, name: string): Promise<string | undefined> {
   const keeper = cluster.pods[pod]!;
   const pid = keeper.pod.pid("agent");
@@ -178,7 +179,7 @@ interface AgentView {
   readonly reload_pending_at?: string;
   readonly invariant_violation?: string;
 }
-/** What an agent says after hashing its files. */
+/** The agent's state after it has verified its files' hashes. */
 const stateOf = async (pod: number): Promise<AgentView> =>
   (await requestAgent(join(baseDir(pod), ".haptic/agent.sock"), "GET", "/state?verify=1")) as AgentView;
 
@@ -194,7 +195,7 @@ interface Settled {
   readonly planId: string;
   readonly files: Files;
 }
-/** Both pods have the same set, another one than before, in their trees and in their workers, and the controller knows it. */
+/** Waits until both pods have the same new file set, both on disk and in their HAProxy workers. */
 async function settled(before: Settled, holds: (files: Files) => boolean): Promise<Settled> {
   let seen = "";
   return until(
@@ -238,7 +239,7 @@ test(`agents killed ${KILLS} times in a whole cluster at work harm nothing; both
       const before = now;
       const what = `turn ${turn}, seed ${SEED}`;
       const drawn = random();
-      // On a slow machine a change outlasts the span, so kills come later until one has found the new files.
+      // On a slow machine, a change takes longer than `SPAN_MS`, so delay the kills until one finds the new files.
       const late = tally.new === 0 && turn > 3 ? (turn - 3) * LATER_MS : 0;
       const wait = late + (drawn < 0.8 ? random() ** 1.5 * SPAN_MS : random() * 1_000);
       const victims = random() < 0.1 ? [0, 1] : [Math.floor(random() * 2)];
@@ -281,7 +282,7 @@ test(`agents killed ${KILLS} times in a whole cluster at work harm nothing; both
     await until("every container is ready", () => cluster.pods.every((pod) => pod.ready()), HEALED_MS);
   });
   const { requests, failed, repeated } = load;
-  // A note is shown by the runner.
+  // The test runner prints lines that start with "note:".
   process.stdout.write(
     `\n  ${KILLS > 20 ? "note: " : ""}${JSON.stringify({ ...tally, ...changes, reloads: (await reloads()) - reloadsBefore, requests, failed, repeated })}\n`,
   );

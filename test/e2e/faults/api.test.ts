@@ -7,7 +7,7 @@ import { apiFaultsProof } from "./api.ts";
 
 const network = await isolated(import.meta.filename);
 const { real, embedded } = apiServers;
-/** A real API server, where one can be had; HAPTIC_FAULTS_API=embedded asks for the other one. */
+/** Use a real API server if one is available, unless HAPTIC_FAULTS_API=embedded is set. */
 const api = real.missing !== undefined || process.env["HAPTIC_FAULTS_API"] === "embedded" ? embedded : real;
 apiFaultsProof(test, network, api);
 

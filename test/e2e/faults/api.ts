@@ -1,6 +1,6 @@
 /**
- * The proof of what a bad API server does to traffic, nothing, and to changes: those that it lets through are served, the others
- * when it is well again. docs/guides/troubleshooting.md says the same to people.
+ * Tests that a failing API server does not affect traffic. Changes that still reach the controller are served, and the
+ * others once the server recovers. docs/guides/troubleshooting.md describes this behavior.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Test } from "uvu";
@@ -19,10 +19,10 @@ import { HOST, OTHER, OTHER_HOST, Site } from "../harness/site.ts";
 import { AGENT_FLAGS, extent, OUTAGE_MS } from "./extent.ts";
 import { routed } from "./route.ts";
 
-/** What the API server lets through is served within this time. */
+/** A change that reaches the controller must be served within this time. */
 const OTHERS_MS = 5_000;
 const HEALED_MS = 45_000;
-/** A connection without a word for so long is given up by a watch. */
+/** A watch abandons a connection that has been silent for this long. */
 const SILENCE_MS = 90_000;
 
 interface Condition {
@@ -68,7 +68,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     await relay.close();
   });
 
-  /** A new host on endpoints that are known: nothing of it is an EndpointSlice. */
+  /** Adds a host for an existing Service, so that no EndpointSlice changes. */
   const newName = async (): Promise<string> => {
     hosts += 1;
     const host = `name-${hosts}.example`;
@@ -100,7 +100,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
       HEALED_MS,
     );
   };
-  /** At the debug endpoint and in the log. */
+  /** Waits until the fault is reported at the debug endpoint and in the log. */
   const named = async (object: RegExp, reason: string, limitMs = 20_000): Promise<void> => {
     let seen: unknown;
     await until(
@@ -118,7 +118,9 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
       cluster.lines.some((line) => line.includes('"msg":"Fault"') && line.includes(`"${reason}"`) && object.test(line)),
     );
   };
-  /** What changed meanwhile is served, nothing is named any more, nothing was reloaded, no status was cleared. */
+  /**
+   * Waits until the backend pod `by` and a new host are served and no fault remains. The configuration must be valid.
+   */
   const healed = async (by: string): Promise<void> => {
     await served(cluster, OTHER_HOST, { by, limitMs: HEALED_MS });
     await served(cluster, await newName(), { limitMs: HEALED_MS });
@@ -199,7 +201,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
         await underLoad(cluster, { host: HOST }, async () => {
           await cluster.api.failWrites(true);
           try {
-            // A webhook acts after up to a second: what is written before is not held up.
+            // A new webhook registration takes up to a second to become effective.
             await sleep(1_500);
             await cluster.setSnippet("global-top-900-edit", "{% if %}");
             await named(/HAProxyTemplateConfig/, "ConfigInvalid");
@@ -267,7 +269,7 @@ export function apiFaultsProof(base: Test, network: Network, api: ApiChoice): vo
     },
   );
 
-  /** An endpoint more that nobody hears of: the old one stays, as it is what is served. */
+  /** Adds an endpoint that the controller cannot see yet. The old one stays, because HAProxy still routes to it. */
   async function moveOtherUnseen(): Promise<string> {
     const [more] = await cluster.newEndpoints(OTHER, 1);
     await cluster.setEndpoints(OTHER, [...cluster.endpointsOf(OTHER), more!]);

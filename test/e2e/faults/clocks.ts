@@ -1,16 +1,16 @@
-/** Clocks that can be stepped for one process: a small library, preloaded, adds what a file says to the wall clock. */
+/** Shifts the wall clock of single processes, with a preloaded library that reads the offset from a file. */
 import { spawnSync } from "node:child_process";
 import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
 export interface Clocks {
-  /** For the processes whose clocks shall be steppable. */
+  /** The environment for processes whose clocks a test wants to shift. */
   readonly environment: Readonly<Record<string, string>>;
-  /** From now on the process's wall clock is off by so many seconds. */
+  /** Sets the offset of the process's wall clock. */
   step(pid: number, seconds: number): void;
 }
 
-/** undefined where there is no C compiler. */
+/** Compiles the library. Returns undefined if there is no C compiler. */
 export function makeClocks(folder: string): Clocks | undefined {
   const library = join(folder, "clock.so");
   mkdirSync(folder, { recursive: true });
@@ -19,7 +19,7 @@ export function makeClocks(folder: string): Clocks | undefined {
   return {
     environment: { LD_PRELOAD: library, HAPTIC_CLOCKS: folder },
     step(pid, seconds) {
-      // A worker reads its master's file: it was forked, not started.
+      // A HAProxy worker is forked without exec, so it uses its master's offset file.
       const parent = /^PPid:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))![1];
       const bytes = Buffer.alloc(8);
       bytes.writeBigInt64LE(BigInt(seconds));

@@ -1,9 +1,11 @@
-/** How much of the faults a run does: a part in CI, all of them, and for as long as it takes, with HAPTIC_FAULTS=full (`npm run test:faults`). */
+/**
+ * Selects which fault tests run. CI runs a subset. HAPTIC_FAULTS=full (`npm run test:faults`) runs all, at full length.
+ */
 import { clusterVersion } from "../../support/tier.ts";
 
 export const FULL = process.env["HAPTIC_FAULTS"] === "full";
 
-/** The API server is away for so long. */
+/** The duration of an API server outage. */
 export const OUTAGE_MS = FULL ? 120_000 : 5_000;
 
 /** Before HAProxy 3.4 each new host is a reload, which the default interval would delay beyond the tests' limits. */
@@ -11,7 +13,7 @@ export const AGENT_FLAGS: readonly string[] = clusterVersion === "3.4" ? [] : ["
 
 type Add = (name: string, body: () => Promise<void>) => void;
 
-/** `test` in a full run, and in CI too where `inCi` says so; else nothing: what a run was not asked for is not skipped. */
+/** Registers a test in a full run, or always if `inCi` is true. Other tests are left out, not reported as skipped. */
 export function extent(test: Add): (inCi: boolean) => Add {
   return (inCi) => (FULL || inCi ? test : () => undefined);
 }

@@ -1,6 +1,6 @@
 // runner: beside
 // runner: limit 600 s
-/** What happens to a pod: its HAProxy dies, its disk fills up or fails, its tree is harmed, clocks are stepped. */
+/** Tests faults in a pod: HAProxy crashes, the disk is full or read-only, files are damaged, or clocks jump. */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -72,7 +72,7 @@ test.after(async () => {
 const tree = (): string => cluster.pods[0]!.pod.baseDir;
 const heard = (source: string, text: RegExp, from = 0): boolean =>
   cluster.lines.slice(from).some((line) => line.includes(` ${source} `) && text.test(line));
-/** The controller names the pod: at the debug endpoint and in the log. */
+/** Waits until the controller reports the first pod's fault at the debug endpoint and in the log. */
 const podNamed = async (text: RegExp): Promise<void> => {
   let seen: unknown;
   await until("the debug endpoint names the pod", async () => {
@@ -84,7 +84,7 @@ const podNamed = async (text: RegExp): Promise<void> => {
   });
   await until("the log names the pod", () => heard("controller", /"object":"Pod default\/haproxy-1".*"msg":"Fault"/));
 };
-/** Both pods serve everything, nothing is named any more, both hold the same proven set. */
+/** Waits until both pods serve every host and have the same validated file set, and no fault remains. */
 const healed = async (by: string, ...more: readonly string[]): Promise<void> => {
   for (const host of [HOST, ...more]) await served(cluster, host, { tls: true, limitMs: HEALED_MS });
   await served(cluster, OTHER_HOST, { by, limitMs: HEALED_MS });
@@ -136,7 +136,7 @@ part(true)(
   },
 );
 
-/** Writes until there is no byte left. */
+/** Writes to the file until the disk is full. */
 function fill(path: string): void {
   spawnSync("sh", [
     "-c",
@@ -154,7 +154,7 @@ part(false)(
     const [wounded] = cluster.pods;
     site.unharmed(
       await underLoad(cluster, { host: HOST }, async () => {
-        // The agent's open journal would hold the file system writable: it ends, and finds it so when it starts again.
+        // The agent's open journal would prevent a read-only remount. Kill it, so that it restarts on a read-only disk.
         process.kill(wounded!.pod.pid("agent")!, "SIGKILL");
         await until("it is read-only", () => {
           run("mount", "-o", "remount,ro", tree());
@@ -204,7 +204,7 @@ for (const [what, harm] of [
   });
 }
 
-/** What the agent says of itself after hashing its files. */
+/** The agent's state after it has verified its files' hashes. */
 async function stateOf(): Promise<{ applied_plan_id: string; invariant_violation?: string }> {
   const { request } = await import("node:http");
   return new Promise((done, failed) => {
@@ -245,7 +245,7 @@ part(false)(
   },
 );
 
-/** Seconds by which the controller's last log line is off. */
+/** The offset of the controller's clock in seconds, according to its last log line. */
 function controllerClock(): number {
   const line = cluster.lines.findLast((one) => /^\d+ controller \{/.test(one)) ?? "";
   return (Number(/"time":(\d+)/.exec(line)?.[1]) - Number(line.split(" ", 1)[0])) / 1_000;

@@ -1,4 +1,6 @@
-/** The controller's way to the API server leads through a relay, so that what a network does can be done to it alone. */
+/**
+ * Routes the controller's API connection through a TCP relay, so that network faults can affect only the controller.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
@@ -8,7 +10,7 @@ interface Kubeconfig {
   readonly clusters: { cluster: { server: string } }[];
 }
 
-/** A copy of the kubeconfig whose server is a relay to the same one. */
+/** Starts a relay to the kubeconfig's server, and writes a copy of the kubeconfig that points to the relay. */
 export async function routed(kubeconfig: string, folder: string): Promise<{ relay: TcpRelay; kubeconfig: string }> {
   const config = parse(readFileSync(kubeconfig, "utf8")) as Kubeconfig;
   const { cluster } = config.clusters[0]!;

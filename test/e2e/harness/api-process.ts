@@ -1,18 +1,18 @@
-/** The embedded API's own process, so that what loads the test's event loop does not slow it down: argv = HOST PORT. */
+/** Runs the embedded API server in its own process, so that a busy test does not slow it down. Arguments: HOST PORT. */
 import { startEmbeddedApi } from "../../../src/devcluster/api/index.ts";
 
 export type ApiOrder =
-  /** Refuses and cuts every connection for so long. */
+  /** Closes all connections and refuses new ones for `ms` milliseconds. */
   | { readonly do: "outage"; readonly ms: number }
-  /** Ends every watch, and answers 410 to those who want to go on where they were. */
+  /** Ends every watch, and responds with 410 to clients that resume from their last resourceVersion. */
   | { readonly do: "expire" }
   /** Cuts every watch in mid-stream. */
   | { readonly do: "drop" }
-  /** Holds every watch's events back while on. */
+  /** While on, delays the events of every watch. */
   | { readonly do: "stall"; readonly on: boolean }
-  /** Answers 403 to whoever reads the resource (plural), while on. */
+  /** While on, responds with 403 to reads of the resource (its plural name). */
   | { readonly do: "forbid"; readonly resource: string; readonly on: boolean }
-  /** Fails every status write and every Event after so long, while above 0. */
+  /** Makes every status and Event write fail after `afterMs` milliseconds. 0 turns this off. */
   | { readonly do: "failWrites"; readonly afterMs: number }
   | { readonly do: "count" };
 

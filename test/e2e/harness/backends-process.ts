@@ -1,7 +1,7 @@
 /**
- * The backends' own process, so that they answer while others work. It is told to start and to remove addresses; a
- * removed one answers for 100 ms more, then cuts its sockets. 500 ms after the removal a witness takes the address for a
- * minute and counts whoever still comes.
+ * Runs the test backends in their own process, so that they respond while the test is busy. The test starts and removes
+ * them by address. A removed backend responds for another 100 ms and then closes its sockets. From 500 ms after the
+ * removal, a listener takes over the address for a minute and records late connections.
  */
 import { createServer } from "node:net";
 import { type EchoBackend, startSample } from "../../../src/devcluster/workloads/echo-backend.ts";
@@ -12,9 +12,9 @@ export type BackendOrder =
   | { readonly id: number; readonly do: "report" };
 
 export interface BackendReport {
-  /** Requests that living and removed backends have answered, by address. */
+  /** The number of requests that each backend has served, by address, including removed backends. */
   readonly answered: Readonly<Record<string, number>>;
-  /** Connections to an address later than 500 ms after its removal: `address +MS`. */
+  /** Connections that arrived more than 500 ms after their backend's removal, as `ADDRESS +N ms`. */
   readonly late: readonly string[];
 }
 
@@ -25,10 +25,10 @@ export interface BackendReply {
 }
 
 export const BACKEND_PORT = 9080;
-/** A removed one serves on for so long. */
+/** How long a removed backend keeps serving. */
 const GRACE_MS = 100;
 const LATE_MS = 500;
-/** So long the witness stays: a process has only so many sockets. */
+/** How long late connections are recorded. The time is limited so that the process does not run out of sockets. */
 const WITNESS_MS = 60_000;
 
 const living = new Map<string, EchoBackend>();
@@ -59,7 +59,7 @@ async function obey(order: BackendOrder): Promise<BackendReport | undefined> {
     living.set(address, backend);
     answered.set(address, backend.answered);
   } else {
-    // It is told at once; what follows is the backend's own affair.
+    // Reply at once. The backend shuts down in the background.
     void remove(order.address).catch((error: unknown) => late.push(`${order.address}: ${String(error)}`));
   }
   return undefined;

@@ -1,10 +1,10 @@
-/** The test's side of the backends' process. */
+/** Starts and controls the process that runs the test backends (backends-process.ts). */
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { favour } from "./isolation.ts";
 import type { BackendOrder, BackendReply, BackendReport } from "./backends-process.ts";
 
-/** An order without its number. */
+/** A command for the process, without its request ID. */
 type Order = BackendOrder extends infer One ? (One extends { id: number } ? Omit<One, "id"> : never) : never;
 
 export class Backends {
@@ -22,12 +22,12 @@ export class Backends {
     this.#child.on("message", (reply: BackendReply) => this.#waiting.get(reply.id)?.(reply));
   }
 
-  /** Starts a backend; it answers when this resolves. */
+  /** Starts a backend and resolves when it accepts requests. */
   async start(address: string, name: string): Promise<void> {
     await this.#ask({ do: "start", address, name });
   }
 
-  /** Tells backends that their pods are gone, now. */
+  /** Begins to shut down the backends at these addresses, as if their pods were deleted. */
   async remove(addresses: readonly string[]): Promise<void> {
     await Promise.all(addresses.map((address) => this.#ask({ do: "remove", address })));
   }

@@ -1,6 +1,7 @@
 /**
- * The bulk of the load: h2load and wrk, which cost little, at a rate that leaves room for what is measured. Their counts
- * come as a LaneReport, like those of our own client, which asks the same questions beside them and judges each answer.
+ * Generates most of the test load ("bulk") with h2load and wrk, which use little CPU, at a rate that leaves CPU time
+ * for the system under test. Their counts are reported like those of the tests' own HTTP client, which sends the same
+ * kinds of request concurrently and checks each response.
  */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -13,14 +14,16 @@ export interface BulkPlan {
   readonly host: string;
   readonly address: string;
   readonly port: number;
-  /** "h1" and "h1-one-shot" go without TLS; "h2" with. */
+  /** "h1" and "h1-one-shot" (a connection per request) use plain HTTP. "h2" uses TLS. */
   readonly protocol: "h1" | "h1-one-shot" | "h2";
   readonly method: "GET" | "POST";
   readonly clients: number;
-  /** Requests a second, of all clients together. */
+  /** Requests per second, over all clients. */
   readonly rate: number;
   readonly seconds: number;
-  /** Asked by our own client, which repeats what was refused and connects again, as a browser does; h2load does neither. */
+  /**
+   * Uses the tests' own client, which retries refused requests and reconnects as a browser does. h2load does neither.
+   */
   readonly repeats?: boolean;
 }
 
@@ -28,7 +31,7 @@ export interface BulkReport {
   readonly name: string;
   readonly requests: number;
   readonly failed: number;
-  /** Refusals that were repeated and answered. */
+  /** Refused requests that succeeded when retried. */
   readonly repeated: number;
   readonly failures: readonly string[];
 }
@@ -70,7 +73,7 @@ async function h2load(plan: BulkPlan, folder: string): Promise<BulkReport> {
   ]);
   const done = numberIn(output, /requests: \d+ total, \d+ started, (\d+) done/);
   const ok = numberIn(output, /status codes: (\d+) 2xx/);
-  // What never got its connection or its answer has failed, too.
+  // A request that got no connection or no response counts as failed too.
   const failed = Number.isNaN(ok) ? wanted : wanted - ok;
   const lines = output.split("\n").filter((line) => /requests:|status codes:|error|fail/i.test(line));
   return {
@@ -111,7 +114,7 @@ async function wrk(plan: BulkPlan, folder: string): Promise<BulkReport> {
   return { name: plan.name, requests, failed, repeated: 0, failures: failed > 0 ? [what] : [] };
 }
 
-/** The same load from our own client. */
+/** Describes the same load for the tests' own HTTP client. */
 function lanePlan(plan: BulkPlan): LanePlan {
   const { name, host, address, port, protocol, method, clients, rate, seconds } = plan;
   const workers = protocol === "h2" ? clients * STREAMS : clients;
@@ -130,7 +133,10 @@ function lanePlan(plan: BulkPlan): LanePlan {
   };
 }
 
-/** Starts all at once; where the tools are not there, our own client does the same. Debian has them as wrk and nghttp2-client. */
+/**
+ * Runs all plans concurrently. Falls back to the tests' own client if wrk or h2load is missing (Debian packages wrk and
+ * nghttp2-client).
+ */
 export async function runBulk(plans: readonly BulkPlan[]): Promise<readonly BulkReport[]> {
   const folder = mkdtempSync(join(tmpdir(), "haptic-bulk-"));
   const run = (plan: BulkPlan): Promise<BulkReport> => {

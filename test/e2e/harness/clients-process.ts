@@ -1,4 +1,8 @@
-/** The clients' own process. Its first message says what they ask; at the second they end, as soon as the bulk has. */
+/**
+ * Runs the load clients in their own process. A "lane" is a stream of requests of one kind from the tests' own HTTP
+ * client, and "bulk" is fixed-rate load from h2load or wrk. The first message to the process is the plan. The second
+ * stops the lanes, once the bulk load has finished.
+ */
 import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type LanePlan, startLane } from "../../../src/devcluster/smoke/load/index.ts";
@@ -9,11 +13,11 @@ export interface ClientsPlan {
   readonly bulks: readonly BulkPlan[];
 }
 
-/** What the process tells, as `[name, value]`. */
+/** The messages that the process sends, each as `[name, value]`. */
 export interface ClientsNews {
-  /** When the lanes began, as `Date.now()`; told when each has a request behind it. */
+  /** When the lanes started, as `Date.now()`. Sent once each lane has completed a request. */
   readonly began: number;
-  /** The lanes' answers so far; again and again from their start on. */
+  /** The number of responses that the lanes have received. Sent periodically. */
   readonly answers: number;
   readonly bulkDone: readonly BulkReport[];
   readonly lanesDone: readonly BulkReport[];

@@ -1,4 +1,7 @@
-/** The test's side of the clients' process. */
+/**
+ * Starts and controls the process that runs the load clients. A "lane" is a stream of requests of one kind from the
+ * tests' own HTTP client, and "bulk" is fixed-rate load from h2load or wrk.
+ */
 import { fork } from "node:child_process";
 import { join } from "node:path";
 import type { BulkReport } from "./bulk.ts";
@@ -6,17 +9,17 @@ import type { ClientsNews, ClientsPlan } from "./clients-process.ts";
 import { disfavour, favour } from "./isolation.ts";
 
 export interface Clients {
-  /** From when the times of failures count, as `Date.now()`. */
+  /** When the load started, as `Date.now()`. The times of failures are relative to it. */
   readonly began: number;
-  /** The bulk has ended (at once without one). */
+  /** Resolves when the bulk load has finished, or at once if there is none. */
   readonly bulkDone: Promise<unknown>;
-  /** What the lanes have got so far. */
+  /** The number of responses that the lanes have received so far. */
   answers(): number;
-  /** Waits for the bulk, then ends the lanes. */
+  /** Waits for the bulk load to finish, then stops the lanes. */
   end(): Promise<readonly BulkReport[]>;
 }
 
-/** Resolves when the clients are at work; with `giveWay` they get only the time that the cluster leaves. */
+/** Resolves when the clients are sending. With `giveWay`, they run at a lower CPU priority than the cluster. */
 export async function startClients(plan: ClientsPlan, giveWay: boolean): Promise<Clients> {
   const child = fork(join(import.meta.dirname, "clients-process.ts"), {
     execArgv: [],
@@ -34,7 +37,7 @@ export async function startClients(plan: ClientsPlan, giveWay: boolean): Promise
   child.on("answers", (count: number) => (answers = count));
   const bulkDone = heard("bulkDone");
   const reports = Promise.all([heard("lanesDone"), bulkDone]);
-  // An early end is thrown where it is awaited.
+  // Avoid an unhandled rejection. If the process exits early, `end` throws the error.
   reports.catch(() => undefined);
   child.send(plan);
   return {

@@ -1,6 +1,6 @@
 /**
- * A whole cluster for a traffic proof: an API server, HAProxy pods (agent and HAProxy by the start wrapper), backends in
- * a process of their own, and the controller as `haptic run`, configured with the bundled libraries and their webhook.
+ * A complete cluster for traffic tests: an API server, HAProxy pods (an agent and HAProxy each), backends in their own
+ * process, and the controller as `haptic run` with the bundled libraries and their webhook.
  */
 import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync } from "node:fs";
@@ -49,7 +49,7 @@ export interface ClusterOptions {
   readonly api: ApiChoice;
   readonly version: HaproxyVersion;
   readonly pods: number;
-  /** First two numbers of all addresses. */
+  /** The first two octets of all addresses. */
   readonly prefix: string;
   /** Loads examples/ingress instead of the bundled libraries. It has no Gateway, annotations or webhook. */
   readonly example?: boolean;
@@ -61,15 +61,15 @@ export interface ClusterOptions {
   readonly standby?: boolean;
   /** Merged into `spec.dataplane`. */
   readonly dataplane?: object;
-  /** Changes the configuration before the libraries are put underneath it. */
+  /** Changes the configuration before it is combined with the libraries. */
   readonly configure?: (config: TestConfig, folder: string) => void;
   /** Further flags of the agents. */
   readonly agentFlags?: readonly string[];
-  /** The kubeconfig of the controller; default the API server's own. */
+  /** Returns the path of the controller's kubeconfig. By default, it uses the API server's admin kubeconfig. */
   readonly controllerKubeconfig?: (api: ApiServer, folder: string) => Promise<string>;
-  /** Makes the folder that will be a pod's tree, as on a disk of its own; default a plain folder. */
+  /** Creates a pod's base directory, for example as a separate mount. By default, it is a plain directory. */
   readonly makeTree?: (baseDir: string) => void;
-  /** Further environment of controller and pods. */
+  /** Additional environment variables for the controller and the pods. */
   readonly environment?: Readonly<Record<string, string>>;
 }
 
@@ -88,7 +88,7 @@ export interface FaultView {
   readonly message: string;
 }
 
-/** Waits until a condition holds; an error of the condition counts as "not yet". */
+/** Waits until a condition holds. If the condition throws, that counts as "not yet". */
 export async function until<T>(
   what: string,
   condition: () => T | Promise<T>,
@@ -117,7 +117,7 @@ export class Cluster {
   readonly supervisor: ProcessSupervisor;
   readonly backends = new Backends();
   readonly pods: PodKeeper[] = [];
-  /** What each part printed, in order: `MILLISECONDS SOURCE LINE`. */
+  /** The output of all processes in order, as `MILLISECONDS SOURCE LINE`. */
   readonly lines: string[] = [];
   #api: ApiServer | undefined;
   #client: KubeClient | undefined;
@@ -157,7 +157,7 @@ export class Cluster {
     return this.options.version === "3.4";
   }
 
-  /** The routes that `served` and `underLoad` request for a host. */
+  /** The routes of a host that the helpers `served` and `underLoad` send requests to. */
   routesOf(host: string): readonly Route[] {
     return this.#routes.get(host) ?? [{ kind: "plain", host, ports: INGRESS_PORTS }];
   }
@@ -171,7 +171,7 @@ export class Cluster {
     await this.client.mergePatch(CONFIG.target, CONFIG.name, patch, { fieldManager: "e2e" });
   }
 
-  /** Runs kubectl; rejects with what it printed. */
+  /** Runs kubectl. If it fails, the error contains its output. */
   async kubectl(args: readonly string[], input?: string): Promise<string> {
     const found = join(kubernetesFolder(), "kubectl");
     const promise = run(existsSync(found) ? found : "kubectl", ["--kubeconfig", this.api.kubeconfig, ...args], {
@@ -228,7 +228,7 @@ export class Cluster {
   }
 
   async #createConfiguration(): Promise<TestConfig> {
-    // Where no controller makes it, nobody else would: a real API server admits no pod without it.
+    // A real API server admits no pod without this ServiceAccount, and no controller manager runs here to create it.
     await this.client
       .create(
         { apiVersion: "v1", resource: "serviceaccounts", namespace: NAMESPACE },
@@ -299,7 +299,7 @@ export class Cluster {
     }
   }
 
-  /** `haptic run`, in a process of its own. */
+  /** Starts the controller as `haptic run` in its own process. */
   startController(): void {
     const { example = false, webhook = !example } = this.options;
     const webhookFlags = ["--webhook-address=127.0.0.1", `--webhook-port=${WEBHOOK_PORT}`];
@@ -361,7 +361,10 @@ export class Cluster {
     return this.variable("faults");
   }
 
-  /** A configuration serves, each pod has what was rendered last, proven and told; a reload of it may be due. */
+  /**
+   * Waits until all pods have applied the same plan (render result), marked it as last known good and stored a copy of
+   * it. A reload may still be pending.
+   */
   async settled(limitMs = 40_000): Promise<void> {
     let seen: unknown;
     type PodView = { applied: string; lastGood: string; blobStored: boolean };
@@ -392,7 +395,7 @@ export class Cluster {
     return text;
   }
 
-  /** Process id of the worker that serves now. */
+  /** The PID of the current HAProxy worker. */
   async workerPid(pod: number): Promise<number> {
     const info = await this.#haproxySays(pod, "haproxy-worker.sock", "show info");
     return Number(/^Pid: (\d+)$/m.exec(info)?.[1]);
@@ -412,7 +415,10 @@ export class Cluster {
     return this.#endpoints.get(service) ?? [];
   }
 
-  /** New backends that answer; nobody knows of them yet. `names` = pods of these names, at other addresses than before. */
+  /**
+   * Starts backends at new addresses, without adding them to an EndpointSlice. `names` sets their pod names, so that a
+   * test can move existing pods to new addresses.
+   */
   async newEndpoints(
     service: string,
     count: number,
@@ -431,7 +437,7 @@ export class Cluster {
     return slice(service, endpoints, [{ name: "http", port: BACKEND_PORT, protocol: "TCP" }]);
   }
 
-  /** Makes these the endpoints of a Service; those that were it before are gone with the API's answer. */
+  /** Replaces a Service's endpoints. Removed backends begin to shut down as soon as the API server has responded. */
   async setEndpoints(
     service: string,
     endpoints: readonly { readonly address: string; readonly pod: string }[],
@@ -444,12 +450,12 @@ export class Cluster {
     await this.backends.remove(gone.map(({ address }) => address));
   }
 
-  /** Told that an object with these endpoints was created otherwise. */
+  /** Records the endpoints of an EndpointSlice that the caller creates itself. */
   noteEndpoints(service: string, endpoints: readonly { readonly address: string; readonly pod: string }[]): void {
     this.#endpoints.set(service, endpoints);
   }
 
-  /** The last lines of all parts, for a failure's message. */
+  /** The last output lines of all processes, for a failure message. */
   tail(count = 40): string {
     return this.lines.slice(-count).join("\n");
   }

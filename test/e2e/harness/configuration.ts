@@ -27,7 +27,7 @@ export interface TestConfig {
 export const exampleConfig = (): TestConfig =>
   parse(readFileSync(join(ROOT, "examples/ingress/config.yaml"), "utf8")) as TestConfig;
 
-/** What a user adds to the bundled libraries: nothing yet. */
+/** A user configuration that adds nothing to the bundled libraries. */
 export const emptyConfig = (): TestConfig => ({
   ...EMPTY_CONFIG,
   metadata: { name: CONFIG.name, namespace: NAMESPACE },
@@ -62,8 +62,8 @@ export async function gatewayObjects(authority: Authority): Promise<object[]> {
 }
 
 /**
- * Sends the kinds that the configuration validates to one controller. Writes pass while it is stopped, unless `settings`, which
- * override the webhook's fields, has another `failurePolicy`.
+ * Builds the webhook registration that sends the validated kinds to one controller. Writes are admitted while the
+ * controller is down, unless `settings`, which overrides the webhook's fields, sets another `failurePolicy`.
  */
 export function webhookRegistration(config: TestConfig, url: string, authority: Authority, settings = {}): object {
   const rules = Object.values(config.spec.watchedResources ?? {})

@@ -1,4 +1,4 @@
-/** Hosts of a traffic proof: what a user creates with kubectl so that a host is served, and looking whether it is. */
+/** Builds the objects that a user would create to serve a host, and checks whether the host is served. */
 import { request } from "node:http";
 import { request as requestTls } from "node:https";
 import { BACKEND_PORT } from "./backends-process.ts";
@@ -7,24 +7,29 @@ import { INGRESS_PORTS, type Ports, type RouteKind, routeObject, routeOf } from 
 import { service, tlsSecret } from "../../unit/examples/objects.ts";
 
 export interface HostOptions {
-  /** Also served over HTTPS, by a certificate of its own in a Secret. */
+  /** Also serves the host over HTTPS, with its own certificate in a Secret. */
   readonly tls?: boolean;
-  /** The routes to the Service; default a plain Ingress. `served` and `underLoad` request all of them. */
+  /**
+   * The kinds of route to the Service; default a plain Ingress. `served` and `underLoad` send requests to all of them.
+   */
   readonly kinds?: readonly RouteKind[];
-  /** Backends to begin with; default 1. */
+  /** The number of backends to start; default 1. */
   readonly endpoints?: number;
-  /** These are its backends, and answer already, on the port of all. */
+  /** Uses these backends instead of starting new ones. They must already listen on `BACKEND_PORT`. */
   readonly at?: readonly { readonly address: string; readonly pod: string }[];
 }
 
-/** Objects without the uid that their builders give for tests of templates. */
+/** Removes the uid that the object builders add for template tests. */
 function asUserWrites(object: object): object {
   const { metadata, ...rest } = object as { metadata: { uid?: string } };
   const { uid: _, ...named } = metadata;
   return { ...rest, metadata: named };
 }
 
-/** The objects that make `host` be served by new backends of the Service `name`; not yet created. */
+/**
+ * Starts backends and returns the objects that route `host` to them through the Service `name`. The caller applies
+ * them.
+ */
 export async function hostObjects(
   cluster: Cluster,
   name: string,
@@ -52,13 +57,13 @@ export async function hostObjects(
 
 export interface HostAnswer {
   readonly status: number;
-  /** Name of the backend's pod; "" of an answer that is HAProxy's own. */
+  /** The name of the backend's pod, or "" if HAProxy itself responded. */
   readonly pod: string;
   /** The header that an annotated Ingress or an HTTPRoute sets; "plain" without it. */
   readonly kind: string;
 }
 
-/** One request through a pod; over TLS the certificate must be good for the host. */
+/** Sends one request through a HAProxy pod. Over TLS, the certificate must be valid for the host. */
 export function ask(
   cluster: Cluster,
   pod: number,
@@ -87,7 +92,10 @@ export function ask(
   });
 }
 
-/** Waits until every pod (or each of `pods`) answers every route of the host with 200; milliseconds that it took. */
+/**
+ * Waits until every pod, or each of `pods`, responds with 200 on every route of the host. `by` names the backend pod
+ * that must respond. Returns the elapsed milliseconds.
+ */
 export async function served(
   cluster: Cluster,
   host: string,

@@ -1,9 +1,9 @@
 /**
- * Runs a test file in a network and process namespace of its own: every address of 10.123.0.0/16 and 127.0.0.0/8 is
- * there for it alone, and whatever it starts ends with it, however it ends.
+ * Runs a test file in its own network and PID namespaces. It has 10.123.0.0/16 and 127.0.0.0/8 to itself, and every
+ * process that it starts ends with it, even after a crash.
  *
- * A real API server refuses loopback addresses in EndpointSlices, so pods need others; and a namespace without a name
- * needs no clearing away.
+ * A real API server rejects loopback addresses in EndpointSlices, so pods need other addresses. The namespaces are
+ * unnamed and therefore need no cleanup.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -15,20 +15,23 @@ const NAMESPACES = ["--net", "--pid", "--fork", "--kill-child", "--mount-proc"] 
 const INSIDE = "HAPTIC_TEST_ISOLATED";
 const runner = resolve(import.meta.dirname, "../../support/runner/child-process.ts");
 
-/** The shell stays as the namespace's first process: it reaps what daemons leave behind. */
+/** The shell remains PID 1 of the namespace, so that it reaps orphaned processes. */
 const PREPARE = `ip link set lo up && ip addr add 10.123.0.1/16 dev lo && ip -6 addr add fd00:123::1/64 dev lo
 "$@"
 code=$?
 exit $code`;
 
-/** Network that a test's parts live in: the first two numbers of its addresses. */
+/** The network of a test's processes. `prefix` is the first two octets of their addresses. */
 export interface Network {
   readonly prefix: string;
   /** Why the file's tests cannot run, or undefined. */
   readonly missing: string | undefined;
 }
 
-/** Linux shares time between sessions first (autogroups) and only then by niceness within each; children of the same session follow. */
+/**
+ * Also sets the niceness of the process's autogroup, which its children in the same session share. Linux divides CPU
+ * time between sessions first, and applies a process's niceness only within its session.
+ */
 function setNiceness(pid: number, niceness: number): void {
   try {
     setPriority(pid, niceness);
@@ -38,17 +41,20 @@ function setNiceness(pid: number, niceness: number): void {
   }
 }
 
-/** What is measured here are times of a tenth of a second: neighbours on the machine shall not decide them. */
+/** Raises a process's CPU priority, so that other work on the machine does not distort timings of about 100 ms. */
 export function favour(pid: number): void {
   setNiceness(pid, -10);
 }
 
-/** Users are elsewhere: their work does not take the time of what serves them. The process needs a session of its own (`detached`). */
+/**
+ * Lowers a client's CPU priority, because real clients do not compete with the servers for CPU. The process needs its
+ * own session (`detached`).
+ */
 export function disfavour(pid: number): void {
   setNiceness(pid, 10);
 }
 
-/** Why a namespace with addresses of its own cannot be had here though we are root (a container, a chroot), or undefined. */
+/** Returns why the namespaces cannot be created even as root (in a container or chroot), or undefined if they can. */
 function missingNamespace(): string | undefined {
   const { status, stderr, error } = spawnSync("unshare", [...NAMESPACES, "ip", "link", "set", "lo", "up"], {
     encoding: "utf8",
@@ -59,8 +65,10 @@ function missingNamespace(): string | undefined {
 }
 
 /**
- * Returns inside the namespace; outside it starts the file again there, hands its results on and ends the process.
- * Where that cannot be made it returns with the reason. Call it first in a test file: `const network = await isolated(import.meta.filename);`
+ * Call this first in a test file: `const network = await isolated(import.meta.filename);`
+ *
+ * Inside the namespaces, it returns. Outside, it runs the file again inside them, forwards the results and exits. If
+ * the namespaces cannot be created, it returns the reason in `missing`.
  */
 export async function isolated(file: string): Promise<Network> {
   if (process.env[INSIDE] === "1") {
@@ -86,7 +94,7 @@ export async function isolated(file: string): Promise<Network> {
     });
     child.on("close", (ended) => done(ended ?? 1));
   });
-  // What was handed on must have left this process before it ends.
+  // Give the forwarded messages time to be sent before exiting.
   await new Promise((wake) => setTimeout(wake, 50));
   process.exit(code);
 }

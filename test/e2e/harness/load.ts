@@ -1,4 +1,7 @@
-/** The load of a traffic proof on all pods: every kind of request, from our own client and, in bulk, from h2load and wrk. */
+/**
+ * Puts all HAProxy pods under load with every kind of request. The tests' own client checks each response, and h2load
+ * and wrk add volume ("bulk").
+ */
 import type { LanePlan } from "../../../src/devcluster/smoke/load/index.ts";
 import type { PodSpec } from "../../../src/devcluster/workloads/haproxy-pods.ts";
 import type { BulkPlan, BulkReport } from "./bulk.ts";
@@ -12,27 +15,29 @@ const BODY = Buffer.alloc(300, "b");
 export interface LoadPlan {
   /** The load is spread over all routes of this host. */
   readonly host: string;
-  /** Through which pods; default all. */
+  /** The indexes of the HAProxy pods to send through; default all. */
   readonly pods?: readonly number[];
-  /** Workers wait so long between their requests; default 10 ms. */
+  /** The pause between a client worker's requests; default 10 ms. */
   readonly pauseMs?: number;
-  /** The bulk's requests a second and seconds; absent = our own client alone. */
+  /** The requests per second and duration of the bulk load. Without it, only the tests' own client sends requests. */
   readonly bulk?: {
     readonly rate: number;
     readonly seconds: number;
-    /** While HAProxy reloads: h2load neither repeats a refused stream nor goes on after `Connection: close`. */
+    /**
+     * Set this if HAProxy reloads: h2load neither retries a refused stream nor reconnects after `Connection: close`.
+     */
     readonly repeats?: boolean;
   };
   /**
-   * The clients get only the time that the cluster leaves. For proofs that remove a pod under load, whose 100 ms would else be spent on
-   * clients; their files run alone.
+   * Runs the clients at a low CPU priority. For tests that remove a backend pod under load: HAPTIC has only 100 ms to
+   * react, and the clients must not use up that time. Such test files run alone.
    */
   readonly giveWay?: boolean;
-  /** Load of another kind on a pod. */
+  /** Starts additional load on each pod, such as HTTP/3. */
   readonly more?: (pod: string, address: string) => MoreLoad;
 }
 
-/** Load that runs from its making on. */
+/** Load that runs from its creation until `stop`. */
 export interface MoreLoad {
   stop(): Promise<BulkReport>;
 }
@@ -40,7 +45,7 @@ export interface MoreLoad {
 export interface LoadReport {
   readonly requests: number;
   readonly failed: number;
-  /** Refusals that were repeated and answered. */
+  /** Refused requests that succeeded when retried. */
   readonly repeated: number;
   readonly failures: readonly string[];
   readonly parts: readonly string[];
@@ -59,7 +64,7 @@ const KINDS: readonly Kind[] = [
   { protocol: "h2", connection: "keep-alive", method: "POST", workers: 2, tls: true },
 ];
 
-/** Shares of the bulk's rate, and connections. */
+/** Each kind of bulk request, with its number of connections and its share of the rate. */
 const BULK: readonly (Pick<BulkPlan, "protocol" | "method" | "clients"> & { readonly share: number })[] = [
   { protocol: "h1", method: "GET", clients: 8, share: 0.35 },
   { protocol: "h1", method: "POST", clients: 8, share: 0.2 },
@@ -69,7 +74,7 @@ const BULK: readonly (Pick<BulkPlan, "protocol" | "method" | "clients"> & { read
   { protocol: "h1-one-shot", method: "POST", clients: 2, share: 0.05 },
 ];
 
-/** Load while something happens; it also ends when that fails. */
+/** Runs `happens` under load. The load also stops if `happens` fails. */
 export async function underLoad(
   cluster: Cluster,
   plan: LoadPlan,

@@ -1,11 +1,13 @@
-/** Memory of a HAProxy pod: its agent and HAProxy with every worker, old ones too. */
+/** Measures the memory of a HAProxy pod: its agent and all HAProxy processes, including old workers. */
 import { readFileSync, readdirSync } from "node:fs";
 import type { PodKeeper } from "./pods.ts";
 
 export interface PodMemory {
   /** Bytes; shared pages count in each process. */
   readonly rss: number;
-  /** Bytes; a shared page counts once among those who share it. What a container's limit counts lies between, nearer to this. */
+  /**
+   * Bytes; shared pages are divided among their processes. A container's usage lies between RSS and PSS, closer to PSS.
+   */
   readonly pss: number;
   readonly agentRss: number;
   /** HAProxy's processes, the master first; bytes. */
@@ -24,7 +26,7 @@ export function descendants(pid: number): number[] {
   }
 }
 
-/** Bytes of a field of the process's totals; 0 when it has just ended. */
+/** A field of the process's smaps_rollup in bytes, or 0 if the process has exited. */
 export function memoryOf(pid: number, field: "Rss" | "Pss"): number {
   try {
     const text = readFileSync(`/proc/${pid}/smaps_rollup`, "utf8");

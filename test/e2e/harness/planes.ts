@@ -1,4 +1,4 @@
-/** The API servers that the traffic proofs run against, each in a process of its own: the embedded one and a real kube-apiserver. */
+/** The API servers for the traffic tests, each in its own process: the embedded one and a real kube-apiserver. */
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -11,39 +11,39 @@ import { realControls } from "./real-controls.ts";
 
 export interface ApiServer {
   readonly kubeconfig: string;
-  /** Stops the server and starts it again with what it has stored. */
+  /** Restarts the server, keeping its stored objects. */
   restart(): Promise<void>;
-  /** Makes every watch list again; absent where it cannot be forced. */
+  /** Forces every watcher to list again. Absent if the server does not support it. */
   expire?(): Promise<void>;
-  /** Cuts every watch in mid-stream; absent where it cannot be forced. */
+  /** Cuts every watch in mid-stream. Absent if the server does not support it. */
   drop?(): Promise<void>;
-  /** Holds every watch's events back while on; absent where it cannot be forced. */
+  /** While on, delays the events of every watch. Absent if the server does not support it. */
   stall?(on: boolean): Promise<void>;
-  /** The server is away for so long. */
+  /** Makes the server unreachable for `ms` milliseconds. */
   outage(ms: number): Promise<void>;
-  /** Whoever uses `controllerKubeconfig` may not read EndpointSlices while on. */
+  /** While on, clients that use `controllerKubeconfig` may not read EndpointSlices. */
   forbid(on: boolean): Promise<void>;
-  /** Status writes and Events fail after a second or two while on, as behind a webhook that hangs. */
+  /** While on, status and Event writes fail after a second or two, as if an admission webhook hangs. */
   failWrites(on: boolean): Promise<void>;
-  /** For the controller: an identity of its own, where there are any. */
+  /** The controller's kubeconfig. It has a separate user if the server supports users. */
   readonly controllerKubeconfig: string;
-  /** Requests of all clients by verb and resource (`list services`); absent where they are not counted. */
+  /** Request counts of all clients by verb and resource (`list services`). Absent if the server does not count them. */
   requests?(): Promise<Readonly<Record<string, number>>>;
   close(): Promise<void>;
 }
 
 export interface ApiChoice {
   readonly name: string;
-  /** Why it cannot be had here, or undefined. */
+  /** Why this server is unavailable here, or undefined. */
   readonly missing: string | undefined;
   start(): Promise<ApiServer>;
 }
 
 const ADDRESS = "127.0.50.1";
-/** The embedded API is away for so long; a real one takes about as long to start again. */
+/** The embedded API's downtime in a restart. A real API server takes about as long. */
 const OUTAGE_MS = 2_000;
 
-/** Asks the API's process, one order after another. */
+/** Sends commands to the API server's process, one at a time. */
 function conversation(child: ChildProcess): {
   readonly reply: () => Promise<ApiReply>;
   readonly tell: (order: ApiOrder) => Promise<ApiReply>;
@@ -78,7 +78,7 @@ const embedded: ApiChoice = {
   async start() {
     const folder = mkdtempSync(join(tmpdir(), "haptic-embedded-"));
     const program = join(import.meta.dirname, "api-process.ts");
-    // Schemas that are known only at run time are compiled there: the flags of the product are not for it.
+    // The server compiles schemas at run time, which HAPTIC's Node flags would forbid, so pass no flags.
     const child = fork(program, [ADDRESS, "6443"], { execArgv: [], stdio: "inherit", detached: true });
     favour(child.pid ?? 0);
     const { reply, tell } = conversation(child);
@@ -143,7 +143,7 @@ const real: ApiChoice = {
         await new Promise((wake) => setTimeout(wake, ms));
         await restart();
       },
-      // What etcd has forgotten nobody can go on from once the server has lost its cache.
+      // Watchers can resume from a compacted revision until a restart clears the API server's watch cache.
       async expire() {
         await plane.expire();
         await restart();

@@ -1,4 +1,4 @@
-/** HAProxy pods whose containers are started again when they end, as a kubelet does, and whose Pod objects tell so. */
+/** Acts as the kubelet of a HAProxy pod: restarts containers that exit, and reports their state in the Pod's status. */
 import type { ContainerPhase } from "../../../machines/dev/devContainer.ts";
 import {
   type ContainerName,
@@ -38,7 +38,7 @@ export class PodKeeper {
     return this.#states.get(name)!.restarts;
   }
 
-  /** While something happens the agent is not there: ended, and not started again before it is over. */
+  /** Stops the agent and keeps it down while `happens` runs. */
   async withoutAgent(happens: () => Promise<void>): Promise<void> {
     let goOn = (): void => undefined;
     this.#agentMay = new Promise((done) => (goOn = done));
@@ -86,7 +86,7 @@ export class PodKeeper {
     }
   }
 
-  /** Writes the object's status after what is being written; an API that is away is asked again. */
+  /** Queues a write of the Pod's status, which is retried while the API server is unreachable. */
   #tell(): void {
     this.#write = this.#write.then(async () => {
       for (let tries = 0; !this.#stopping && tries < 200; tries++) {

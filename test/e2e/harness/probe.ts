@@ -1,17 +1,17 @@
-/** Asks a health path again and again, as a kubelet would, and keeps the longest time that an answer took. */
+/** Polls a health endpoint as a kubelet would, and records the longest response time. */
 export interface ProbeReport {
-  /** Answers of 200. */
+  /** The number of responses with status 200. */
   readonly answers: number;
-  /** What else came: another status, or none. */
+  /** The other statuses and the request errors. */
   readonly failures: readonly string[];
   readonly longestMs: number;
 }
 
 const PAUSE_MS = 10;
-/** What a kubelet waits for, if nobody says otherwise (`timeoutSeconds: 1`). */
+/** The kubelet's default probe timeout (`timeoutSeconds: 1`). */
 export const KUBELET_MS = 1_000;
 
-/** Until the function that it gives is called. */
+/** Starts polling. The returned function stops it and returns the report. */
 export function probe(url: string): () => Promise<ProbeReport> {
   const failures: string[] = [];
   let [answers, longestMs, ended] = [0, 0, false];

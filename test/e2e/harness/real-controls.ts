@@ -1,4 +1,4 @@
-/** What makes a real API server refuse: rights of the controller's own identity, and a webhook of somebody's that hangs. */
+/** Injects faults into a real API server: revokes the controller's RBAC rights, or registers a webhook that hangs. */
 import { createServer } from "node:https";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -53,7 +53,7 @@ export async function realControls(folder: string, kubeconfig: string): Promise<
   const controllerKubeconfig = join(folder, "controller-kubeconfig");
   writeFileSync(controllerKubeconfig, await userKubeconfig(folder, USER), { mode: 0o600 });
 
-  // It takes the call and never answers.
+  // The webhook accepts requests and never responds.
   const authority = await createAuthority("somebody's webhook", new Date());
   const { certificate, key } = await authority.issue([WEBHOOK_ADDRESS], "server");
   const hanging = createServer({ cert: certificate, key }, () => undefined);

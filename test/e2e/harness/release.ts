@@ -26,7 +26,7 @@ export class InstalledRelease {
   /** While false, the HAProxy pod keeps its last status. */
   reportsPodStatus = true;
 
-  /** `prefix` is the first three numbers of the loopback addresses. */
+  /** `prefix` is the first three octets of the loopback addresses. */
   async start(prefix, values) {
     this.plane = await startRealPlane(`${prefix}.1`);
     this.client = createKubeClient(await findConnection({ kubeconfig: this.plane.kubeconfig }));

@@ -19,7 +19,7 @@ export interface Route {
 
 export const INGRESS_PORTS: Ports = { http: 8080, https: 8443 };
 
-/** A guard, both header steps and a backend setting. All test clients pass the guard. */
+/** An access check, request and response headers, and a backend setting. All test clients are on the allow list. */
 const ANNOTATIONS = {
   "haproxy-haptic.org/allowlist-source-range": "10.0.0.0/8,127.0.0.0/8",
   "haproxy-haptic.org/request-set-header": "X-Route annotated",
@@ -27,7 +27,7 @@ const ANNOTATIONS = {
   "haproxy-haptic.org/timeout-server": "45s",
 };
 
-/** The plain Ingress has the host itself. The others are named after the Service. */
+/** The plain Ingress uses `host`. The hosts of the other kinds are derived from the Service's name. */
 export function routeOf(kind: RouteKind, service: string, host: string, gatewayPorts: Ports | undefined): Route {
   if (kind === "plain") return { kind, host, ports: INGRESS_PORTS };
   if (gatewayPorts === undefined) throw new Error(`a route of the kind ${kind} needs the bundled libraries`);

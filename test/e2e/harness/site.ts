@@ -1,4 +1,4 @@
-/** What most traffic proofs serve: a host that is under load, another whose endpoints move meanwhile, and hosts that come. */
+/** The hosts of most traffic tests: one under load, another whose endpoints move meanwhile, and newly added ones. */
 import * as assert from "uvu/assert";
 import type { Cluster } from "./cluster.ts";
 import { hostObjects, served } from "./hosts.ts";
@@ -25,7 +25,10 @@ export class Site {
     return this.#cluster.options.example ? ["plain"] : ROUTE_KINDS;
   }
 
-  /** Both hosts, with every kind of route, served by every pod; `endpoints` of the one under load, default 2. */
+  /**
+   * Creates both hosts with every kind of route, and waits until every pod serves them. `endpoints` is the number of
+   * backends of the host under load; default 2.
+   */
   async create(options: { readonly endpoints?: number; readonly otherTls?: boolean } = {}): Promise<void> {
     const { endpoints = 2, otherTls = false } = options;
     const cluster = this.#cluster;
@@ -36,7 +39,10 @@ export class Site {
     await cluster.settled();
   }
 
-  /** One more host, also over HTTPS, with a backend of its own; created, perhaps not served yet. The kinds of route take turns. */
+  /**
+   * Creates another host with HTTPS and its own backend, without waiting until it is served. Successive calls rotate
+   * through the kinds of route.
+   */
   async newHost(): Promise<string> {
     this.#hosts += 1;
     const host = `host-${this.#hosts}.example`;
@@ -57,19 +63,19 @@ export class Site {
     return host;
   }
 
-  /** The other host's endpoint is another pod from now on; its name. */
+  /** Replaces the endpoint of `OTHER_HOST` with a new pod, and returns the pod's name. */
   async moveOther(): Promise<string> {
     const [moved] = await this.#cluster.newEndpoints(OTHER, 1);
     await this.#cluster.setEndpoints(OTHER, [moved!]);
     return moved!.pod;
   }
 
-  /** Asserts that new hosts and endpoints caused no reload, on the versions that can do without. */
+  /** Asserts that no worker was replaced, if this HAProxy version can add backends without a reload. */
   async notReloaded(workerPids: readonly number[]): Promise<void> {
     if (this.#cluster.addsBackendsAtRuntime) assert.equal(await this.#cluster.workerPids(), workerPids);
   }
 
-  /** No request of the load has failed, and there was load. */
+  /** Asserts that no request failed and that more than `least` were sent. */
   unharmed({ requests, failed, failures, parts }: LoadReport, least = 300): void {
     assert.is(failed, 0, [...failures, ...parts, this.#cluster.tail()].join("\n"));
     assert.ok(requests > least, `only ${requests} requests`);

@@ -1,4 +1,4 @@
-/** What `npm run release` builds installs outside the checkout and serves traffic. */
+/** Tests that the artifacts of `npm run release` install outside the checkout and serve traffic. */
 // runner: limit 1800 s
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

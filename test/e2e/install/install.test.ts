@@ -236,7 +236,7 @@ test("With all controllers down, traffic, deletion and rollback work, and uninst
   await helmNoWait("rollback");
   await helm("uninstall");
   await until("the pods are gone", async () => (await kubectl("get", "pods", "-o", "name")) === "");
-  // What the garbage collector takes goes after its owner.
+  // The garbage collector deletes dependents only after their owner, so wait for it.
   const kinds =
     "all,leases,secrets,configmaps,serviceaccounts,roles,rolebindings,pdb,htplcfg,htpllib,hpcfg,hpmap,hpgf,hpcl";
   const rest = async (): Promise<string> =>

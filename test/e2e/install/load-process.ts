@@ -1,6 +1,7 @@
 /**
- * Load from inside the node's box, where the cluster's addresses are: every kind of request to one Service. Runs until its
- * standard input ends; each line on standard output is a report of what came to an end so far, the last one is the whole.
+ * Sends every kind of request to one Service, from inside the node's network namespace, where cluster addresses are
+ * reachable. Runs until standard input ends. Each output line reports the requests completed so far, and the last line
+ * is the final total.
  *
  *     load-process.ts ADDRESS HOST PAUSE_MS
  */

@@ -1,4 +1,4 @@
-/** Load on one Service of the node, told as it goes. */
+/** Puts one Service on the test node under load, and tracks the request counts. */
 import { createInterface } from "node:readline";
 import { join } from "node:path";
 import type { RealNode } from "../../parts/real-node.ts";
@@ -6,7 +6,7 @@ import type { RealNode } from "../../parts/real-node.ts";
 export interface Count {
   readonly requests: number;
   readonly failed: number;
-  /** h2 refusals that were repeated and answered. */
+  /** Refused HTTP/2 requests that succeeded when retried. */
   readonly repeated: number;
   readonly failures: readonly string[];
 }
@@ -25,7 +25,7 @@ export interface LoadOptions {
   readonly least: number;
 }
 
-/** Load from before `happens` until it has happened and at least so many HTTP/1.1 requests were made. */
+/** Runs `happens` under load. The load continues until at least `options.least` HTTP/1.1 requests have been made. */
 export async function underLoad(
   node: RealNode,
   options: LoadOptions,

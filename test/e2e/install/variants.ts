@@ -1,4 +1,4 @@
-/** What the chart can be asked for: the API server judges each of them. */
+/** Combinations of chart values. The API server must accept the manifests of each. */
 export interface Variant {
   readonly name: string;
   readonly sets: readonly string[];

@@ -50,7 +50,7 @@ function checkExplain(project: string) {
   assert.match(stdout, /HAProxy answers 404\nCause: +No rule on this listener has the host none.test/, stderr);
 }
 
-/** The Routes view explains in a process of its own, which has its own bundle. */
+/** The live page's Routes view runs `explain` in a separate process, which has its own bundle. */
 async function checkRoutesView(project: string) {
   const args = ["dev", "--pods=1", `--haproxy=${testHaproxy("3.4")}`];
   const dev = spawn(binary(project), args, { cwd: project, env, stdio: ["ignore", "pipe", "inherit"] });

@@ -1,4 +1,4 @@
-/** Random changes of a model, each with the first HAProxy version that takes it without a reload. */
+/** Makes random changes to a test model, each with the oldest HAProxy version that can apply it without a reload. */
 import { whole } from "../../support/random.ts";
 import { chance, type Dice, type Kind, type Since } from "./dice.ts";
 import { FILE_KINDS } from "./file-changes.ts";
@@ -19,7 +19,7 @@ function draw(dice: Dice): Kind {
   return KINDS.find((kind) => (left -= kind.weight) < 0) ?? KINDS[0]!;
 }
 
-/** HAProxy refuses two objects of one guid. */
+/** HAProxy rejects two objects with the same guid. */
 function guidsDiffer({ backends }: Model): boolean {
   const guids = Object.values(backends)
     .flatMap(({ guid, servers }) => [guid, ...Object.values(servers).map((server) => server.guid)])
@@ -37,7 +37,10 @@ function once(model: Model, dice: Dice, wanted: (kind: Kind) => boolean): Kind {
   }
 }
 
-/** Something of the same name that is another thing all the same: only a reload replaces it. */
+/**
+ * Whether the combined changes replace a backend or server under the same name, or affect the order of crt-list
+ * entries. Such changes may need a reload.
+ */
 function isReplaced(before: Model, after: Model): boolean {
   const backends = Object.entries(before.backends).some(([name, was]) => {
     const is = after.backends[name];
@@ -52,7 +55,7 @@ function isReplaced(before: Model, after: Model): boolean {
   const kept = (list: readonly CrtEntry[], other: readonly CrtEntry[]): CrtEntry[] =>
     list.filter((entry) => other.some(({ cert }) => cert === entry.cert));
   const [was, is] = [kept(before.list, after.list), kept(after.list, before.list)];
-  // Where two entries answer for one name, their order counts.
+  // If two entries have the same name, their order matters.
   const shared = [before.list, after.list].some((list) => {
     const all = list.flatMap((entry) => entry.names);
     return new Set(all).size < all.length;
@@ -60,13 +63,13 @@ function isReplaced(before: Model, after: Model): boolean {
   return backends || certs(was) !== certs(is) || shared;
 }
 
-/** Changes the model once, or in one of eight times in several ways at once. */
+/** Changes the model in one way or, one time in eight, in several ways at once. */
 export function change(model: Model, dice: Dice): Step {
   const before = structuredClone(model);
   const first = once(model, dice, () => true);
   const kinds = [first];
   if (chance(dice, 0.125)) {
-    // What needs no reload stays among its like, else most of the mixtures would say nothing.
+    // Combine a runtime change only with other runtime changes. Otherwise most combinations would just reload.
     for (let i = 1 + whole(dice.random, 5); i > 0; i--)
       kinds.push(once(model, dice, (kind) => first.since === undefined || kind.since !== undefined));
   }

@@ -1,4 +1,4 @@
-/** What kinds of random changes share. */
+/** Types and helpers that the generators of random changes share. */
 import { whole } from "../../support/random.ts";
 import type { Model } from "./model.ts";
 import type { Material, Targets } from "./start.ts";
@@ -9,7 +9,7 @@ export interface Dice {
   readonly targets: Targets;
 }
 
-/** Without a reload from that version on; undefined: a reload is right. */
+/** The oldest HAProxy version that needs no reload for a change, or undefined if a reload is expected. */
 export type Since = 3.0 | 3.2 | 3.4 | undefined;
 
 export interface Kind {
@@ -17,7 +17,7 @@ export interface Kind {
   readonly group: "servers" | "backends" | "maps" | "certs" | "crt-lists" | "ca-files" | "files" | "text";
   readonly since: Since;
   readonly weight: number;
-  /** Changes the model; false = there is nothing to change that way, and the model is as it was. */
+  /** Changes the model. Returns false and leaves the model unchanged if this kind of change is not possible now. */
   readonly make: (model: Model, dice: Dice) => boolean;
 }
 

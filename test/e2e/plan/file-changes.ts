@@ -25,7 +25,7 @@ function changeEntries(model: Model, dice: Dice): boolean {
   return true;
 }
 
-/** A certificate with an entry for its names. Names of different sites differ, so the place in the list does not count. */
+/** Adds a certificate and its crt-list entry. Sites have distinct names, so the entry's position does not matter. */
 function addCertificate(model: Model, dice: Dice): boolean {
   const site = free(
     dice,
@@ -53,7 +53,7 @@ export const FILE_KINDS: readonly Kind[] = [
       const route = free(dice, numbered("r", 40), model.routes);
       const backend = one(dice, Object.keys(model.backends));
       if (route === undefined || backend === undefined) return false;
-      // Some hosts are there already: two entries of one key.
+      // The host may already exist, which gives the map two entries with the same key.
       model.routes[route] = { host: one(dice, HOSTS)!, backend };
       return true;
     },

@@ -1,4 +1,6 @@
-/** What shall be served, as plain data that a test changes; and the objects that the templates make it from. */
+/**
+ * The desired proxy state as plain data that tests change, and its conversion to the objects that the templates read.
+ */
 import type { Alias } from "./templates.ts";
 import { objectOf } from "./templates.ts";
 import type { KubeObject } from "../../../src/stores/index.ts";
@@ -18,7 +20,10 @@ export interface ModelProfile {
   readonly hashType?: string;
   readonly defaultServer?: string;
   readonly body?: string;
-  /** By name: rules, "" for a directive that HAPTIC knows rules for. Backends give values. */
+  /**
+   * The rules of each setting by name, or "" for a directive that HAPTIC has built-in rules for. Backends set the
+   * values.
+   */
   readonly settings?: Readonly<Record<string, string>>;
 }
 
@@ -26,12 +31,12 @@ export interface ModelBackend {
   profile: string;
   guid?: string;
   settings?: Record<string, string>;
-  /** Text of its own: only a reload brings it. */
+  /** Backend-specific configuration text, which needs a reload. */
   body?: string;
   balance?: string;
   hashType?: string;
   defaultServer?: string;
-  /** A line that the declaration does not speak of. */
+  /** A line that is in the backend's text but not in the record that the template passes to `planRegistry`. */
   silent?: string;
   servers: Record<string, ModelServer>;
 }
@@ -43,13 +48,15 @@ export interface CrtEntry {
 }
 
 export interface Model {
-  /** All that a backend may name; those in `declared` are declared whether a backend uses them or not. */
+  /**
+   * The profiles (shared `defaults` sections) that backends may use. Those in `declared` are rendered even if unused.
+   */
   profiles: Record<string, ModelProfile>;
   declared: string[];
   backends: Record<string, ModelBackend>;
-  /** By the name of the route: several may have one host. */
+  /** By route name. Several routes may have the same host. */
   routes: Record<string, { host: string; backend: string }>;
-  /** In order: the first that matches answers. */
+  /** Regex routes in order. The first match wins. */
   rules: { pattern: string; backend: string }[];
   notes: Record<string, string>;
   /** PEM texts by file name. */
@@ -57,10 +64,10 @@ export interface Model {
   list: CrtEntry[];
   /** Further crt-lists, by file name. */
   lists?: Record<string, CrtEntry[]>;
-  /** A map that no section names. */
+  /** The content of a map that haproxy.cfg does not refer to. */
   loose?: string;
   cas: Record<string, string>;
-  /** Files that nothing but their own text says anything of. */
+  /** General files. `reload` says whether changing one needs a reload. */
   files: Record<string, { text: string; reload: boolean }>;
   lines: Record<string, string>;
   sections: Record<string, string>;
@@ -84,7 +91,7 @@ export function backendText(backend: ModelBackend, mode: string): string {
   return `${lines.join("\n")}\n`;
 }
 
-/** The record that planRegistry.Profile takes; without a backend it declares the profile for whoever comes. */
+/** The argument of `planRegistry.Profile`. Without a backend, it declares the profile for backends added later. */
 function profileRecord({ settings = {}, ...profile }: ModelProfile, name?: string, backend?: ModelBackend): object {
   const values = Object.entries(settings).map(([setting, rules]) => {
     const value = backend?.settings?.[setting] ?? "";
@@ -100,9 +107,9 @@ export const crtListText = (list: readonly CrtEntry[]): string =>
     .map((words) => `${words.join(" ")}\n`)
     .join("");
 
-/** The objects of each alias, by name. */
+/** Converts the model to objects, by watched resource alias and name. */
 export function objectsOf(now: Model): Readonly<Record<Alias, ReadonlyMap<string, KubeObject>>> {
-  // Stores freeze what they hold.
+  // Copy the model, because the stores freeze their objects.
   const model = structuredClone(now);
   const all = (kind: string, entries: Iterable<readonly [string, object]>): ReadonlyMap<string, KubeObject> =>
     new Map([...entries].map(([name, spec]) => [name, objectOf(kind, name, spec)]));

@@ -1,7 +1,7 @@
 /**
- * One pod as in production: a HAProxy of the version under test, the agent as a process of its own, and before it the
- * controller's way to a pod: render, plan, difference, `podApply`. Beside it, on demand, a HAProxy that was started from a
- * copy of the files that the agent holds.
+ * Runs one pod as in production: HAProxy in the version under test, and the agent in its own process. The controller's
+ * own code renders, diffs and applies each change. For comparison, it can start a second, "fresh" HAProxy from a copy
+ * of the agent's files.
  */
 import { type ChildProcess, fork, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -33,16 +33,16 @@ export interface RigOptions {
   readonly binary: string;
   readonly identities: Identities;
   readonly name: string;
-  /** Of the pod, and of the HAProxy that is started fresh. */
+  /** The address of the pod. `freshAddress` is that of the HAProxy for comparison. */
   readonly address: string;
   readonly freshAddress: string;
   /** `--reload-interval-min` of the agent, in ms. */
   readonly reloadIntervalMs: number;
 }
 
-/** What a change came to. */
+/** The result of applying a change. */
 export interface Change {
-  /** What the agent answered: runtime, file_only, reload, scheduled, noop, rejected. */
+  /** The mode in the agent's response: runtime, file_only, reload, scheduled, noop or rejected. */
   readonly mode: string;
   readonly reasons: readonly string[];
   readonly message: string;
@@ -148,7 +148,7 @@ export class Rig {
     return this.#client.state({ verify, plan: false });
   }
 
-  /** Renders the model and brings the pod there. */
+  /** Renders the model and applies the result to the pod. */
   async apply(model: Model): Promise<Change> {
     this.#plan = await this.#render(model);
     this.#plans.put(this.#plan);
@@ -169,7 +169,7 @@ export class Rig {
     return { mode: report.mode, reasons, message: record?.message ?? "" };
   }
 
-  /** The gate has passed the plan in force. */
+  /** Promotes the current plan to last known good, as the controller does after `haproxy -c` has accepted it. */
   promote(): void {
     this.#order({ type: "POD.PROMOTE", planId: this.plan.id });
   }
@@ -201,7 +201,7 @@ export class Rig {
     return result.plan;
   }
 
-  /** Waits until the worker runs what was applied, and nothing waits to be removed from it. */
+  /** Waits until the worker runs the applied plan and has no pending server or backend deletions. */
   async settle(): Promise<AgentState> {
     let state: AgentState | undefined;
     const still = (): string => {
@@ -227,19 +227,19 @@ export class Rig {
     return state!;
   }
 
-  /** One command to the worker, past the agent. */
+  /** Sends one command directly to the worker, bypassing the agent. */
   ask(line: string): Promise<string> {
     return ask(this.socket, line);
   }
 
-  /** Worker of the pod. */
+  /** Reads the runtime state of the pod's worker. */
   async worker(): Promise<WorkerState> {
     return readWorker({ socket: this.socket, ordered: isOrdered });
   }
 
   /**
-   * How the pod's files differ from the plan, and its worker from a HAProxy that was started from these files. Health checks
-   * need some time to come to the same result: what differs must differ for `patienceMs`.
+   * Lists how the pod's files differ from the plan, and how its worker differs from a HAProxy freshly started from
+   * these files. Health checks need time to converge, so a difference counts only if it lasts for `patienceMs`.
    */
   async differences(names: readonly string[], patienceMs = 5_000): Promise<string[]> {
     await this.settle();
@@ -266,8 +266,8 @@ export class Rig {
   }
 
   /**
-   * A certificate or CA file of the set that nothing names yet: the worker has it, so that an entry or a server may name it,
-   * where a fresh HAProxy reads only what is named.
+   * Whether the difference is only an unused certificate or CA file. The worker loads those in advance, so that a
+   * crt-list entry or server can use them later, whereas a fresh HAProxy loads only the files that are referenced.
    */
   #isHeldReady(difference: string, worker: WorkerState): boolean {
     const [key, noun, path] = /^(cert|ca-file) (\S+)(?= is in the worker only$)/.exec(difference) ?? [];
@@ -281,7 +281,7 @@ export class Rig {
     return noun === "cert" ? held === wanted[0] : wanted.every((fingerprint) => held?.includes(fingerprint) === true);
   }
 
-  /** Which certificate answers for each name, and without one. */
+  /** Compares the certificates that the pod and the fresh HAProxy present for each name, and without SNI. */
   async #servedDifferently(fresh: Fresh, names: readonly string[]): Promise<string[]> {
     const differences: string[] = [];
     for (const name of ["", ...names]) {
@@ -294,7 +294,7 @@ export class Rig {
     return differences;
   }
 
-  /** Files of the pod that are not the plan's. */
+  /** Lists the pod's files that are missing, different or extra compared with the plan. */
   #wrongFiles(): string[] {
     const folder = join(this.#pod.baseDir, "current");
     const held = new Set(
@@ -343,7 +343,8 @@ class Fresh {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     cpSync(`${files}/`, join(folder, "set"), { recursive: true, dereference: true });
-    // With a master, as the pod's: how many files a worker may open, and so its connections, depends on it.
+    // Run with a master, as the pod does. That affects the worker's file descriptor limit and thus its connection
+    // limit.
     const masterSocket = `${join(folder, "haproxy-master.sock")},level,admin`;
     const running = spawn(options.binary, ["-W", "-db", "-S", masterSocket, "-f", join(folder, "set/haproxy.cfg")], {
       stdio: ["ignore", "pipe", "pipe"],
@@ -383,7 +384,7 @@ const pemCertificates = (text: string): X509Certificate[] =>
     (pem) => new X509Certificate(pem),
   );
 
-/** Serial number of the certificate that answers for a name; the error where none does. */
+/** The serial number of the certificate that is presented for a name, or the connection error. */
 function served(address: string, name: string): Promise<string> {
   return new Promise((found) => {
     const socket = connectTls(
@@ -397,7 +398,7 @@ function served(address: string, name: string): Promise<string> {
   });
 }
 
-/** Servers that take connections, so that health checks succeed, and say what an agent says. */
+/** Starts TCP servers that pass health checks and respond to HAProxy's `agent-check` with "up". */
 export async function startTargets(addresses: readonly string[], ports: readonly number[]): Promise<{ close(): void }> {
   const servers: Server[] = [];
   for (const address of addresses) {

@@ -1,13 +1,13 @@
 /**
- * The verdict table: each kind of change, how it has to be brought about, and what the worker must hold afterwards. One row a
- * change; a reload is right where HAProxy takes the change no other way.
+ * A table with one row per kind of change: how it must be applied (at run time, by a reload, and so on), and the
+ * worker's expected state afterwards. A reload is expected only if HAProxy has no other way to apply the change.
  */
 import { RELOAD_RULES } from "../../../src/plan/index.ts";
 import type { Model, ModelProfile } from "./model.ts";
 import { type Material, nameOf, PROFILES, type Targets } from "./start.ts";
 import type { WorkerState } from "./worker-state.ts";
 
-/** Those of the sequences, and more. */
+/** The profiles (shared `defaults` sections) of the random sequence tests, and a few more. */
 export const ROW_PROFILES = {
   ...PROFILES,
   random: { mode: "http", balance: "random" },
@@ -29,22 +29,28 @@ export interface Row {
   readonly change: string;
   /** The same for all versions, or by version. */
   readonly mode: Mode | Readonly<Record<Version, Mode>>;
-  /** What there is before, beside the model that each row begins with. */
+  /** Adds the row's preconditions to the initial model. */
   readonly before?: (model: Model, parts: Parts) => void;
   readonly make: (model: Model, parts: Parts) => void;
-  /** Why it reloads, whole: kind of reload, and what is told before the hint. The same for all versions that reload, or by version. */
+  /**
+   * All expected reload reasons, each as its rule and the message before the hint. One list for all versions that
+   * reload, or one per version.
+   */
   readonly why?: readonly Why[] | Readonly<Partial<Record<Version, readonly Why[]>>>;
-  /** Field of the worker's state by object, `server web/c · srv_addr`, → the value it must have; undefined = there is no such object. */
+  /**
+   * The expected worker state, by `OBJECT · FIELD` such as `server web/c · srv_addr`. Undefined means that it must be
+   * absent.
+   */
   readonly holds: (parts: Parts) => Readonly<Record<string, string | undefined>>;
 }
 
 export type Why = readonly [rule: keyof typeof RELOAD_RULES, cause: string];
 
-/** Names of profiles and sizes of files are no part of what a row says. */
+/** Masks profile hashes and file sizes in a reason, because rows do not specify them. */
 export const readable = (reason: string): string =>
   reason.replaceAll(/haptic-be-[0-9a-f]{16}/g, "haptic-be-…").replaceAll(/\d+ bytes( → \d+)?/g, "N bytes");
 
-/** The reasons that a row has to have, as statuses tell them. */
+/** A row's expected reload reasons, worded as they appear in a status. */
 export function reasonsOf({ why = [] }: Row, version: Version): readonly string[] {
   const list: readonly Why[] = isList(why) ? why : (why[version] ?? []);
   return list.map(([rule, cause]) => {
@@ -58,7 +64,7 @@ const isList = (why: NonNullable<Row["why"]>): why is readonly Why[] => Array.is
 export const modeOf = (row: Row, version: Version): Mode =>
   typeof row.mode === "string" ? row.mode : row.mode[version];
 
-/** What of this the worker does not hold. */
+/** Lists the expectations that the worker's state does not meet. */
 export function missing(worker: WorkerState, holds: Readonly<Record<string, string | undefined>>): string[] {
   return Object.entries(holds).flatMap(([place, wanted]) => {
     const [key = "", field] = place.split(" · ");
@@ -76,7 +82,7 @@ const since = (version: "3.2" | "3.4"): Row["mode"] =>
     ? { "3.4": "runtime", "3.2": "runtime", "3.0": "reload" }
     : { "3.4": "runtime", "3.2": "reload", "3.0": "reload" };
 
-/** A backend `more` with one server, of this profile. */
+/** Adds the backend `more`, with one server and the given profile. */
 const withBackend =
   (profile: string, more: Partial<Model["backends"][string]> = {}) =>
   (model: Model, { targets }: Parts): void => {

@@ -1,4 +1,7 @@
-/** `npm run test:sequences -- [--changes 1000] [--version 3.4] [--seed N]`: sequences.test.ts with as many changes as asked for. */
+/**
+ * `npm run test:sequences -- [--changes 1000] [--version 3.4] [--seed N]` runs sequences.test.ts with the given number
+ * of changes.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -8,7 +11,7 @@ import { parseArgs } from "node:util";
 const { values } = parseArgs({
   options: {
     changes: { type: "string", default: "1000" },
-    /** One of the three; all of them where it is not given. */
+    /** The HAProxy version: 3.0, 3.2 or 3.4. By default, all three run. */
     version: { type: "string" },
     seed: { type: "string", default: "1" },
   },

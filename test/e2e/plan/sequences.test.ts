@@ -13,16 +13,16 @@ import { makeMaterial, type Targets } from "./start.ts";
 const CHANGES = Number(process.env["HAPTIC_CHANGES"] ?? 80);
 const SEED = Number(process.env["HAPTIC_SEED"] ?? 20_261_130);
 const ONLY = process.env["HAPTIC_VERSION"];
-/** Of a run of a thousand: every fifty. */
+/** Compare with a freshly started HAProxy every 50 changes, and at least twice. */
 const COMPARISONS = Math.max(2, Math.ceil(CHANGES / 50));
-/** A file that hears how it goes: the runner shows the output of failures only. */
+/** A file for progress messages, because the test runner shows only the output of failed tests. */
 const report = process.env["HAPTIC_REPORT"];
 
 const root = scratch("sequences");
 const identities = await makeIdentities(root);
 const material = await makeMaterial();
 const VERSIONS = ["3.4", "3.2", "3.0"] as const;
-/** Runs of one version each may be beside each other. */
+/** Each version has its own network, so that single-version runs can run concurrently. */
 const network = `127.113.${20 + VERSIONS.findIndex((version) => version === ONLY) + 1}`;
 const targets: Targets = {
   addresses: [1, 2, 3, 4].map((host) => `${network}.${host}`),

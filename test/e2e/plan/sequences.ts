@@ -1,4 +1,4 @@
-/** A sequence of random changes on one pod: how each went, and whether the worker became what its files say. */
+/** Applies random changes to one pod. Checks how each was applied, and that the worker's state matches its files. */
 import { generator } from "../../support/random.ts";
 import { change, type Step } from "./changes.ts";
 import type { Dice } from "./dice.ts";
@@ -8,17 +8,17 @@ import { nameOf, SITES, startModel, type Material, type Targets } from "./start.
 export interface SequenceOptions {
   readonly changes: number;
   readonly seed: number;
-  /** 3.0, 3.2, 3.4 */
+  /** The HAProxy version: 3.0, 3.2 or 3.4. */
   readonly version: number;
-  /** Comparisons with a fresh HAProxy, the last one at the end. */
+  /** How often to compare the worker with a freshly started HAProxy. The last comparison is at the end. */
   readonly comparisons: number;
   readonly say?: (line: string) => void;
 }
 
 export interface Outcome {
-  /** By group of changes, how often each mode. */
+  /** How often each apply mode occurred, by group of changes. */
   readonly modes: Readonly<Record<string, Readonly<Record<string, number>>>>;
-  /** What was not as it must be; [] = the proof holds. */
+  /** The violations. Empty if the test passed. */
   readonly complaints: readonly string[];
 }
 
@@ -43,7 +43,7 @@ export async function runSequence(
   const every = Math.max(1, Math.floor(options.changes / options.comparisons));
   for (let turn = 1; turn <= options.changes; turn++) {
     const step = change(model, dice);
-    // Mostly a pod is at rest when a change comes; some come while the one before is under way.
+    // Most changes wait until the pod is idle. The others arrive while the previous one is still in progress.
     const rested = dice.random() < 0.85;
     if (rested) await rig.settle();
     const done = await rig.apply(model);
@@ -77,7 +77,7 @@ function judge(step: Step, { mode, reasons }: Change, rested: boolean, version: 
   return undefined;
 }
 
-/** One row a group: `servers  runtime 120, reload 3`. */
+/** Formats one row per group: `servers  runtime 120, reload 3`. */
 export function tableOf(modes: Outcome["modes"]): string[] {
   const total: Record<string, number> = {};
   const row = (name: string, counts: Readonly<Record<string, number>>): string =>

@@ -34,7 +34,7 @@ function newServer(dice: Dice, backend: string, name: string): ModelServer {
   return server;
 }
 
-/** A server, of a backend whose algorithm takes changes or of any. */
+/** Picks a random server. With `dynamic`, only from backends whose balance algorithm allows runtime changes. */
 function someServer(model: Model, dice: Dice, dynamic: boolean) {
   const backends = Object.entries(model.backends).filter(
     ([, backend]) => Object.keys(backend.servers).length > 0 && (!dynamic || backend.profile !== "source"),
@@ -45,7 +45,7 @@ function someServer(model: Model, dice: Dice, dynamic: boolean) {
   return { backend, record, name, server: record.servers[name]! };
 }
 
-/** At a random place: the order of servers in the text is not that of their coming. */
+/** Inserts at a random position, so that the order in haproxy.cfg differs from the order of creation. */
 function insert<T>(dice: Dice, into: Record<string, T>, name: string, value: T): Record<string, T> {
   const entries = Object.entries(into);
   entries.splice(whole(dice.random, entries.length + 1), 0, [name, value]);
@@ -102,7 +102,7 @@ function removeBackend(model: Model, dice: Dice, dynamic: boolean): boolean {
   );
   if (name === undefined) return false;
   delete model.backends[name];
-  // Mostly the routes go, too; one that stays names a backend that is not there.
+  // Usually remove its routes too. A remaining route refers to a backend that does not exist.
   for (const [route, { backend }] of Object.entries(model.routes))
     if (backend === name && chance(dice, 0.9)) delete model.routes[route];
   return true;

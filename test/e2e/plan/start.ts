@@ -1,4 +1,4 @@
-/** The model that the proofs begin with, and what it is made of. */
+/** The initial model of this folder's tests, with its certificates and profiles (shared `defaults` sections). */
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
 import type { Model, ModelProfile, ModelServer } from "./model.ts";
 
@@ -10,7 +10,7 @@ export interface Targets {
   readonly dead: string;
 }
 
-/** Certificates by site, several of each; the last version of a site has one name more. */
+/** Several versions of each site's certificate. The last version has an additional name. */
 export interface Material {
   readonly certs: Readonly<Record<string, readonly string[]>>;
   readonly cas: readonly string[];
@@ -57,7 +57,7 @@ export const PROFILES = {
     balance: "roundrobin",
     settings: { "timeout server": "", frames: "http-response set-header X-Frame-Options %[$value]" },
   },
-  // Takes no server at run time.
+  // With this algorithm, HAProxy cannot add a server at run time.
   source: { mode: "http", balance: "source" },
   first: { mode: "http", balance: "first", body: "timeout server 3s" },
   late: { mode: "http", balance: "roundrobin", body: "timeout server 31s" },

@@ -1,4 +1,7 @@
-/** The configuration of the proofs: templates as a user would write them, over objects that say what shall be served. */
+/**
+ * The configuration of this folder's tests: templates as a user would write them, over objects that describe the
+ * routes.
+ */
 import { createRenderService, type RenderService } from "../../../src/render/index.ts";
 import { createStoreSet, type KubeObject, ObjectStore, type StoreSet } from "../../../src/stores/index.ts";
 
@@ -8,7 +11,7 @@ export const MAPS = {
   notes: "maps/notes.map",
   unloaded: "maps/unloaded.map",
 } as const;
-/** Of these the first entry that matches answers, so their order counts. */
+/** Whether a map's order matters, because its first matching entry wins. */
 export const isOrdered = (map: string): boolean => map === MAPS.regex;
 
 const TEMPLATES: Readonly<Record<string, string>> = {

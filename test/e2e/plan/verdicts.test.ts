@@ -21,7 +21,7 @@ const parts: Parts = {
 };
 const listening = await startTargets(parts.targets.addresses, parts.targets.ports);
 const rigs: Rig[] = [];
-/** Of the three; all of them where it is not given. */
+/** The only HAProxy version to test. By default, all three run. */
 const ONLY = process.env["HAPTIC_VERSION"];
 
 const beginning = () => {
@@ -111,7 +111,7 @@ for (const [i, version] of VERSIONS.entries()) {
   );
 
   check(`HAProxy ${version}: a reload inside the interval is scheduled; endpoints do not wait for it`, async () => {
-    // The first reload and the second render must fit into it, on a busy machine too.
+    // The reload interval must cover the first reload and the second render, even on a busy machine.
     const on = await pod("paced", 7, 10_000);
     rigs.push(on);
     const model = beginning();

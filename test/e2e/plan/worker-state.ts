@@ -1,21 +1,21 @@
 /**
- * What a HAProxy holds at run time, read over its stats socket into plain records that can be compared. It knows nothing of
- * the product's own dialect of the runtime interface. Left out are numbers that HAProxy gives out itself (ids), counters, ages
- * and the order of listings; the order of a map whose order counts is kept.
+ * Reads HAProxy's runtime state from its stats socket into plain records that can be compared. It shares no code with
+ * HAPTIC's runtime API client. It omits the IDs that HAProxy assigns, counters, ages and the order of listings, except
+ * in maps whose order matters.
  */
 import { connect } from "node:net";
 
-/** `show servers state backend/server` → field → value. */
+/** Object (such as `server web/a`) → field → value. */
 export type WorkerState = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
-/** One command on a connection of its own, answered to its end. */
+/** Sends one command on a new connection and returns the complete response. */
 export function ask(socket: string, line: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const connection = connect(socket, () => connection.write(`${line}\n`));
     let text = "";
     connection.setEncoding("utf8");
     connection.on("data", (chunk: string) => {
-      // Behind an ALPN list HAProxy prints a zero.
+      // HAProxy prints a NUL byte after an ALPN list.
       text += chunk.replaceAll("\0", "");
     });
     connection.on("error", reject);
@@ -28,7 +28,7 @@ const words = (text: string): ReadonlySet<string> => new Set(text.split(" "));
 const linesOf = (text: string): string[] =>
   text.split("\n").filter((line) => line.trim() !== "" && !line.startsWith("#"));
 
-/** Rows under a header line of names. */
+/** Parses a table whose header line names the columns. */
 function rows(text: string, header: string, separator: string): Record<string, string>[] {
   const lines = text.split("\n").map((line) => line.replace(/^# /, ""));
   const at = lines.findIndex((line) => line.startsWith(header));
@@ -45,26 +45,30 @@ function pick(row: Readonly<Record<string, string>>, leftOut: ReadonlySet<string
 }
 
 /**
- * Ids and ages; and the weight that a server began with, which no command changes: what it says of the weight in force
- * (`srv_uweight`) holds for relative weights only, and none is ever set.
+ * Ignored fields: IDs, names, ages and the initial weight, which no command changes. The initial weight affects the
+ * current one (`srv_uweight`) only through relative weights, which are never set.
  */
 const STATE_LEFT_OUT = words("be_id srv_id srv_time_since_last_change be_name srv_name srv_iweight");
-/** Of `show servers conn`: what connections there are at the moment. */
+/** The ignored fields of `show servers conn`, which mostly count current connections. */
 const CONN_COUNTERS = words(
   "bkname/svname bkid/svid used_cur used_max need_est unsafe_nb safe_nb idle_cur - served idle_sess",
 );
-/** Of `show stat`: what the configuration or an operation has set. All else counts, ages or measures. */
+/**
+ * The fields of `show stat` that the configuration or an operation sets. The others are counters, ages or measurements.
+ */
 const STAT_KEPT = words(
   "status weight uweight act bck slim qlimit type check_rise check_fall check_health agent_rise agent_fall agent_health " +
     "addr cookie mode algo proto",
 );
 
-/** Flags of `srv_admin_state`: in maintenance; and because the configuration says so, which nothing but the state file asks. */
+/**
+ * Flags of `srv_admin_state`: in maintenance, and disabled by the configuration, which matters only for state files.
+ */
 const [MAINTENANCE, BY_CONFIGURATION] = [0x23, 0x04];
-/** Flags of `srv_check_state`: a check is under way; checks are configured. The others say that they are on, or paused. */
+/** Flags of `srv_check_state`: a check is running, and checks are configured. The others mean enabled or paused. */
 const [CHECKING, CHECKABLE] = [0x01, 0x02];
 
-/** What is there and what runs at the moment; of a server in maintenance nobody asks how its last check ended. */
+/** A server's comparable state. It omits the last check result of a server that is unchecked or in maintenance. */
 function serverState(row: Readonly<Record<string, string>>): Record<string, string> {
   const fields = pick(row, STATE_LEFT_OUT);
   const [admin, check] = [Number(fields["srv_admin_state"]), Number(fields["srv_check_state"])];
@@ -72,7 +76,7 @@ function serverState(row: Readonly<Record<string, string>>): Record<string, stri
   fields["srv_check_state"] = String(check & ~CHECKING);
   const [checked, maintained] = [(check & CHECKABLE) !== 0, (admin & MAINTENANCE) !== 0];
   if (checked && !maintained) return fields;
-  // What is not checked may be marked as paused all the same, and have a health that nobody looks at.
+  // An unchecked server may still have the paused flag and a health value, neither of which has an effect.
   fields["srv_check_state"] = checked ? "in maintenance" : "none";
   for (const name of ["srv_check_status", "srv_check_result", "srv_check_health"]) delete fields[name];
   return fields;
@@ -80,11 +84,11 @@ function serverState(row: Readonly<Record<string, string>>): Record<string, stri
 
 export interface StateQuestion {
   readonly socket: string;
-  /** Maps whose order counts, by the name that HAProxy knows. */
+  /** Whether a map's order matters, given the name that HAProxy lists it under. */
   readonly ordered: (map: string) => boolean;
 }
 
-/** Everything that is compared; keys name the object (`server web/a`, `map maps/host.map`), values its fields. */
+/** Reads all compared state. Keys name the object (`server web/a`, `map maps/host.map`), and values hold its fields. */
 export async function readWorker({ socket, ordered }: StateQuestion): Promise<WorkerState> {
   const state = new Map<string, Record<string, string>>();
   const put = (key: string, fields: Record<string, string>): void => {
@@ -105,9 +109,9 @@ export async function readWorker({ socket, ordered }: StateQuestion): Promise<Wo
         ? `${row["svname"]!.toLowerCase()} ${row["pxname"]}`
         : `server ${row["pxname"]}/${row["svname"]}`;
     const fields = Object.fromEntries([...STAT_KEPT].map((name) => [`stat ${name}`, row[name] ?? ""]));
-    // `fullconn`, which HAProxy computes at its start for those that name none.
+    // This is `fullconn`, which HAProxy computes at startup for backends that do not set it.
     if (row["svname"] === "BACKEND") delete fields["stat slim"];
-    // Made anew when it comes back.
+    // HAProxy recomputes these when the server leaves maintenance.
     if (row["status"]?.startsWith("MAINT") === true)
       for (const name of ["check_health", "weight"]) delete fields[`stat ${name}`];
     put(key, fields);
@@ -136,13 +140,13 @@ async function readMaps(socket: string, ordered: (map: string) => boolean, put: 
   }
 }
 
-/** Sorted by key; entries of one key stay in their order, since the first of them answers. */
+/** Sorts by key. Entries with the same key keep their order, because HAProxy uses the first one. */
 function byKey(entries: readonly string[]): string[] {
   const key = (entry: string): string => entry.split(" ", 1)[0]!;
   return entries.toSorted((a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0));
 }
 
-/** `Name: value` lines. */
+/** Parses `Name: value` lines. */
 function details(text: string): Record<string, string> {
   return Object.fromEntries(
     linesOf(text).map((line) => {
@@ -152,7 +156,7 @@ function details(text: string): Record<string, string> {
   );
 }
 
-/** From which file a certificate was read: nothing for one that came by a command. */
+/** These fields name a certificate's source files, and are empty if it was loaded through the runtime API. */
 const CERT_LEFT_OUT = new Set(["Crt filename", "Key filename"]);
 
 async function readCertificates(socket: string, put: Put): Promise<void> {
@@ -169,8 +173,8 @@ async function readCertificates(socket: string, put: Put): Promise<void> {
 }
 
 /**
- * Lines without their line numbers, sorted. Entries of one certificate with the same options answer for the names of all of
- * them, so they count as one.
+ * Returns the sorted crt-list entries without line numbers. Entries with the same certificate and options are merged,
+ * because they are equivalent to one entry with all their names.
  */
 function crtListEntries(text: string): string[] {
   const names = new Map<string, Set<string>>();
@@ -185,7 +189,7 @@ function crtListEntries(text: string): string[] {
   return [...names].map(([key, filters]) => [key, ...[...filters].toSorted()].join(" ")).toSorted();
 }
 
-/** Serial numbers and the rest of each certificate of a CA file, sorted. */
+/** The sorted details, such as the serial number, of each certificate in a CA file. */
 function caCertificates(text: string): string {
   return text
     .split(/\n\s*\n/)
@@ -199,7 +203,7 @@ function caCertificates(text: string): string {
     .join("\n\n");
 }
 
-/** The differences in words, `left` and `right` named; [] = the same. */
+/** Describes each difference between two workers, calling them by `names`. The list is empty if they match. */
 export function compareWorkers(
   left: WorkerState,
   right: WorkerState,
@@ -222,7 +226,7 @@ export function compareWorkers(
   return differences;
 }
 
-/** A value, or of a listing those lines that the other one lacks. */
+/** Formats a value for a message. For a listing, shows only lines that `other` lacks. */
 function told(value: string | undefined, other: string | undefined): string {
   if (value === undefined) return "nothing";
   if (!value.includes("\n") && other?.includes("\n") !== true) return JSON.stringify(value);

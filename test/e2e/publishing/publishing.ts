@@ -1,4 +1,7 @@
-/** The proof that what is in force can be read with kubectl, for any API server: objects, conditions, where it runs; and that idling is silent. */
+/**
+ * Tests, for either API server, that kubectl shows the deployed configuration, its conditions and the pods that run it,
+ * and that an idle controller writes only its Lease.
+ */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -53,7 +56,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     const text = content ?? entries;
     return compressed ? zstdDecompressSync(Buffer.from(text, "base64")).toString() : text;
   };
-  /** The published configuration is the one that the pods have. */
+  /** Waits until the published configuration is the one that the pods run, and its conditions are healthy. */
   const inForce = (limitMs = 40_000): Promise<HAProxyCfg> =>
     until(
       "what is published is what the pods run",
@@ -249,7 +252,7 @@ export function publishingProof(base: Test, network: Network, api: ApiChoice): v
     await sleep(2_500);
     const before = writes(await cluster.counters());
     const version = (await cfg()).metadata.resourceVersion;
-    // Drift checks read every pod each 5 s.
+    // Wait for a drift check, which reads every pod's state every 5 s.
     await sleep(7_000);
     assert.equal(writes(await cluster.counters()), before, cluster.tail());
     await cluster.stopController();

@@ -1,4 +1,4 @@
-/** Two pods that hold different plans each get the least that brings them to the newest one. */
+/** Two pods with different configurations each get the smallest update that brings them to the newest one. */
 import { join } from "node:path";
 import * as assert from "uvu/assert";
 import type { AgentState } from "../../../src/agent/api.ts";
@@ -8,7 +8,7 @@ import { served } from "../harness/hosts.ts";
 import { HOST, NAME, OTHER_HOST } from "../harness/site.ts";
 import type { Stage } from "./stage.ts";
 
-/** The pod that is always there, and the one whose agent is away for a while. */
+/** The pod that is always reachable, and the one whose agent is down for a while. */
 const [PROMPT, LATE] = [0, 1] as const;
 const PODS = { apiVersion: "v1", resource: "pods", namespace: "default" } as const;
 
@@ -19,7 +19,7 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
     cluster.pods.map(async ({ pod }) => (await cluster.client.get(PODS, pod.spec.name)).metadata.uid ?? ""),
   );
   let from = 0;
-  /** How each pod took what it got since the last call; a plan that it has already is no work. */
+  /** The modes of each pod's applies since the last call, excluding no-ops. */
   const work = (): string[] => {
     const lines = cluster.lines.slice(from).filter((line) => line.includes('"msg":"Applied"'));
     from = cluster.lines.length;
@@ -31,7 +31,9 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
         .join(" "),
     );
   };
-  /** As its agent says: a reload that was put off is over, and what it loaded is promoted, so the controller has told of it. */
+  /**
+   * Waits until the agent has no pending reload, and the controller has promoted its running plan to last known good.
+   */
   const podSettled = (pod: number): Promise<unknown> =>
     until(`pod ${pod} has it all`, async () => {
       const socket = join(cluster.pods[pod]!.pod.baseDir, ".haptic/agent.sock");
@@ -46,7 +48,7 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
   const before = await stage.reloads();
   const reloads = async (): Promise<number[]> => (await stage.reloads()).map((count, pod) => count - before[pod]!);
 
-  // An edit and its undoing are two reloads for the pod that was there, and none for the one that was not.
+  // An edit and its revert cost the reachable pod two reloads, and the pod that missed both none.
   let by = "";
   await late.withoutAgent(async () => {
     await stage.loaded(await stage.edit(), [PROMPT]);
@@ -60,11 +62,11 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
   await served(cluster, OTHER_HOST, { by, pods: [LATE] });
   await cluster.settled();
   const undone = work();
-  // One gets nothing, the other the moved endpoint alone.
+  // The first pod gets nothing, and the second only the moved endpoint.
   assert.equal(undone, ["", "runtime"]);
   assert.equal(await reloads(), [2, 0], "what was undone meanwhile is no reload");
 
-  // What is one reload and operations on the one is one reload on the other.
+  // Changes that take a reload and runtime operations on the first pod take a single reload on the second.
   await podSettled(LATE);
   let host = "";
   await late.withoutAgent(async () => {
@@ -78,11 +80,11 @@ export async function differentBaselines(stage: Stage): Promise<string[]> {
   await served(cluster, host, { tls: true, pods: [LATE] });
   await cluster.settled();
   const caughtUp = work();
-  // One gets nothing, the other all by one reload.
+  // The first pod gets nothing, and the second gets everything in one reload.
   assert.equal(caughtUp, ["", "reload"]);
   assert.equal(await reloads(), [3, 1]);
 
-  // And both go on alike.
+  // From now on, both pods get the same updates.
   const [added] = await cluster.newEndpoints(NAME, 1);
   await cluster.setEndpoints(NAME, [...cluster.endpointsOf(NAME), added!]);
   await served(cluster, HOST, { by: added!.pod });

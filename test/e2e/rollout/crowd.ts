@@ -1,4 +1,4 @@
-/** Many hosts, each with a Service and a backend of its own; all are served by the same few endpoints. */
+/** Creates many hosts, each with its own Service and HAProxy backend. They all share the same few endpoints. */
 import type { KubeObject } from "../../../src/stores/types.ts";
 import type { Cluster } from "../harness/cluster.ts";
 import { hostObjects } from "../harness/hosts.ts";
@@ -8,7 +8,7 @@ const RESOURCES: Readonly<Record<string, string>> = {
   EndpointSlice: "endpointslices",
   Ingress: "ingresses",
 };
-/** Requests to the API server at once. */
+/** The number of concurrent requests to the API server. */
 const AT_ONCE = 24;
 const ENDPOINTS = 2;
 

@@ -1,4 +1,4 @@
-/** Reloads that an operator forces, one after another, under load of every protocol. */
+/** Forces one reload after another with configuration edits, under load on every protocol. */
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
 import { aioquicPython } from "../../parts/aioquic.ts";
@@ -39,7 +39,7 @@ export async function forcedReloads(stage: Stage, plan: ForcedPlan): Promise<str
     async (load) => {
       const began = performance.now();
       for (let reload = 1; reload <= plan.reloads; reload++) {
-        // Spread over the bulk's time.
+        // Spread the reloads over the duration of the load.
         const due = began + (reload * plan.seconds * 1_000) / (plan.reloads + 1);
         await sleep(Math.max(0, due - performance.now()));
         await stage.loaded(await stage.edit());

@@ -1,4 +1,4 @@
-/** HTTP/3 beside the other load: a client of aioquic, in a process of its own, that obeys GOAWAY. */
+/** Adds HTTP/3 load, from an aioquic client that runs in its own process and honors GOAWAY. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
@@ -13,10 +13,10 @@ export interface H3Plan {
   readonly port: number;
   readonly host: string;
   readonly path: string;
-  /** Judges the server's certificate. */
+  /** The CA that verifies the server's certificate. */
   readonly ca: string;
   readonly methods: readonly ("GET" | "POST")[];
-  /** Requests in flight of each method, each on a connection of its own. */
+  /** Concurrent requests per method, each on its own connection. */
   readonly workers: number;
   readonly pauseMs: number;
 }
@@ -26,7 +26,7 @@ export interface H3Report extends BulkReport {
   readonly connections: number;
 }
 
-/** Asks until it is stopped; `onEnd` hears what is told besides the counts. */
+/** Sends requests until it is stopped. `onEnd` receives the report, including the GOAWAY and connection counts. */
 export function startH3(plan: H3Plan, onEnd: (report: H3Report) => void = () => undefined): MoreLoad {
   const child = spawn(plan.python, [join(import.meta.dirname, "h3_client.py")], { stdio: ["pipe", "pipe", "inherit"] });
   let said = "";

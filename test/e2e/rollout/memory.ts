@@ -1,4 +1,6 @@
-/** Long connections keep old workers alive, and each reload leaves one more: what the pod needs then stays within its limit. */
+/**
+ * Long-lived connections keep old workers alive, and each reload adds one. The pod must stay within its memory limit.
+ */
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
 import { BACKEND_PORT } from "../harness/backends-process.ts";
@@ -15,25 +17,29 @@ export interface MemoryPlan {
   readonly backends: number;
   readonly sockets: number;
   readonly seconds: number;
-  /** From one edit to the next. */
+  /** The time between two configuration edits. */
   readonly editMs: number;
-  /** Sockets that are opened anew after each reload, so that each old worker keeps some. */
+  /** How many WebSockets are replaced after each reload, so that every old worker keeps some. */
   readonly renewed: number;
   /** Bytes that the pod may use. */
   readonly limit: number;
-  /** Workers at once, the serving one included; without stretching there would be one more with each edit. */
+  /**
+   * The most workers at once, including the current one. If the agent did not delay reloads, each edit would add one.
+   */
   readonly mostWorkers: number;
 }
 
 const WS_HOST = "ws.example";
 const HTTP_PORT = 8080;
 const SAMPLE_MS = 250;
-/** However long the machine takes to test an edit, more of them come than old workers may stay. */
+/** Make more edits than old workers are allowed, however slowly the machine validates them. */
 const LEAST_EDITS = 7;
 const MIB = 1 << 20;
-/** Ingresses, their render and the set's first reload. */
+/** The time limit for rendering all Ingresses and loading them for the first time. */
 const FIRST_MS = 240_000;
-/** Without old workers the next reload waits for the least interval only. */
+/**
+ * The time limit once the WebSockets have closed. Without old workers, a reload waits only for the minimum interval.
+ */
 const FREED_MS = 30_000;
 
 const mib = (bytes: number): string => (bytes / MIB).toFixed(0);
@@ -91,7 +97,7 @@ export async function memoryOfOldWorkers(stage: Stage, plan: MemoryPlan): Promis
     assert.ok(reloads >= 2, `only ${reloads} reloads`);
     assert.ok(reloads < edits, `${reloads} reloads for ${edits} edits: nothing was put off`);
 
-    // What waits for old workers comes as soon as they have gone.
+    // A reload that waits for old workers must happen as soon as they have exited.
     const { echoes } = sockets.report();
     sockets.close(sockets.count);
     const freed = performance.now();

@@ -1,4 +1,4 @@
-/** The proofs of this folder, whole (`npm run test:rollout`) and bounded (for CI, which has no two minutes for each). */
+/** The tests of this folder, in two sizes: "whole" for `npm run test:rollout`, and the shorter "bounded" for CI. */
 import { differentBaselines } from "./baselines.ts";
 import { forcedReloads } from "./forced.ts";
 import { rollingUpdate } from "./rolling.ts";
@@ -12,7 +12,7 @@ interface Part {
   readonly name: string;
   readonly title: string;
   readonly stage: (extent: Extent) => StageOptions;
-  /** Resolves with figures; rejects with what is violated. */
+  /** Resolves with lines that report the measurements, or rejects with the violation. */
   readonly prove: (stage: Stage, extent: Extent) => Promise<string[]>;
 }
 
@@ -24,13 +24,13 @@ const FORCED = {
   whole: { reloads: 34, rate: 2_000, seconds: 60, leastRequests: 100_000 },
   bounded: { reloads: 4, rate: 800, seconds: 6, leastRequests: 3_000 },
 } as const;
-/** The pod's limit, with agent, HAProxy and all its workers. */
+/** The pod's memory limit, for the agent and all HAProxy processes. */
 const GIB = 1 << 30;
 const MEMORY = {
   whole: { backends: 10_000, sockets: 50, seconds: 120, editMs: 5_000, renewed: 5, limit: GIB, mostWorkers: 5 },
   bounded: { backends: 200, sockets: 20, seconds: 8, editMs: 700, renewed: 4, limit: 0.375 * GIB, mostWorkers: 6 },
 } as const;
-/** Of few backends a worker is small; so is what old workers may hold. */
+/** With few backends, a worker is small, so the memory budget for old workers is small too. */
 const FEW: StageOptions = { pods: 1, agentFlags: ["--reload-interval-min=1s", "--old-workers-memory=64Mi"] };
 const HOLD_MS = { whole: 10_000, bounded: 2_000 } as const;
 

@@ -1,4 +1,4 @@
-/** A rolling update of a backend of many pods under load: each new pod is served, each old one is gone 100 ms after it left. */
+/** A rolling update of many backend pods under load. Each old pod stops responding 100 ms after its removal. */
 import { setTimeout as sleep } from "node:timers/promises";
 import * as assert from "uvu/assert";
 import { underLoad } from "../harness/load.ts";
@@ -7,15 +7,15 @@ import type { Stage } from "./stage.ts";
 
 export interface RollingPlan {
   readonly pods: number;
-  /** From one pod's replacement to the next one's. */
+  /** The time between two pod replacements. */
   readonly paceMs: number;
-  /** Requests a second and seconds of the bulk; updates follow each other while it lasts. */
+  /** The rate (requests per second) and duration of the load. Pods keep being replaced while it lasts. */
   readonly rate: number;
   readonly seconds: number;
   readonly leastRequests: number;
 }
 
-/** A request that HAProxy sent to a removed pod comes within this time. */
+/** A request that HAProxy sent to a removed pod would arrive within this time. */
 const LATE_MS = 1_000;
 
 export async function rollingUpdate(stage: Stage, plan: RollingPlan): Promise<string[]> {

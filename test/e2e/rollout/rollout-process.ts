@@ -1,6 +1,6 @@
 /**
- * `npm run test:rollout -- [--parts rolling,forced,…] [--bounded]`: the proofs of this folder in their whole extent. Prints what was
- * measured; ends with 1 when something does not hold.
+ * `npm run test:rollout -- [--parts rolling,forced,…] [--bounded]` runs this folder's tests, by default at full size.
+ * It prints the measurements and exits with 1 if a test fails.
  */
 import { parseArgs } from "node:util";
 import { missingAioquic, provideAioquic } from "../../parts/aioquic.ts";
@@ -17,7 +17,7 @@ interface Settings {
   readonly extent: Extent;
 }
 
-/** The arguments cross the border of the namespace in the environment. */
+/** The script restarts itself in a network namespace, so it passes its arguments on through the environment. */
 function settings(): Settings {
   const handed = process.env["HAPTIC_ROLLOUT"];
   if (handed !== undefined) return JSON.parse(handed) as Settings;

@@ -1,4 +1,4 @@
-/** What changes while a pod's reload takes long is in force when it is over; the other pod does not wait for it. */
+/** Changes made during a pod's slow reload take effect once it finishes. The other pod does not wait for it. */
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
 import { served } from "../harness/hosts.ts";
@@ -6,9 +6,9 @@ import { underLoad } from "../harness/load.ts";
 import { HOST, NAME, OTHER_HOST } from "../harness/site.ts";
 import { QUICK, SLOW, type Stage } from "./stage.ts";
 
-/** The other pod has what changed within this time, the slow one after its reload. */
+/** A change must be served within this time. For the slow pod, it counts from the end of its reload. */
 const SERVED_MS = 5_000;
-/** The controller has sent what changed within this time. */
+/** The controller sends a change to the agents within this time. */
 const SENT_MS = 500;
 
 export async function slowReload(stage: Stage, holdMs: number): Promise<string[]> {
@@ -46,7 +46,7 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
         "one reload; the rest without",
       );
 
-      // What only a reload brings, too.
+      // The same holds for a change that needs another reload.
       const again = stage.hold();
       await stage.edit();
       await again.started();
@@ -55,7 +55,8 @@ export async function slowReload(stage: Stage, holdMs: number): Promise<string[]
       again.release();
       await stage.loaded(last);
 
-      // A reload that had to wait for its interval was answered for before: what comes during it needs no further one.
+      // The agent has already responded for a reload that waited for its interval. An endpoint change during that
+      // reload must not cause another.
       await stage.loaded(await stage.edit());
       const waiting = stage.hold();
       await stage.edit();

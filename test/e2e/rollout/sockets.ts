@@ -1,11 +1,11 @@
-/** WebSockets through HAProxy that stay open for long, each of which is asked something every second. */
+/** Long-lived WebSockets through HAProxy, each of which sends a message every second. */
 import { once } from "node:events";
 import { WebSocket, WebSocketServer } from "ws";
 
 const ASK_MS = 1_000;
 const ANSWER_MS = 10_000;
 
-/** Answers each message with itself. */
+/** Starts a WebSocket server that echoes every message. */
 export async function echoServer(host: string, port: number): Promise<{ close(): void }> {
   const server = new WebSocketServer({ host, port });
   server.on("connection", (socket) =>
@@ -23,7 +23,7 @@ export async function echoServer(host: string, port: number): Promise<{ close():
 export interface SocketsReport {
   /** Messages that came back. */
   readonly echoes: number;
-  /** What went wrong with sockets that nobody closed here. */
+  /** The failures of sockets that the test did not close itself. */
   readonly lost: readonly string[];
 }
 
@@ -44,12 +44,12 @@ export class Sockets {
     return this.#open.length;
   }
 
-  /** Opens so many more; they go to the worker that listens now. */
+  /** Opens `count` more sockets, which connect to the current HAProxy worker. */
   async open(count: number): Promise<void> {
     await Promise.all(Array.from({ length: count }, () => this.#one()));
   }
 
-  /** Closes so many, those that were opened first before others. */
+  /** Closes the `count` oldest sockets. */
   close(count: number): void {
     for (const { socket, asking } of this.#open.splice(0, count)) {
       clearInterval(asking);

@@ -1,6 +1,6 @@
 /**
- * What the proofs of this folder run on: the bundled libraries with two pods, HTTP/3 beside HTTP/1.1 and HTTP/2, a mark that
- * only a reload changes, and a worker whose start can be held.
+ * The cluster for this folder's tests: the bundled libraries with HTTP/1.1, HTTP/2 and HTTP/3. HAProxy serves a "mark"
+ * at /mark, a value that only a reload changes. A test can pause a new worker's startup to make a reload slow.
  */
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -11,17 +11,17 @@ import type { Network } from "../harness/isolation.ts";
 import type { ApiChoice } from "../harness/planes.ts";
 import { NAME, Site } from "../harness/site.ts";
 
-/** The pod whose new worker can be held at its start. */
+/** The index of the pod whose reloads can be paused. */
 export const SLOW = 0;
 export const QUICK = 1;
 const STATUS_PORT = 8404;
 const LOADED_MS = 60_000;
-/** Endpoints of a host where one of them is asked for. */
+/** The number of endpoints to keep when a test waits for a response from a particular one. */
 const FEW_ENDPOINTS = 2;
 
 const MARK = `    http-request return status 200 content-type text/plain string "{{ extraContext | dig_string("", "mark") }}" if { path /mark }\n`;
 
-/** Told apart by the environment: `haproxy -c` of the controller is not held. */
+/** Lua that blocks startup while the file `hold` exists. The address check exempts the other pod and `haproxy -c`. */
 const holdScript = (address: string, hold: string, held: string): string => `
 local function there() local file = io.open("${hold}"); if file then file:close() end; return file ~= nil end
 if os.getenv("HAPTIC_BIND_ADDRESS") == "${address}" and there() then
@@ -38,7 +38,7 @@ export interface StageOptions {
   readonly agentFlags: readonly string[];
 }
 
-/** Reloads follow each other faster than by default, so that more of them meet the load. */
+/** Allows reloads more often than the default, so that more of them happen under load. */
 export const BUSY: StageOptions = { pods: 2, agentFlags: ["--reload-interval-min=1s"] };
 
 export class Stage {
@@ -76,7 +76,7 @@ export class Stage {
     return this.cluster.close();
   }
 
-  /** An operator edits the configuration, in a way that only a reload brings into force; gives the new mark. */
+  /** Changes the mark in the configuration, which needs a reload. Returns the new mark. */
   async edit(mark = String(this.#marks + 1)): Promise<string> {
     this.#marks += 1;
     const patch = { spec: { templatingSettings: { extraContext: { mark } } } };
@@ -93,7 +93,7 @@ export class Stage {
     await until("the edit is accepted", isObserved, LOADED_MS, 100);
   }
 
-  /** Waits until the worker that answers has loaded what bears this mark. */
+  /** Waits until each pod's current worker serves this mark. */
   async loaded(mark: string, pods: readonly number[] = [...this.cluster.pods.keys()]): Promise<void> {
     await Promise.all(
       pods.map((pod) =>
@@ -113,7 +113,10 @@ export class Stage {
     );
   }
 
-  /** Leaves the host under load few endpoints: of the hundred that a rolling update leaves, one gets its turn after seconds. */
+  /**
+   * Reduces the endpoints of the host under load. With the hundred that the rolling update leaves, it takes seconds
+   * until a request reaches a particular one.
+   */
   async fewEndpoints(): Promise<void> {
     const { cluster } = this;
     const endpoints = cluster.endpointsOf(NAME);
@@ -131,7 +134,7 @@ export class Stage {
     return Promise.all(this.cluster.pods.map((_, pod) => this.cluster.reloadsOf(pod)));
   }
 
-  /** From now on the slow pod's next worker does not come beyond reading its configuration. */
+  /** Makes the slow pod's next reload block while it reads the configuration, until `release`. */
   hold(): { started(): Promise<unknown>; release(): void } {
     const [hold, held] = [join(this.cluster.folder, "hold"), join(this.cluster.folder, "held")];
     rmSync(held, { force: true });
@@ -143,7 +146,7 @@ export class Stage {
   }
 }
 
-/** One stage at a time: that of the part before, while the next one wants the same. */
+/** Runs one `Stage` at a time, and reuses it while consecutive tests request the same options. */
 export class Stages {
   readonly #make: (options: StageOptions) => Stage;
   #current: { readonly stage: Stage; readonly options: StageOptions } | undefined;

@@ -1,4 +1,4 @@
-/** What happens to the cluster of a soak: all at once, each at its own pace, from a seed. */
+/** The seeded random changes of the soak test. All kinds run concurrently, each at its own pace. */
 import type { KubeObject } from "../../../src/stores/types.ts";
 import { tlsSecret } from "../../unit/examples/objects.ts";
 import type { Cluster } from "../harness/cluster.ts";
@@ -19,7 +19,7 @@ export const PACE = {
 
 const MOST_ENDPOINTS = 5;
 const EXTRA_HOSTS = 20;
-/** One Service in so many has a host with a certificate of its own. */
+/** Every nth Service has a host with its own certificate. */
 const TLS_EVERY = 5;
 
 const TARGETS: Readonly<Record<string, { apiVersion: string; resource: string }>> = {
@@ -70,7 +70,7 @@ export class Churn {
     this.#random = random;
   }
 
-  /** What serves when the churn begins. */
+  /** Creates the initial Services and routes. */
   async populate(): Promise<void> {
     for (const [index, name] of this.#services.entries())
       await this.#write(
@@ -82,7 +82,9 @@ export class Churn {
       );
   }
 
-  /** `loaded` = the Services whose hosts are under load: their endpoints move, too, more slowly. */
+  /**
+   * Starts the changes. `loaded` lists the Services under load, which get additional endpoint changes at a slower pace.
+   */
   start(loaded: readonly string[]): void {
     const { api } = this.#cluster;
     this.#loops = [
@@ -102,7 +104,7 @@ export class Churn {
     ];
   }
 
-  /** Ends all of it; what was broken is mended. Rejects with what went wrong in a loop. */
+  /** Stops all changes and repairs broken Secrets. Rejects if one of the loops failed. */
   async stop(): Promise<void> {
     this.#stopping = true;
     for (const end of this.#pauses) end();
@@ -191,7 +193,10 @@ export class Churn {
     this.tally.rotations += 1;
   }
 
-  /** A key that is not the certificate's; mended a while later. Not the first one's: its host is under load over TLS. */
+  /**
+   * Gives a Secret a key that does not match its certificate, and repairs it later. Skips the first Service, whose host
+   * is under TLS load.
+   */
   async #breakSecret(): Promise<void> {
     const name = this.#pick(this.#tlsServices().slice(1));
     await this.#secret(name, true);

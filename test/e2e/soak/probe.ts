@@ -1,7 +1,7 @@
 /**
- * Loaded into controller and agents by the soak (`NODE_OPTIONS=--import`), not part of the product: answers on a unix socket
- * named after the process how much memory is left after a forced garbage collection, and how long the turns of its event
- * loop were, in processor time of their thread, so that other work on the machine does not count.
+ * The soak test loads this into the controller and the agents with `NODE_OPTIONS=--import`. On a Unix socket named
+ * after the PID, it reports memory use after a forced garbage collection, and the longest event loop turns. Turns are
+ * measured in thread CPU time, so that other work on the machine does not count.
  */
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -25,7 +25,7 @@ export interface ProbeReport {
 }
 
 const TICK_MS = 1;
-/** Turns that are told, and the least processor time of one that is worth telling. */
+/** How many turns are reported, and the minimum CPU time of a reported turn. */
 const KEPT = 20;
 const WORTH_MS = 5;
 
@@ -40,7 +40,7 @@ if (folder !== undefined) {
   };
   let cpuAt = cpuNow();
   let wallAt = performance.now();
-  // A timer fires once in each turn at most: what the thread has worked since the last one is one long turn, or a few short ones.
+  // A timer fires at most once per turn, so the CPU time since the last tick is one long turn or a few short ones.
   const ticks = setInterval(() => {
     const wall = performance.now();
     const cpu = cpuNow();
@@ -56,12 +56,12 @@ if (folder !== undefined) {
   const best = (): Turn[] => longest.toSorted((a, b) => b.cpuMs - a.cpuMs).slice(0, KEPT);
   const report = (): ProbeReport => {
     const told = best();
-    // The second collection takes what the finalizers of the first have let go.
+    // The second collection frees what the first one's finalizers released.
     collect();
     collect();
     const { rss, heapUsed, external, arrayBuffers } = process.memoryUsage();
     longest = [];
-    // What this took is not the product's work.
+    // Do not count the forced collections as HAPTIC's work.
     cpuAt = cpuNow();
     wallAt = performance.now();
     return { rss, heapUsed, external, arrayBuffers, longest: told };
@@ -70,7 +70,7 @@ if (folder !== undefined) {
     socket.on("error", () => undefined);
     socket.setEncoding("utf8").once("data", (snapshot: string) => {
       const told = report();
-      // A file name, where the heap itself is asked for.
+      // If the request is a file path, write a heap snapshot there.
       if (snapshot.startsWith("/")) writeHeapSnapshot(snapshot.trim());
       cpuAt = cpuNow();
       wallAt = performance.now();

@@ -1,8 +1,8 @@
-/** What a soak has measured, and the judgement of it: pure. */
+/** Pure functions that evaluate the soak test's measurements. */
 import type { Turn } from "./probe.ts";
 
 export interface Sample {
-  /** Seconds since the churn began. */
+  /** Seconds since the random changes began. */
   readonly at: number;
   /** By process (`controller`, `haproxy-1/agent`); bytes. */
   readonly memory: Readonly<Record<string, { readonly rss: number; readonly heapUsed: number }>>;
@@ -14,7 +14,7 @@ export interface Trend {
   readonly last: number;
   readonly least: number;
   readonly most: number;
-  /** last / first - 1: what the process has grown by. */
+  /** The relative growth: last / first - 1. */
   readonly growth: number;
 }
 
@@ -23,7 +23,10 @@ const median = (values: readonly number[]): number => {
   return sorted[Math.floor((sorted.length - 1) / 2)]!;
 };
 
-/** Growth from the first third of what follows the warm-up to the last third, by medians: one sample tells of chance. */
+/**
+ * Memory growth from the first to the last third of the samples after warm-up. Uses medians, as single samples are
+ * noisy.
+ */
 export function trends(
   samples: readonly Sample[],
   warmUpSeconds: number,
@@ -45,7 +48,7 @@ export function trends(
   });
 }
 
-/** Lines of the product at level `warn` and above, by source, level and message. */
+/** Counts the log lines at level `warn` and above, by source, level and message. */
 export function complaints(lines: readonly string[]): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const line of lines) {
@@ -65,7 +68,7 @@ function complaintOf(text: string): string | undefined {
   try {
     parsed = JSON.parse(text) as typeof parsed;
   } catch {
-    // What HAProxy says of what is wrong.
+    // HAProxy's own warnings and alerts are not JSON.
     return /^\[(WARNING|ALERT)\]/.test(text) ? text.replaceAll(/\d+/g, "N") : undefined;
   }
   const { level = 0, msg = "", reason, what, err } = parsed;
@@ -76,17 +79,17 @@ function complaintOf(text: string): string | undefined {
 
 export const longestOf = (turns: readonly Turn[]): Turn[] => turns.toSorted((a, b) => b.cpuMs - a.cpuMs).slice(0, 10);
 
-/** A while in which this process wanted to run and was not let: the machine was busy with others, or stood still. */
+/** A period in which the test process was not scheduled, because the machine was busy or suspended. */
 export interface Pause {
   /** Milliseconds since the load began. */
   readonly at: number;
   readonly ms: number;
 }
 
-/** So long after a pause a failure may still be its doing: what was removed in it is told only when it is over. */
+/** A failure this soon after a pause may be caused by it, because endpoint removals during a pause are handled late. */
 const AFTERMATH_MS = 1_000;
 
-/** Splits failures (`NAME: +MS ms: what`) into the product's and those of a machine that stood still. */
+/** Splits failures (`NAME: +MS ms: what`) into those caused by HAPTIC and those that coincide with a machine pause. */
 export function blame(
   failures: readonly string[],
   pauses: readonly Pause[],

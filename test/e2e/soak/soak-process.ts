@@ -1,7 +1,8 @@
 /**
- * `npm run test:soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]`: the whole product in processes of its own
- * under churn and traffic, and what it costs in the long run: memory after garbage collection, the longest turns of the event
- * loops, reloads, failed requests, complaints in the logs. Ends with 1 when a goal of docs/reference/performance.md is missed.
+ * `npm run test:soak -- [--minutes 10] [--services 150] [--seed N] [--json FILE] [--snapshots DIR]` runs the controller
+ * and agents as separate processes under constant changes and traffic. It reports memory after garbage collection, the
+ * longest event loop turns, reloads, failed requests and logged warnings. It exits with 1 if a goal of
+ * docs/reference/performance.md is missed.
  */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -24,11 +25,11 @@ interface Settings {
   readonly services: number;
   readonly seed: number;
   readonly json: string;
-  /** Folder for two snapshots of each heap, at a third and at the end; "" = none. */
+  /** The folder for two heap snapshots per process, taken after a third of the run and at its end. "" takes none. */
   readonly snapshots: string;
 }
 
-/** The arguments cross the border of the namespace in the environment. */
+/** The script restarts itself in a network namespace, so it passes its arguments on through the environment. */
 function settings(): Settings {
   const handed = process.env["HAPTIC_SOAK"];
   if (handed !== undefined) return JSON.parse(handed) as Settings;
@@ -56,13 +57,13 @@ function settings(): Settings {
 
 const PODS = 2;
 const GOALS = { growth: 0.05, stallMs: 50 } as const;
-/** Code, maps and buffers take their size in the first minutes. Of a short run it is the first half. */
+/** Compiled code, maps and buffers reach their final size during warm-up. A short run uses its first half instead. */
 const WARM_UP_SECONDS = 300;
 const SAMPLE_SECONDS = 15;
 const MIB = 1 << 20;
 const LOADED = 3;
 const LOOK_MS = 20;
-/** A removed backend answers for 100 ms more. */
+/** A machine pause longer than this can fail requests, because a removed backend responds for only 100 ms more. */
 const PAUSE_MS = 80;
 
 const wanted = settings();
@@ -82,7 +83,9 @@ const cluster = new Cluster({
   environment,
 });
 
-/** `snapshot` = file that the heap is written to. */
+/**
+ * Requests a report from a process's probe. If `snapshot` is set, the probe also writes a heap snapshot to that file.
+ */
 function ask(pid: number, snapshot = ""): Promise<ProbeReport> {
   return new Promise((done, failed) => {
     const socket = connect(join(probes, `${pid}.sock`));
@@ -129,7 +132,7 @@ const rssOf = (pid: number): number =>
 
 const rest = (ms: number): Promise<void> => new Promise((wake) => setTimeout(wake, ms));
 
-/** Notes when this process, which has as much of the processors as the product, is not let run. */
+/** Records the periods in which this process is not scheduled. It has the same CPU priority as HAPTIC's processes. */
 function watchMachine(): { readonly pauses: Pause[]; stop(): void } {
   const pauses: Pause[] = [];
   const started = performance.now();

@@ -1,7 +1,7 @@
 // runner: tier full
 // runner: beside
 // runner: limit 400 s
-/** Status against two real HAProxy pods whose reloads are paced. */
+/** Tests resource status with two real HAProxy pods that have a minimum interval between reloads. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy } from "../../support/parts.ts";

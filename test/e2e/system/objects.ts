@@ -1,4 +1,4 @@
-/** What tenants write. Each tenant has a namespace and the host `NAMESPACE.test`. */
+/** Builders for the objects that tenants create. Each tenant has a namespace and the host `NAMESPACE.test`. */
 import "reflect-metadata";
 import { BasicConstraintsExtension, X509CertificateGenerator } from "@peculiar/x509";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";

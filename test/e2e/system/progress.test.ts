@@ -1,5 +1,8 @@
 // runner: tier full
-/** Endpoints and access rules keep flowing during searches, slow checks, and restarts with bad objects or a bad configuration. */
+/**
+ * Endpoint and access rule changes are still deployed while the controller searches for a bad object, while `haproxy
+ * -c` is slow, and after restarts with bad objects or a bad configuration.
+ */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test as base } from "uvu";
@@ -42,7 +45,7 @@ const snippets = {
   },
 };
 
-/** No check of any controller ends while `work` runs. */
+/** Blocks every controller's `haproxy -c` while `work` runs. */
 async function withChecksHeld(work: () => Promise<unknown>): Promise<void> {
   writeFileSync(holdFile, "");
   await work().finally(() => rmSync(holdFile));

@@ -1,5 +1,5 @@
 // runner: tier full
-/** Rejected objects fail closed, and restarts change no answer. The tests share one system, with a tenant each. */
+/** Rejected objects fail closed, and restarts change no response. The tests share one system, with a tenant each. */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { createAuthority } from "../../../src/devcluster/host/certificates.ts";
@@ -47,7 +47,7 @@ const httpRoute = (name: string, value: string, labels = {}) => {
   return gatewayObject("HTTPRoute", name, { parentRefs: [{ name: "edge" }], rules }, labels);
 };
 
-/** Answers that the restarts at the end must keep. */
+/** Responses that must be unchanged after the restarts in the last tests. */
 const lasting = {};
 const settleOn = async (expected) => {
   await awaitAnswers(system, expected);

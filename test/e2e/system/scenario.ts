@@ -22,7 +22,7 @@ class Run {
   readonly #tenants = new Map(TENANTS.map((name) => [name, new Tenant(name)]));
   /** Requests that every pod has refused. They must never be served again. */
   #guarded: Expected = {};
-  /** The answers after the last step; undefined while an edit may be under way. */
+  /** The responses after the last step, or undefined while an edit may still be in progress. */
   #answers: Expected | undefined;
   #changes = 0;
 

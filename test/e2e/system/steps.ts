@@ -17,7 +17,7 @@ export class Tenant {
   certificates = ["first"];
   /** The valid certificates that a rejected renewal may fall back to. */
   issued = ["first"];
-  /** Guarded paths of further Ingresses, and whether these are valid. */
+  /** The paths of additional Ingresses that require an API key, and whether each Ingress is valid. */
   readonly extras = new Map<string, boolean>();
   #serial = 0;
 
@@ -108,7 +108,7 @@ export const EDITS: Record<string, (system: System, tenant: Tenant) => void | Pr
   },
 };
 
-/** None of these may change an answer. */
+/** None of these may change a response. */
 export const DISRUPTIONS: Record<string, (system: System) => Promise<void>> = {
   async restartLeader(system) {
     const { name } = await system.leader();

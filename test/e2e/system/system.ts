@@ -52,7 +52,7 @@ export class System {
   /** The pods that have been ready. */
   readonly pods: Pod[] = [];
   readonly replicas = new Map<string, Replica>();
-  /** The HAProxy that controllers check with. */
+  /** The HAProxy binary that the controllers run `haproxy -c` with. */
   checkBinary = testHaproxy("3.4")!;
   readonly root = scratch("system");
   #addresses!: AddressBlock;
@@ -132,7 +132,7 @@ export class System {
     await pod.close();
   }
 
-  /** Resolves once it serves, unless `isReady` is false. */
+  /** Starts a controller and waits until it is ready, unless `isReady` is false. */
   async startReplica(name: string, isReady = true): Promise<void> {
     const kube = this.#connect();
     const handle = await startController({
@@ -166,7 +166,7 @@ export class System {
     await kube.close();
   }
 
-  /** No process keeps anything in memory. */
+  /** Kills all controllers before starting new ones, so that no in-memory state survives. */
   async restartAll(): Promise<void> {
     await Promise.all([...this.replicas.keys()].map((name) => this.stopReplica(name, "kill")));
     await Promise.all([this.startReplica("a"), this.startReplica("b")]);
@@ -184,7 +184,7 @@ export class System {
     return rejections.map(({ object }) => `${object.kind} ${object.namespace}/${object.name}`).sort();
   }
 
-  /** The leader has validated and stored its newest render, and every pod runs it. */
+  /** Waits until the leader has validated and stored its newest render, and every pod runs it. */
   async settle(): Promise<void> {
     await eventually("the system is at rest", async () => {
       const { handle } = await this.leader();

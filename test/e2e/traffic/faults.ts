@@ -1,4 +1,6 @@
-/** The proof that a fault harms itself only, for any API server: while it persists, everything else is served within 5 s. */
+/**
+ * Tests, for either API server, that a broken object affects only itself: other changes are still served within 5 s.
+ */
 import { connect as connectTls } from "node:tls";
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
@@ -40,7 +42,7 @@ function secretOf(name: string, certificate: string, key: string): object {
   return { ...rest, metadata: { name, namespace: "default" } };
 }
 
-/** Name on the certificate that a client of `host` gets. */
+/** The common name of the certificate that is presented for `host`. */
 function certificateName(cluster: Cluster, pod: number, host: string): Promise<string> {
   return new Promise((done, failed) => {
     const socket = connectTls(
@@ -62,7 +64,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
   test.before(async () => {
     cluster = new Cluster({ api, version: clusterVersion, pods: 2, prefix: network.prefix });
     await cluster.start();
-    // Served to those whose own certificate is broken.
+    // Hosts whose own certificate is broken get this one.
     const standard = await cluster.authority.issue([DEFAULT_NAME], "server");
     await cluster.apply(secretOf("default-certificate", standard.certificate, standard.key));
     site = new Site(cluster);
@@ -81,7 +83,9 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     );
   };
 
-  /** Another object's endpoint moves and a new host comes, under load that notices nothing; each is served in time. */
+  /**
+   * Moves another Service's endpoint and adds a host under load. Both must be served in time, with no failed request.
+   */
   const othersFlow = async (): Promise<void> => {
     const report = await underLoad(cluster, { host: HOST }, async () => {
       await served(cluster, OTHER_HOST, { limitMs: OTHERS_MS, by: await site.moveOther() });
@@ -97,7 +101,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     if (clusterVersion === "3.4") assert.equal(await cluster.workerPids(), pids);
   };
 
-  /** It is named at the debug endpoint and in the log. */
+  /** Waits until the fault is reported at the debug endpoint and in the log. */
   const named = async (object: string, reason: string, text: RegExp): Promise<void> => {
     let faults: readonly FaultView[] = [];
     await until(`the debug endpoint names ${object} ${reason}`, async () => {
@@ -176,7 +180,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     const good = await cluster.authority.issue([HOST], "server");
     const other = await cluster.authority.issue([HOST], "server");
     const secret = `${NAME}-tls`;
-    // A key that is not the certificate's: HAProxy would refuse the file, and with it everybody's.
+    // The key does not match the certificate. HAProxy would reject this file, and with it the whole configuration.
     await cluster.apply(secretOf(secret, good.certificate, other.key));
     await named(`Secret default/${secret}`, "InvalidCertificate", /key/i);
     await until("an Event on the Secret names it", async () =>
@@ -188,7 +192,7 @@ export function faultProof(base: Test, network: Network, api: ApiChoice): void {
     const host = await site.newHost();
     await served(cluster, host, { limitMs: OTHERS_MS });
     await served(cluster, host, { tls: true, limitMs: OTHERS_MS });
-    // The broken one's own host goes on, by the default certificate, and its endpoints follow.
+    // The affected host is still served, with the default certificate, and its endpoints are still updated.
     const [own] = await cluster.newEndpoints(NAME, 1);
     await cluster.setEndpoints(NAME, [own!]);
     await served(cluster, HOST, { limitMs: OTHERS_MS, by: own!.pod });

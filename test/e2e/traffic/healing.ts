@@ -1,4 +1,4 @@
-/** The proof that a wounded cluster heals, for any API server, while the traffic of what is not wounded goes on. */
+/** Tests, for either API server, that the cluster recovers from crashes while unaffected pods keep serving traffic. */
 import { watch } from "node:fs";
 import { join } from "node:path";
 import type { Test } from "uvu";
@@ -13,7 +13,7 @@ import { HOST, NAME, OTHER, OTHER_HOST, Site } from "../harness/site.ts";
 import { needing } from "../../support/skip.ts";
 import { missingHaproxy } from "../../support/parts.ts";
 
-/** Kills of the agent, each at another moment of an apply. */
+/** How often the agent is killed, each time at a different moment of an apply. */
 const KILLS = 6;
 const HEALED_MS = 30_000;
 
@@ -30,7 +30,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
   });
   test.after(() => cluster.close());
 
-  /** Everything is as if nothing had been: each host through each pod, ready pods, no fault, nothing left to do. */
+  /** Waits for full recovery: every pod is ready, up to date and serves every host, and no fault remains. */
   const healed = async (...moreHosts: readonly string[]): Promise<void> => {
     for (const host of [HOST, ...moreHosts]) await served(cluster, host, { tls: true, limitMs: HEALED_MS });
     await served(cluster, OTHER_HOST, { by: cluster.endpointsOf(OTHER)[0]!.pod, limitMs: HEALED_MS });
@@ -45,7 +45,8 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
     const report = await underLoad(cluster, { host: HOST }, async () => {
       for (let kill = 0; kill < KILLS; kill++) {
         const pid = wounded!.pod.pid("agent")!;
-        // The journal is written when the apply is accepted and nothing of it is done yet. It is now and then another file.
+        // The agent writes its journal after accepting an apply and before executing it. Watch the directory, because
+        // the journal file is sometimes replaced.
         const journal = watch(join(wounded!.pod.baseDir, ".haptic"));
         const struck = new Promise<void>((done) => {
           journal.on("change", (what, name) => {
@@ -58,7 +59,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
           });
         });
         const host = site.newHost();
-        // More servers, so that there is an apply after the new host's, too.
+        // Add a server, so that another apply follows the one for the new host.
         const more = await cluster.newEndpoints(NAME, 1);
         await cluster.setEndpoints(NAME, [...cluster.endpointsOf(NAME), ...more]);
         await struck;
@@ -85,7 +86,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
     });
     site.unharmed(report);
     assert.is(wounded!.restarts("haproxy"), before + 1);
-    // And the worker alone: its master starts no other, the container ends and is started again.
+    // Now kill only the worker. The master starts no new one, so the container exits and is restarted.
     const worker = await cluster.workerPid(0);
     site.unharmed(
       await underLoad(cluster, { host: HOST, pods: [1] }, async () => {
@@ -98,7 +99,7 @@ export function healingProof(base: Test, network: Network, api: ApiChoice): void
   });
 
   test(`${api.name}: a restart of the API server disturbs no traffic, and what changes afterwards is served`, async () => {
-    // A reload that the kills before made necessary may still wait for its interval of 5 s.
+    // A reload caused by the earlier kills may still be waiting for the 5 s reload interval.
     let pids = await cluster.workerPids();
     for (let quiet = 0; quiet < 6; quiet++) {
       await sleep(1_000);

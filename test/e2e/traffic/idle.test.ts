@@ -17,7 +17,7 @@ const test = needing(base, network.missing ?? missingHaproxy("3.4"));
 const OBJECTS = 100;
 const IDLE_MS = Number(process.env["HAPTIC_IDLE_SECONDS"] ?? "120") * 1_000;
 const DRIFT_MS = 5_000;
-/** Longer than the time after which a watch counts as having lived: what ends it is no reason to back off. */
+/** Longer than a watch must last to count as healthy, so that ending it causes no backoff. */
 const PAUSE_MS = Math.max(IDLE_MS / 8, 12_000);
 let cluster: Cluster;
 const many: object[] = [];
@@ -53,7 +53,7 @@ interface Published {
   readonly lagMs: number;
   readonly conditions: readonly { readonly type: string; readonly status: string }[];
 }
-/** What is in force is published, and that every pod runs it: nothing is left to write. */
+/** Waits until the deployed configuration is published with Ready=True, so that no status write is pending. */
 const published = (): Promise<unknown> =>
   until(
     "what is in force is published",
@@ -64,12 +64,12 @@ const published = (): Promise<unknown> =>
     40_000,
   );
 
-/** Writes by resource that are no Lease's. */
+/** API write counts by resource, excluding Leases. */
 const otherWrites = ({ apiWrites }: Counters): object =>
   Object.fromEntries(Object.entries(apiWrites).filter(([resource]) => !resource.startsWith("leases")));
 const work = ({ applies, checks, reloads }: Counters): object => ({ applies, checks, reloads });
 
-/** The same content by another hand: nothing changes but managedFields and the resourceVersion. */
+/** Applies the same Ingresses with another field manager, which changes only managedFields and the resourceVersion. */
 async function touch(manager: string): Promise<void> {
   const ingresses = many.filter((object) => (object as { kind: string }).kind === "Ingress");
   const versions = async (): Promise<Map<string, string>> => {

@@ -1,4 +1,6 @@
-/** The proof for HAProxy versions that cannot add a backend at run time: a new host is one reload, and nothing is lost. */
+/**
+ * Tests for HAProxy versions that cannot add a backend at run time: a new host costs one reload and no failed request.
+ */
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -16,7 +18,7 @@ const HOST = "app.example";
 const NAME = "app";
 const REQUESTS = 20_000;
 const HOSTS = 3;
-/** Between two reloads of a pod at least so much time passes. */
+/** Slightly longer than the minimum interval between two reloads of a pod. */
 const PACE_MS = 5_500;
 
 export function reloadProof(base: Test, network: Network, version: HaproxyVersion): void {
@@ -49,7 +51,7 @@ export function reloadProof(base: Test, network: Network, version: HaproxyVersio
         await served(cluster, host, { limitMs: 15_000 });
         await served(cluster, host, { tls: true });
         await cluster.settled();
-        // One that did not have to come would be due by now.
+        // Wait long enough for an unnecessary second reload to show up.
         await sleep(PACE_MS);
         assert.equal(
           await seen(),

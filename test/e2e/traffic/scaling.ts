@@ -1,4 +1,6 @@
-/** The proof on HAProxy 3.4, for any API server: under load nothing that happens to a backend is noticed, nor a new host. */
+/**
+ * Tests on HAProxy 3.4, for either API server: under load, endpoint changes and new hosts cause no failure or reload.
+ */
 import type { Test } from "uvu";
 import * as assert from "uvu/assert";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -14,8 +16,8 @@ import { missingHaproxy } from "../../support/parts.ts";
 const HOST = "app.example";
 const NAME = "app";
 /**
- * A removed pod answers for 100 ms more, and clients, backends and API server share the processors with the product. The load leaves half
- * of two slow ones free: where none is, HAProxy alone takes those 100 ms over six commands.
+ * A removed pod responds for only 100 ms more, and the clients, backends and API server share the CPUs with HAPTIC.
+ * This load leaves half of two slow CPUs idle. With no idle CPU, HAProxy alone needs those 100 ms for six commands.
  */
 const LOAD = {
   host: HOST,
@@ -39,7 +41,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
     await served(cluster, HOST, { limitMs: 40_000 });
     await served(cluster, HOST, { tls: true });
     await cluster.settled();
-    // An API server that has just got our definitions may refuse to list their objects for a moment.
+    // An API server may briefly refuse to list the objects of newly installed CRDs.
     await until("no fault is left", async () => (await cluster.faults()).length === 0);
   });
 
@@ -81,7 +83,7 @@ export function scalingProof(base: Test, network: Network, api: ApiChoice): void
         noted(`${host} is served`);
       }
     });
-    // A request to an address that went last would come late.
+    // Leave time for late requests to the most recently removed addresses.
     await sleep(1_000);
     const { late } = await cluster.backends.report();
     const story = [...report.failures, ...late, ...report.parts, ...steps, ...cluster.lines].join("\n");

@@ -1,7 +1,10 @@
 // runner: tier ci
 // runner: beside
 // runner: needs haproxy, kubectl, kubernetes
-/** The load gate, the live gate and the cluster commands, with a real kube-apiserver and real traffic. */
+/**
+ * Tests configuration validation at startup and on live changes, and the CLI's cluster commands, with a real
+ * kube-apiserver and real traffic.
+ */
 import { test as base } from "uvu";
 import * as assert from "uvu/assert";
 import { missingHaproxy, testHaproxy } from "../../support/parts.ts";

@@ -1,6 +1,6 @@
 /**
- * Requests that break the contract against a real agent beside a real HAProxy. After each: the answer says what is wrong, and the pod
- * holds what it held. Now and then: nothing around the tree has changed, and the next good apply works.
+ * Sends invalid requests to a real agent with a real HAProxy. Each response must name the problem. After each round of
+ * requests, the pod's files and everything outside its base directory must be unchanged, and a valid apply must work.
  */
 import { fork, type ChildProcess } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -29,24 +29,24 @@ import { rawClient, type Reply } from "./raw-client.ts";
 export interface FuzzOptions {
   readonly binary: string;
   readonly seed: number;
-  /** Requests in all. */
+  /** The total number of requests. */
   readonly count: number;
-  /** Of pod and servers: `127.x.y`. */
+  /** The first three octets of the pod's and the backends' addresses: `127.x.y`. */
   readonly network: string;
   readonly say?: (line: string) => void;
 }
 
 export interface FuzzReport {
   readonly requests: number;
-  /** Requests by the status of their answer. */
+  /** Request counts by response status. */
   readonly answers: Readonly<Record<string, number>>;
   readonly goodApplies: number;
   readonly violations: readonly string[];
 }
 
-/** So many are sent at once, now and then. */
+/** The number of requests that some rounds send concurrently. */
 const CROWD = 16;
-/** Requests between two looks around. */
+/** The number of requests between two checks of the pod's state. */
 const ROUND = 25;
 
 export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
@@ -76,7 +76,7 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
       },
     );
     const { localSocket } = agentPaths({ baseDir: pod.baseDir });
-    // What is accepted is in the files then.
+    // With `verify`, the agent first writes all accepted changes to its files.
     const state = async (): Promise<AgentState> =>
       (await requestAgent(localSocket, "GET", "/state?verify=1")) as AgentState;
     await until(
@@ -133,7 +133,7 @@ export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
       const crowd = random() < 0.3 ? cases.splice(0, CROWD) : [];
       await Promise.all(crowd.map(async (one) => judge(one, await client.send(one.request))));
       for (const one of cases) judge(one, await client.send(one.request));
-      // A body that was cut is noticed some turns later.
+      // The agent notices a truncated body only a few event loop turns later.
       await until("no upload is left", () =>
         readdirSync(join(pod.baseDir, ".haptic/staging")).every((name) => name === PLANTED),
       ).catch(() => violations.push(`round ${round}: uploads are left in staging`));
@@ -189,10 +189,10 @@ function faultOf({ status, says = [] }: Case, reply: Reply): string | undefined 
   return lacking === undefined ? undefined : `does not name ${lacking}: ${reply.text.slice(0, 200)}`;
 }
 
-/** The name that the next upload to the disk would get. */
+/** The name that the agent would give its next staged upload. */
 const PLANTED = "1";
 
-/** Links that lead out of the tree, where the agent might write. */
+/** Creates symlinks that lead out of the base directory, at paths where the agent might write. */
 function plant(baseDir: string, outside: string): void {
   const places: readonly (readonly [string, string])[] = [
     ["escape", "folder"],
@@ -208,12 +208,12 @@ function plant(baseDir: string, outside: string): void {
   for (const [place, target] of places) symlinkSync(join(outside, target), join(baseDir, place));
 }
 
-/** What the set in force holds, and where the link leads. */
+/** The target of the `current` link and a digest of the active files. */
 function holdingOf(baseDir: string): string {
   return `${readlinkSync(join(baseDir, "current"))} ${digestOf(join(baseDir, "current"), () => false)}`;
 }
 
-/** Over names, kinds, contents and times of everything below a folder; links are not followed. */
+/** Hashes the names, modes, contents and modification times of everything in a folder, without following symlinks. */
 function digestOf(root: string, isLeftOut: (path: string) => boolean): string {
   const hash = createHash("sha256");
   const visit = (folder: string): void => {

@@ -1,9 +1,9 @@
-/** Requests that break the agent's contract, one way each, made of a good one. */
+/** Generates invalid agent requests, each by breaking a valid one in one way. */
 import type { Manifest } from "../../../../src/agent/api.ts";
 import { whole } from "../../../support/random.ts";
 import type { RawRequest } from "./raw-client.ts";
 
-/** A good apply: its manifest, and its parts by path. */
+/** A valid apply request: its manifest, and its file contents by path. */
 export interface Good {
   readonly manifest: Manifest;
   readonly parts: ReadonlyMap<string, Buffer>;
@@ -11,20 +11,20 @@ export interface Good {
 
 export interface World {
   readonly random: () => number;
-  /** Of other content than what the pod holds, in every file. */
+  /** A valid request in which every file differs from the pod's. */
   readonly good: Good;
-  /** Digests of what it holds, by path. */
+  /** The digests of the pod's files, by path. */
   readonly held: ReadonlyMap<string, string>;
-  /** Somewhere that the agent must not touch, as an absolute path and as one relative to the tree. */
+  /** The absolute path of a directory that the agent must not touch. */
   readonly outside: string;
 }
 
 export interface Case {
   readonly what: string;
   readonly request: RawRequest;
-  /** Answers that are right; 0 = the connection may end without one. */
+  /** The acceptable statuses. 0 means that the connection may close without a response. */
   readonly status: readonly number[];
-  /** All of them stand in the answer. */
+  /** Strings that the response must all contain. */
   readonly says?: readonly string[];
 }
 
@@ -62,7 +62,7 @@ function apply(body: Buffer, more: Partial<RawRequest> = {}): RawRequest {
   return { method: "POST", path: "/v1/apply", body, ...more, headers: { "content-type": TYPE, ...more.headers } };
 }
 
-/** The good apply with another manifest. */
+/** The valid request with its manifest replaced. */
 function withManifest({ good }: World, manifest: unknown): RawRequest {
   return apply(bodyOf(piecesOf(json(manifest), good.parts)));
 }
@@ -147,7 +147,7 @@ const twice: Maker = (world) => {
 
 const JUNK: readonly unknown[] = [null, true, -1, 0.5, 1e300, "junk", [], {}, [[]], [null], { a: { b: {} } }];
 
-/** Field → values that it can have none of. */
+/** Invalid values for each manifest field. */
 const FIELDS: Readonly<Record<string, readonly unknown[]>> = {
   identity_version: [undefined, 0, 2, "1", ...JUNK],
   plan_schema_version: [undefined, ...JUNK.filter((value) => value !== 1e300), 1e300],
@@ -178,7 +178,7 @@ const badField: Maker = (world) => {
   if (value === undefined) delete manifest[field];
   else manifest[field] = value;
   const isList = ["ops", "in_place_ops", "files"].includes(field) && Array.isArray(value);
-  // Of a list the element is what is wrong.
+  // For a list, the error names the invalid element instead of the field.
   const named = isList ? (field === "files" ? "file" : "operation") : field.endsWith("ops") ? "ops" : field;
   const what = `${field} = ${JSON.stringify(value)?.slice(0, 60) ?? "nothing"}`;
   return { what, request: withManifest(world, manifest), status: REFUSED, says: [named, "HAPTIC_E_AGENT_REQUEST"] };
@@ -260,7 +260,7 @@ const tooMany: Maker = (world) => {
   return { what: `too much, ${kind}`, request: withManifest(world, manifest), status: [400, 413], says };
 };
 
-/** Bytes that are no manifest at all. */
+/** A manifest part that is not a JSON object. */
 const noManifest: Maker = (world) => {
   const { random, good } = world;
   const text = JSON.stringify(good.manifest);
@@ -413,7 +413,7 @@ const badForm: Maker = (world) => {
   return { what: `form: ${what}`, request, status, says: says === "" ? [] : [says] };
 };
 
-/** A body that ends early, anywhere, or comes in small pieces. */
+/** A body that is cut off at a random position, or arrives in small pieces. */
 const transport: Maker = (world) => {
   const { random, good } = world;
   const manifest = clone(good.manifest);
@@ -460,7 +460,7 @@ const plan: Maker = ({ random }) => {
   };
 };
 
-/** Costly ones: megabytes. */
+/** Requests that exceed a size limit. They are expensive, because most are megabytes long. */
 const oversize: Maker = ({ random, good }) => {
   const variants: readonly (() => readonly [string, RawRequest, string])[] = [
     () => [
@@ -501,7 +501,7 @@ const oversize: Maker = ({ random, good }) => {
     ],
   ];
   const [what, request, says] = pick(random, variants)();
-  // Who is answered while it still sends may find its connection ended first.
+  // The agent responds while the client is still sending, so the client may see the connection close first.
   return { what: `oversize: ${what}`, request, status: [413, 0], says: [says] };
 };
 

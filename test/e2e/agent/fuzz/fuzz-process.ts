@@ -1,4 +1,7 @@
-/** `npm run fuzz:agent -- [--count 20000] [--seed N] [--haproxy 3.4]`: broken requests against a real agent; ends with 1 on a violation. */
+/**
+ * `npm run fuzz:agent -- [--count 20000] [--seed N] [--haproxy 3.4]` sends invalid requests to a real agent. It exits
+ * with 1 if the agent mishandles one.
+ */
 import { parseArgs } from "node:util";
 import { testHaproxy, type HaproxyVersion } from "../../../support/parts.ts";
 import { fuzz } from "./campaign.ts";

@@ -1,4 +1,4 @@
-/** A client that keeps no rule of HTTP but those that it is told: bodies that are cut, slow, or of another length than they say. */
+/** An HTTP client that can misbehave: it sends bodies that are truncated, slow, or of another length than declared. */
 import { readFileSync } from "node:fs";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
@@ -9,16 +9,16 @@ export interface RawRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
-  /** Bytes a piece, and milliseconds between pieces. */
+  /** Sends the body in pieces of `bytes`, with a pause between them. */
   readonly slow?: { readonly bytes: number; readonly pauseMs: number };
-  /** Sent without a length. */
+  /** Omits Content-Length. */
   readonly chunked?: boolean;
-  /** The connection ends after so many bytes of the body. */
+  /** Closes the connection after this many bytes of the body. */
   readonly cutAt?: number;
 }
 
 export interface Reply {
-  /** 0 = the connection ended without an answer. */
+  /** 0 if the connection closed without a response. */
   readonly status: number;
   readonly text: string;
 }
@@ -26,7 +26,7 @@ export interface Reply {
 export interface RawTarget {
   readonly host: string;
   readonly port: number;
-  /** Of a controller: tls.crt, tls.key, ca.crt. */
+  /** The directory with a controller's tls.crt, tls.key and ca.crt. */
   readonly identity: string;
   readonly serverName: string;
 }
